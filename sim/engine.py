@@ -60,7 +60,7 @@ def do_nothing(*_: object) -> Any:
 
 
 @lru_cache(maxsize=2**18)
-def rank_of(path: str) -> int:
+def compute_rank(path: str) -> int:
     """Return the rank of an event source, a hash of its path from 1 to 2**56.
 
     Rank 0 is reserved to mean that no event has run at the current instant.
@@ -139,7 +139,7 @@ class Kernel(simpy.Environment):
 
     def claim_rank(self, path: str) -> int:
         """Register an event source and return its rank. Raises ValueError on a hash collision."""
-        rank = rank_of(path)
+        rank = compute_rank(path)
         if self._claimed.setdefault(rank, path) != path:
             raise ValueError(f"{path} and {self._claimed[rank]} have the same rank; rename one")
         return rank

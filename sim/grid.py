@@ -180,7 +180,7 @@ class Paired:
         ticks = self._compute_ticks(pair)
         return ticks[bisect_right(ticks, at_ns) - 1]
 
-    def count_until(self, at_ns: int) -> int:
+    def count_ticks_until(self, at_ns: int) -> int:
         """Return the number of ticks at or before ``at_ns``."""
         pair = (at_ns - self.phase_ns) // (self.low_ns + self.high_ns)
         return 0 if pair < 0 else 2 * pair + bisect_right(self._compute_ticks(pair)[:2], at_ns)

@@ -192,7 +192,7 @@ class Network:
             peers = tuple(sorted({*group, *shared_hosts})) if is_connected else ()
             self._peers.update(dict.fromkeys(group, peers))
 
-    def peers_of(self, host: str) -> tuple[str, ...]:
+    def find_peers(self, host: str) -> tuple[str, ...]:
         """Return the hosts that ``host`` may communicate with; all hosts before pruning."""
         return self._peers[host]
 
@@ -214,7 +214,7 @@ class Network:
 
     def around(self, host: str, *, inward: bool = True, outward: bool = True) -> Iterable[Path]:
         """Yield the paths to and from a host for a fault to act on, excluding loopback."""
-        for other in self.peers_of(host):
+        for other in self.find_peers(host):
             if other != host:
                 if inward:
                     yield self.fault_path(other, host)

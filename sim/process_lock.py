@@ -49,7 +49,7 @@ def _step_locked(steps: Any) -> Iterator[object]:
 
 
 @contextmanager
-def lock_released() -> Iterator[None]:
+def suspend_lock() -> Iterator[None]:
     """Release the lock completely, at any recursion depth, while this thread waits."""
     depth = 0
     with suppress(RuntimeError):

@@ -198,7 +198,7 @@ class Stream:
         # The midpoint of one of 2**52 cells is never 0 and, unlike with 53 bits, never rounds to 1.
         return (bits + 0.5) * 2.0**-52
 
-    def put_or_uniform_at(self, index: int) -> float:
+    def pop_inserted_or_uniform_at(self, index: int) -> float:
         """Return the number inserted by `put` if there is one, or else `uniform_at(index)`."""
         return self._block.pop() if self._block else self.uniform_at(index)
 

@@ -74,7 +74,7 @@ def syn_timeout_ns(retries: int, schedule_ns: tuple[int, ...]) -> int:
     return from_seconds(linear + 2.0 ** (retries + 1) - 1.0)
 
 
-def resumes_at(
+def compute_resume_time(
     healed_ns: int,
     waiting_since_ns: int | None,
     reopened_ns: int | None,
@@ -95,7 +95,7 @@ def resumes_at(
     return retry_ns if reopened_ns is None else min(retry_ns, max(reopened_ns, healed_ns))
 
 
-def connects_at(
+def compute_connect_time(
     healed_ns: int, opened_ns: int, reopen: Callable[[int], int], syns_ns: tuple[int, ...]
 ) -> tuple[int, int]:
     """Return when a connection attempt succeeds after a partition, and when that attempt began.

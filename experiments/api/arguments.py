@@ -90,7 +90,7 @@ def parse_pairs(
 
 
 @contextmanager
-def writing_to(argument: str, path: Path) -> Iterator[None]:
+def report_write_errors(argument: str, path: Path) -> Iterator[None]:
     """Convert an OSError in the block to an ArgumentError for the output file's argument."""
     try:
         yield

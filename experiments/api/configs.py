@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.api.arguments import ArgumentError, read_choice
 from sengu.experiments.api.display import render_html_table
-from sengu.experiments.spec.configs.drafts.sites import sites_of_directories
+from sengu.experiments.spec.configs.drafts.sites import infer_sites_from_directories
 from sengu.experiments.spec.configs.file_set import read_files
-from sengu.experiments.spec.configs.reports import as_row, as_text, format_counts
+from sengu.experiments.spec.configs.reports import as_text, finding_to_row, format_counts
 from sengu.models.application.config import APPLICATION_FILES, connections
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.deployment import Deployment
@@ -50,7 +50,7 @@ class Findings(Sequence[Finding]):
 
     def rows(self) -> list[dict[str, Any]]:
         """Return each finding as a dict, as ``sengu check --json`` prints it."""
-        return [as_row(finding) for finding in self]
+        return [finding_to_row(finding) for finding in self]
 
     def __str__(self) -> str:
         return "\n\n".join((*(as_text(finding, 100) for finding in self), format_counts(self)))
@@ -93,10 +93,10 @@ def draft(
     """
     from sengu.experiments.spec.configs.drafts.build import draft_yaml
 
-    return draft_yaml(deployment_of(files, sites, versions, clients, places))
+    return draft_yaml(read_deployment(files, sites, versions, clients, places))
 
 
-def deployment_of(
+def read_deployment(
     files: Sequence[str | Path],
     sites: Mapping[str, str] | None = None,
     versions: Mapping[str, str] | None = None,
@@ -161,7 +161,7 @@ def check_configs(
     """Run the rules of :func:`check` on configurations that were already parsed."""
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always")
-        sites = sites or sites_of_directories(Deployment(configs))
+        sites = sites or infer_sites_from_directories(Deployment(configs))
         deployment = Deployment(configs, sites, versions or {}, places=places or {})
         findings = find(_select_rules(ignore), deployment)
     # Several rules may warn about the same value.
@@ -173,12 +173,14 @@ def check_configs(
 def check_design(design: Design, ignore: Iterable[str] = ()) -> Findings:
     """Run the rules of :func:`check` on a design."""
     from sengu.experiments.spec.positions import locate
-    from sengu.models.assembly.configs.from_design import deployments_of
+    from sengu.models.assembly.configs.from_design import design_to_deployments
 
     completed, rules = design.whole(), _select_rules(ignore)
     findings = {
         (finding.rule.name, finding.breach.mark): finding
-        for deployment in deployments_of(design.spec, lambda path: locate(completed, path).mark)
+        for deployment in design_to_deployments(
+            design.spec, lambda path: locate(completed, path).mark
+        )
         for finding in find(rules, deployment)
     }
     return Findings(sorted(findings.values(), key=finding_sort_key))

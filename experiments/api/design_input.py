@@ -8,12 +8,12 @@ from pathlib import Path
 
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike
 from sengu.experiments.api.arguments import ArgumentError, as_list
-from sengu.experiments.api.configs import deployment_of, reject_unused_options
+from sengu.experiments.api.configs import read_deployment, reject_unused_options
 from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.api.provenance import report_provenance
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.configs.drafts.build import draft_yaml
-from sengu.experiments.spec.configs.file_set import files_of
+from sengu.experiments.spec.configs.file_set import list_input_files
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study.analysis.assumed_rates import infer_site_kind
 from sengu.models.assembly.configs.deployment import Deployment
@@ -52,7 +52,7 @@ class DesignInput:
         paths = [file for file in files if isinstance(file, (str, Path))]
         if not paths or len(paths) < len(files) or {*map(str, paths)} & {*shipped("design")}:
             raise ArgumentError("", "specify either one design or configuration files")
-        deployment = deployment_of(paths, sites, versions, clients, places)
+        deployment = read_deployment(paths, sites, versions, clients, places)
         if copies is not None:
             deployment = replace(deployment, copies=copies, by_login=True)
         design = Design.of(parse_design(draft_yaml(deployment)), settings)
@@ -63,7 +63,7 @@ class DesignInput:
 def _expand_directory(source: DesignLike) -> Sequence[DesignLike]:
     """Return the files of a directory, or any other source unchanged."""
     if isinstance(source, Path) or (isinstance(source, str) and "\n" not in source):
-        return files_of(source)
+        return list_input_files(source)
     return [source]
 
 

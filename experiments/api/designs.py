@@ -235,11 +235,11 @@ class Design(Loaded[DesignSpec]):
 
         assumed = format_assumptions(self.assumptions)
         note = f"<p><small>Assumed: {escape(assumed)}</small></p>" if assumed else ""
-        heading = ": ".join(dict.fromkeys((self.name, display_title(self))))
+        heading = ": ".join(dict.fromkeys((self.name, get_display_title(self))))
         return drawing_html(heading, self.spec) + note
 
 
-def display_title(design: Design) -> str:
+def get_display_title(design: Design) -> str:
     """Return the title in a design's file or, if it has none, the design's name."""
     is_generated = any(assumption.path == ("title",) for assumption in design.assumptions)
     return design.name if is_generated else design.title

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from sengu.experiments.api.argument_types import Output
-from sengu.experiments.api.arguments import ArgumentError, writing_to
+from sengu.experiments.api.arguments import ArgumentError, report_write_errors
 from sengu.experiments.results.atomic_write import is_special_file, temporary_path
 from sengu.models.base.overwrite_guard import InputIsOutput, declare_outputs
 
@@ -31,7 +31,7 @@ def guard_outputs(targets: Sequence[Target]) -> Iterator[None]:
     """
     named: dict[Path, str] = {}
     for argument, path, kind in targets:
-        with writing_to(argument, path):
+        with report_write_errors(argument, path):
             _require_writable(argument, path, kind)
         if not is_special_file(path) and named.setdefault(path.resolve(), argument) != argument:
             raise ArgumentError(argument, f"{path}: is used for two outputs; choose another file")

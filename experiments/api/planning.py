@@ -24,8 +24,11 @@ from sengu.experiments.api.profile_targets import fit_profile
 from sengu.experiments.results.statistics.stopping import FIRST_LOOK
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.world.building import build_world
-from sengu.experiments.simulation.world.faults import stores_never_killed, unsupervised_kill_targets
-from sengu.experiments.spec.catalogue import split_overrides, with_profile_prefix
+from sengu.experiments.simulation.world.faults import (
+    find_unkilled_stores,
+    unsupervised_kill_targets,
+)
+from sengu.experiments.spec.catalogue import restore_profile_prefix, split_overrides
 from sengu.experiments.study.analysis.sweep import Variation, read_variation
 from sengu.experiments.study.decision import DECIDABLE, DEFAULT_MARGIN, MIN_YEARS, Decision, Goal
 from sengu.experiments.study.plan import Study, StudyPoint
@@ -217,7 +220,7 @@ def _load_profile(source: ProfileLike, settings: Sequence[str]) -> Profile:
     try:
         return Profile.of(source, settings)
     except SpecError as error:
-        raise with_profile_prefix(error) from None
+        raise restore_profile_prefix(error) from None
 
 
 def _require_unique_names(kind: str, names: Sequence[str]) -> None:
@@ -242,7 +245,7 @@ def _build_point(
         for cause in sorted(fitted.faults):
             if _is_inapplicable(point, cause):
                 message = f"fault '{cause}': {error} (in the design {design.name})"
-                place = with_profile_prefix(profile.error_at(("faults", cause, "on"), message))
+                place = restore_profile_prefix(profile.error_at(("faults", cause, "on"), message))
                 raise FaultRefused(place.file, place.line, place.column, place.message) from None
         raise ArgumentError("", f"{design.name} under {profile.name}: {error}") from None
     for text in design.spec.stated:
@@ -258,7 +261,7 @@ def _build_point(
         recovery = "its host boots" + " or an outage pages an operator" * is_on_call
         killed = f"in {design.name}, {cause} kills {', '.join(names)}"
         note(f"{killed}, and no restart is set: each stays dead until {recovery}")
-    for system in stores_never_killed(design.spec, fitted):
+    for system in find_unkilled_stores(design.spec, fitted):
         note(
             f"{system.singular} never crashes in {design.name}: no fault of {profile.name} kills it"
         )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TypeVar
 
-from sengu.experiments.simulation.trials.trial import names_of
+from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.spec.profile import FaultSpec, PlannedSpec, ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.kinds import resolve_target
@@ -28,7 +28,7 @@ def fit_profile(
     )
     if len(all_designs) < 2 or all(isinstance(cause.on, str) for cause in causes):
         return profile
-    design_names, all_names = names_of(design), [names_of(other) for other in all_designs]
+    design_names, all_names = list_targets(design), [list_targets(other) for other in all_designs]
 
     def restrict(specs: dict[str, _Cause]) -> dict[str, _Cause]:
         fitted = {}

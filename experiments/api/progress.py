@@ -59,7 +59,7 @@ class Progress:
 
         def finished(runs: int) -> None:
             self.finished(runs)
-            left_s = pace.seconds_for(self.done - before, max(0, total - self.done))
+            left_s = pace.estimate_seconds(self.done - before, max(0, total - self.done))
             if left_s is not None:
                 self.left(left_s)
 

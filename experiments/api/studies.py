@@ -29,7 +29,7 @@ from sengu.experiments.study.execution import (
 from sengu.experiments.study.growth import can_grow
 from sengu.experiments.study.plan import Study
 from sengu.experiments.study.result import Scratch, StudyResult, load_if_complete
-from sengu.experiments.study.spec_json import study_from
+from sengu.experiments.study.spec_json import study_from_document
 from sengu.experiments.study.stopping import Stopping
 from sengu.experiments.study.storage import count_failed_runs, is_unfinished, read_document, reopen
 from sengu.experiments.study.stored_specs import adopt_fresh_start, match_stored_study
@@ -100,7 +100,11 @@ def simulate_study(
 def continue_study(directory: Path, execution: Execution) -> StudyResult:
     """Resume the study in a directory, whether it is complete or not."""
     is_complete = count_failed_runs(directory) is not None
-    study = study_from(read_document(directory), directory) if is_complete else reopen(directory)[0]
+    study = (
+        study_from_document(read_document(directory), directory)
+        if is_complete
+        else reopen(directory)[0]
+    )
     with _track_progress(study, execution, directory) as (tracked, begun):
         if is_complete:
             return extend_study(directory, study.replications, tracked, begun=begun)

@@ -20,7 +20,7 @@ from sengu.experiments.api.question import FILES
 from sengu.experiments.cli.errors import StoppedError, UsageError
 from sengu.experiments.cli.options import refuse_repeated_options
 from sengu.experiments.cli.questions import QUESTIONS
-from sengu.experiments.study.interruption import Terminated, terminations_raised
+from sengu.experiments.study.interruption import Terminated, raise_on_termination
 
 _SUGGESTIONS: Final = {
     **dict.fromkeys(("ls", "designs", "profiles"), "list"),
@@ -118,11 +118,11 @@ class CommandGroup(TyperGroup):
         if Path(word).is_dir():
             return [FILES, *args]
         if Path(word).suffix in _SUFFIXES or "/" in word:
-            from sengu.models.base.files.errors import without_secrets
+            from sengu.models.base.files.errors import redact_secrets
             from sengu.models.base.spec.quantities import did_you_mean
 
             hint = did_you_mean(word, [*map(str, _list_config_candidates())])
-            raise UsageError(f"{without_secrets(word)}: no such file{hint}")
+            raise UsageError(f"{redact_secrets(word)}: no such file{hint}")
         return self._reject_misspelt_design(args)
 
     def _reject_misspelt_design(self, args: list[str]) -> list[str]:
@@ -144,7 +144,7 @@ class CommandGroup(TyperGroup):
     def invoke(self, ctx: Any) -> Any:
         """Run the command, and report a terminating signal in one line."""
         try:
-            with terminations_raised(), warnings.catch_warnings():
+            with raise_on_termination(), warnings.catch_warnings():
                 warnings.showwarning = _print_warning
                 return super().invoke(ctx)
         except Terminated as termination:

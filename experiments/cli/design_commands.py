@@ -106,10 +106,10 @@ def show(
 def _format_study(directory: Path, profile: str) -> Iterator[str]:
     """Yield each design of a study as YAML, with its profiles or only the given one."""
     from sengu.experiments.api.arguments import read_choice
-    from sengu.experiments.study.spec_json import study_from
+    from sengu.experiments.study.spec_json import study_from_document
     from sengu.experiments.study.storage import read_document
 
-    points = study_from(read_document(directory), directory).points
+    points = study_from_document(read_document(directory), directory).points
     if profile:
         read_choice("profile", profile, list(dict.fromkeys(point.profile_name for point in points)))
         points = tuple(point for point in points if point.profile_name == profile)
@@ -150,11 +150,11 @@ def _format_profile(name: str, profile: ProfileSpec, design: DesignSpec) -> Iter
 
 
 def _format_fault(cause: str, fault: FaultSpec, design: DesignSpec) -> Iterator[str]:
-    from sengu.experiments.simulation.world.faults import targets_of
+    from sengu.experiments.simulation.world.faults import resolve_targets
 
     yield ""
     yield f"{cause}: {fault.in_words}"
-    targets = targets_of(fault, design)
+    targets = resolve_targets(fault, design)
     together = ", all at once" if fault.together and len(targets) > 1 else ""
     affected = f"{', '.join(targets)}{together}" if targets else "nothing in this design"
     yield f"  affects {affected}"

@@ -146,10 +146,10 @@ def report_os_error(error: OSError) -> int:
 def report_bug(error: Exception, words: Sequence[str]) -> int:
     """Report a bug in sengu in one line, with the traceback in a file; return the exit code."""
     from sengu.experiments.study.version import program_version
-    from sengu.models.base.files.errors import without_secrets
+    from sengu.models.base.files.errors import redact_secrets
 
     summary = f"{type(error).__name__}: {' '.join(str(error).split())[:200]}"
-    command = without_secrets(shlex.join(["sengu", *words]))
+    command = redact_secrets(shlex.join(["sengu", *words]))
     report = (
         f"sengu {program_version()}, Python {sys.version.split()[0]}, {sys.platform}\n"
         f"{command}\n\n{''.join(traceback.format_exception(error))}"

@@ -289,11 +289,11 @@ def _guard_files(outputs: Mapping[FileOption, Path]) -> AbstractContextManager[N
 
 def _write_files(answer: Answer, outputs: Mapping[FileOption, Path]) -> None:
     """Write the requested files, and print the next steps."""
-    from sengu.experiments.api.arguments import writing_to
+    from sengu.experiments.api.arguments import report_write_errors
 
     if outputs and answer.has_files:
         for file, path in outputs.items():
-            with writing_to(file.name, path):
+            with report_write_errors(file.name, path):
                 _write_file(answer, file, path)
         for line in answer.next_steps({file.name: path for file, path in outputs.items()}):
             print_note(line)

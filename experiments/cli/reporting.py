@@ -60,10 +60,10 @@ def report_early_end() -> Iterator[None]:
 def _suggest_resume(stop: BaseException) -> str:
     from sengu.experiments.study.chunk_files import count_saved_runs
     from sengu.experiments.study.storage import is_unfinished
-    from sengu.models.script.code import available_files, option_for
+    from sengu.models.script.code import available_files, format_script_args
 
     directory: Path | None = getattr(stop, "place", None)
     if directory is None or not is_unfinished(directory):
         return ""
-    command = join(["sengu", "resume", str(directory), *option_for(available_files())])
+    command = join(["sengu", "resume", str(directory), *format_script_args(available_files())])
     return f"; {count_saved_runs(directory)} runs are saved, and `{command}` continues the study"

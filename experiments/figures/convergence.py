@@ -27,7 +27,7 @@ from sengu.experiments.figures.style import house_style, series_style
 from sengu.experiments.results.formatting import Formatter, short_number
 from sengu.experiments.results.metrics import HARM
 from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.results.wording import formatter_of, metric_title
+from sengu.experiments.results.wording import choose_formatter, metric_title
 from sengu.experiments.spec.phrases import join_words
 
 if TYPE_CHECKING:
@@ -194,7 +194,7 @@ def _draw_line(ax: Axes, name: str, rows: pd.DataFrame, number: int, *, band: bo
 
 
 def _formatter(metric: str) -> Formatter:
-    return formatter_of(_NUMBERS[metric])
+    return choose_formatter(_NUMBERS[metric])
 
 
 def _set_limits(ax: Axes, table: pd.DataFrame) -> None:

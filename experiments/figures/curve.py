@@ -18,7 +18,11 @@ from sengu.experiments.figures.picture import NotDrawable, add_panel_below
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import harm_colour, house_style, series_style
 from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.study.analysis.sweep import as_numbers, group_into_lines, swept_values
+from sengu.experiments.study.analysis.sweep import (
+    group_into_lines,
+    parse_numeric_values,
+    swept_values,
+)
 from sengu.experiments.study.analysis.sweep_metrics import display_label, display_value
 
 if TYPE_CHECKING:
@@ -108,7 +112,7 @@ def _set_x_axis(
 ) -> tuple[dict[str, float], bool]:
     """Set up the shared x-axis; return each value's position, and whether all are numbers."""
     ax = panels[-1]
-    numbers = as_numbers(texts)
+    numbers = parse_numeric_values(texts)
     is_numeric = numbers is not None and len({*numbers}) == len(texts)
     positions = [*map(float, numbers if numbers and is_numeric else range(len(texts)))]
     if is_numeric and 0 < _LOG_FROM_RATIO * min(positions) < max(positions):

@@ -18,7 +18,7 @@ from sengu.experiments.figures.palette import PALE, WHITE, text_colour
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import harm_colour, house_style
-from sengu.experiments.results.wording import formatter_of
+from sengu.experiments.results.wording import choose_formatter
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.sweep import swept_values
 
@@ -115,7 +115,7 @@ def _draw_cells(ax: Axes, grid: _Grid, metric: str) -> None:
         x, y = grid.columns.index(column), grid.rows.index(row)
         fill = to_hex(colours(float(norm(estimates[y, x])))) if estimates[y, x] else PALE
         text: dict[str, Any] = {"ha": "center", "color": text_colour(fill)}
-        estimate, bounds = value.text_parts(formatter_of(metric), brief=True)
+        estimate, bounds = value.text_parts(choose_formatter(metric), brief=True)
         if max(estimates.shape) > _MAX_WITH_BOUNDS:
             brief = "?" if value.needed else "~" * value.thin + estimate
             ax.text(x, y, brief if value.estimate else "none", va="center", size="small", **text)

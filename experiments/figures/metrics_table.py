@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from sengu.experiments.figures.picture import NotDrawable
-from sengu.experiments.results.wording import formatter_of, required_sample_size
+from sengu.experiments.results.wording import choose_formatter, required_sample_size
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -38,7 +38,7 @@ def metrics_table(summaries: Sequence[DesignSummary]) -> pd.DataFrame:
             *(value.estimate, value.low, value.high, value.events, value.thin),
             required_sample_size(value),
             value.p_any_high,
-            value.text(formatter_of(metric)),
+            value.text(choose_formatter(metric)),
         )
         for summary in summaries
         for metric, value in summary.numbers.items()

@@ -19,7 +19,7 @@ from sengu.experiments.figures.style import house_style
 from sengu.experiments.figures.text_table import Column, draw_table
 from sengu.experiments.results.formatting import format_minutes, format_range
 from sengu.experiments.results.metrics import DOWNTIME
-from sengu.experiments.results.wording import formatter_of
+from sengu.experiments.results.wording import choose_formatter
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -62,7 +62,7 @@ def plot_nines(
     values = {metric: collect_intervals(summaries, metric) for metric in _HEADINGS}
     headings = [heading.format(period=summaries[0].period) for heading in _HEADINGS.values()]
     cells = [
-        [value.text_parts(formatter_of(metric), brief=True) for value in values[metric]]
+        [value.text_parts(choose_formatter(metric), brief=True) for value in values[metric]]
         for metric in _HEADINGS
     ]
     names = summary_names(summaries)

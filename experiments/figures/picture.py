@@ -116,7 +116,7 @@ def add_panel_below(ax: Axes) -> Axes:
     return lower
 
 
-def added_panels(ax: Axes) -> list[Axes]:
+def find_added_panels(ax: Axes) -> list[Axes]:
     """Return the panels that `add_panel_below` has added below ``ax``."""
     siblings = ax.get_shared_x_axes().get_siblings(ax)
     return [panel for panel in siblings if panel is not ax and panel.get_gid() == _LOWER_PANEL]

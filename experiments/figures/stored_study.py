@@ -154,7 +154,7 @@ class StoredStudy:
         return names[0]
 
 
-def downtime_parts(study: StoredStudy) -> tuple[By, pd.DataFrame]:
+def read_downtime_parts(study: StoredStudy) -> tuple[By, pd.DataFrame]:
     """Return the grouping (stage or cause) and the downtime table for `plot_waterfall`.
 
     Raises NotDrawable if the study lacks the table.
@@ -170,7 +170,7 @@ def downtime_parts(study: StoredStudy) -> tuple[By, pd.DataFrame]:
         raise NotDrawable(str(error)) from None
 
 
-def full_path(document: Mapping[str, Any], name: str) -> str:
+def expand_parameter_path(document: Mapping[str, Any], name: str) -> str:
     """Expand a sweep's parameter to its full design path; return ``name`` if that is ambiguous."""
     first, *others = (dict(_flatten(spec)) for spec in document["designs"].values())
     varied = [

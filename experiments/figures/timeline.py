@@ -36,7 +36,7 @@ from sengu.experiments.figures.timeline_layout import (
 )
 from sengu.experiments.results.formatting import format_elapsed, short_number
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
-from sengu.experiments.simulation.timeline.timeline import Timeline, trial_timeline
+from sengu.experiments.simulation.timeline.timeline import Timeline, record_timeline
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import TrialConfig
 from sengu.experiments.spec.phrases import capital, join_words, pluralise
@@ -341,7 +341,7 @@ def draw_trial(
     config: TrialConfig, design_title: str, place: PlotTarget, rows: int = MAX_ROWS
 ) -> Picture:
     """Run a trial and draw its timeline, titled with its impact and its faults."""
-    trial, timeline = trial_timeline(config)
+    trial, timeline = record_timeline(config)
     seconds, lost = trial.class_seconds(), sum(harm.lost for harm in harm_of(trial))
     title = capital(harm_title(trial.unserved_s, seconds.get("split-brain", 0.0), lost))
     if trial.world.service.second in ("down", "split-brain"):

@@ -18,7 +18,7 @@ from sengu.experiments.figures.palette import MUTED
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import harm_colour, house_style
-from sengu.experiments.results.wording import formatter_of, metric_name, metric_title
+from sengu.experiments.results.wording import choose_formatter, metric_name, metric_title
 from sengu.experiments.spec.phrases import capital
 
 if TYPE_CHECKING:
@@ -40,8 +40,8 @@ def plot_tornado(
 
     The widest bar is on top. Parameters beyond `MAX_BARS` are omitted and counted. If the table has
     at_low_low, at_low_high, at_high_low and at_high_high, these 95 % intervals are drawn as
-    whiskers. If it also has the differences (`as_frame`), the title names the most important
-    parameter.
+    whiskers. If it also has the differences (`effects_to_frame`), the title names the most
+    important parameter.
 
     Args:
         sensitivity: a table with the columns `COLUMNS` and a single metric.
@@ -67,7 +67,7 @@ def plot_tornado(
             for end in ("low", "high"):
                 _draw_half_bar(ax, row, base, effect, end)
         ax.axvline(base, color="black", linewidth=1.6, gid="base")
-        ax.annotate(f"baseline: {formatter_of(metric)(base)}", (base, 1), xytext=(0, 4),
+        ax.annotate(f"baseline: {choose_formatter(metric)(base)}", (base, 1), xytext=(0, 4),
                     xycoords=("data", "axes fraction"), textcoords="offset points", ha="center",
                     va="bottom", fontsize="small")  # fmt: skip
         ax.set_yticks(
@@ -148,7 +148,7 @@ def tornado_title(table: pd.DataFrame, metric: str) -> str:
         return f"No parameter has a significant effect on {name} in this sample"
     row = table[table["parameter"] == first].iloc[0]
     least, greatest = (
-        f"{formatter_of(metric)(row[f'at_{end}'])} at {row[end]}"
+        f"{choose_formatter(metric)(row[f'at_{end}'])} at {row[end]}"
         for end in sorted(("low", "high"), key=lambda end: row[f"at_{end}"])
     )
     most = " most" * all(effects[other][1] < effects[first][0] for other in others)

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.fmea.candidates import candidate_fixes, guessed_fixes
 from sengu.experiments.fmea.survey import HINT
-from sengu.models.base.spec.blocks import blocks_in
+from sengu.models.base.spec.blocks import iter_blocks
 from sengu.models.base.spec.quantities import file_key
 from sengu.sim.clock import NS_PER_S, format_duration, from_seconds
 
@@ -58,7 +58,7 @@ def _shortened_timers(design: DesignSpec, outage_ns: int) -> Iterator[tuple[str,
     is set to a quarter of the outage.
     """
     timers = []
-    for path, block in blocks_in(design):
+    for path, block in iter_blocks(design):
         if not path or path[0] in ("hosts", "network"):
             continue
         written = block.model_dump(mode="json")

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final, Literal, get_origin
 
 from sengu.experiments.spec.phrases import join_words
 from sengu.models.assembly.systems import SYSTEMS
-from sengu.models.base.spec.blocks import blocks_in
+from sengu.models.base.spec.blocks import iter_blocks
 from sengu.models.base.spec.quantities import file_key
 from sengu.models.base.system import Harm, ProposedChange
 
@@ -118,7 +118,7 @@ def _filter_supported(
 
 def _program_blocks(design: DesignSpec) -> list[tuple[tuple[str, ...], StrictModel]]:
     systems = {file_key(str(program.place[0])) for program in design.programs()}
-    return [(path, block) for path, block in blocks_in(design) if path and path[0] in systems]
+    return [(path, block) for path, block in iter_blocks(design) if path and path[0] in systems]
 
 
 def _option_changes(

@@ -55,7 +55,7 @@ class FaultClause(NamedTuple):
         return self.template.format(self.target)
 
 
-def clause_of(fault: str, design: DesignSpec) -> FaultClause:
+def build_clause(fault: str, design: DesignSpec) -> FaultClause:
     """Describe a single fault, such as ``kill redis@a``."""
     kind, _, target = fault.partition(" ")
     if kind == UPGRADE:
@@ -81,7 +81,7 @@ def describe_fault(outcome: FaultOutcome, design: DesignSpec) -> str:
     """Describe a fault or a chain as a clause: ``the master's host (a) dies``."""
     masters, texts = hosts_of_masters(design), []
     for number, part in enumerate(outcome.parts):
-        template, target = clause_of(part, design)
+        template, target = build_clause(part, design)
         if target in design.hosts and "pod" not in template and "node" not in template:
             noun = "pod" if design.hosts[target].pod else "host"
             # After a first fault, the master may be elsewhere.
@@ -91,7 +91,7 @@ def describe_fault(outcome: FaultOutcome, design: DesignSpec) -> str:
     return ", and then ".join(texts)
 
 
-def effect_of(outcome: FaultOutcome, harm: HarmKind) -> str:
+def describe_effect(outcome: FaultOutcome, harm: HarmKind) -> str:
     """Describe one harm of a fault as a clause."""
     row = fault_row(outcome)
     lost = f"{short_number(row.writes_lost)} acknowledged writes are lost"

@@ -268,7 +268,7 @@ def _read_unserved(service: ServiceState) -> _UnservedPair:
 def _unserved(service: ServiceState, *, skip_hung: bool) -> UnservedUsers | None:
     """Return the users who are not served now; None while service is up."""
     shares = service.balanced_shares if skip_hung else service.shares
-    if not (failing := service.failing_among(shares)):
+    if not (failing := service.find_failing_applications(shares)):
         return None
     active = [
         instance

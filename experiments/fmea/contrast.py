@@ -12,10 +12,10 @@ from statistics import median
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.changes import LEAST_S, MANY_WRITES, Change
-from sengu.experiments.fmea.clauses import FaultClause, clause_of
+from sengu.experiments.fmea.clauses import FaultClause, build_clause
 from sengu.experiments.fmea.consequences import LONG_S, Consequences
 from sengu.experiments.fmea.counterparts import MatchedFault, match_faults
-from sengu.experiments.fmea.findings import finding_of
+from sengu.experiments.fmea.findings import build_finding
 from sengu.experiments.fmea.wording import PERSON, SOME_TIME, fault_row
 from sengu.experiments.spec.phrases import join_words
 from sengu.models.base.spec.host_ranges import compress_names
@@ -142,7 +142,7 @@ def _describe_shared_weakness(
     design = next(iter(designs.values()))
     lost = [outcome for outcome in lasting if outcome and outcome.fault.startswith("down ")]
     worst = min(lost, key=lambda outcome: _rank(outcome.fault, design), default=None)
-    finding = worst and finding_of(worst, design)
+    finding = worst and build_finding(worst, design)
     return [ContrastSummary(f"In all designs: w{finding.title[1:]}")] if finding else []
 
 
@@ -208,7 +208,7 @@ def _find_difference(row: MatchedFault, designs: Mapping[str, DesignSpec]) -> Di
         # A design that stays up only through a split brain is not the best.
         contrast = FaultContrast(f"{contrast.text}; but {rivals.text}", frozenset())
     ranks = {name: _rank(outcome.fault, names[name]) for name, outcome in sides.items()}
-    clauses = {name: clause_of(outcome.fault, names[name]) for name, outcome in sides.items()}
+    clauses = {name: build_clause(outcome.fault, names[name]) for name, outcome in sides.items()}
     main = min(ranks, key=ranks.__getitem__)
     aliases = tuple(
         f"{outcome.fault.partition(' ')[2]} in {name}"

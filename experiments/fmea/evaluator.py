@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.designs import Design
 from sengu.experiments.fmea.candidates import affects, combine, proposed_changes
-from sengu.experiments.fmea.clauses import describe_fault, effect_of
+from sengu.experiments.fmea.clauses import describe_effect, describe_fault
 from sengu.experiments.fmea.counterparts import match_faults
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, FailureMode, possible_faults
 from sengu.experiments.fmea.placements import INITIAL, Placement
@@ -276,7 +276,7 @@ def _find_regression(
     """Return the most serious way in which a fault has become worse, if there is one."""
     old, new = fault_row(before), fault_row(after)
     if harm := worsened_harm(before, after):
-        effect = effect_of(after, harm)
+        effect = describe_effect(after, harm)
     elif new.requires_operator and not old.requires_operator:
         effect = "redundancy stays lost until an operator acts"
     else:

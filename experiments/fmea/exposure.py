@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.fmea.changes import MANY_WRITES
 from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS
-from sengu.experiments.simulation.world.faults import targets_of
+from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.sim.clock import YEAR_NS, to_seconds
 
 if TYPE_CHECKING:
@@ -129,7 +129,7 @@ class FaultRates:
     def _faults_of(self, spec: FaultSpec) -> Iterator[tuple[str, float]]:
         """Yield the table's equivalents of a profile's fault, each with its probability."""
         kind, share = _IN_TABLE.get(spec.fault, spec.fault), spec.options.share or 1.0
-        for target in targets_of(spec, self._design):
+        for target in resolve_targets(spec, self._design):
             hosts = [name for name, host in self._design.hosts.items() if host.site == target]
             if len(hosts) > 1 and kind in ("down", "isolate"):
                 # The row of a site also stands for the loss of several of its hosts.

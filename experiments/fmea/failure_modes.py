@@ -11,7 +11,7 @@ from itertools import combinations
 from typing import Final, NamedTuple
 
 from sengu.experiments.simulation.trials.fault_script import FaultCommand, parse_fault
-from sengu.experiments.simulation.trials.trial import names_of, runs_on_ns
+from sengu.experiments.simulation.trials.trial import list_targets, runs_on_ns
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.kinds import FAULT_KINDS, POD_KINDS
 from sengu.models.assembly.faults.targets import TargetNames, TargetType
@@ -94,7 +94,7 @@ class FailureMode(NamedTuple):
 
 def possible_faults(design: DesignSpec, lasts_ns: int) -> tuple[FailureMode, ...]:
     """Return the single faults of a design; those that must be repaired last ``lasts_ns``."""
-    names = names_of(design)
+    names = list_targets(design)
     single = (
         _build_mode(kind, target, words, names, BEGINS_NS, lasts_ns)
         for kind, target, words in _single_faults(design, names)
@@ -136,7 +136,7 @@ def possible_pairs(design: DesignSpec, lasts_ns: int) -> tuple[FailureMode, ...]
     The second fault begins halfway through the first, once the design has reacted. Both are
     repaired together.
     """
-    names = names_of(design)
+    names = list_targets(design)
     half_ns = lasts_ns // 2
     # After the loss of the only site, nothing else can fail.
     singles = tuple(fault for fault in _single_faults(design, names) if (fault[1],) != design.sites)

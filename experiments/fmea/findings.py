@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.changes import MANY_WRITES
-from sengu.experiments.fmea.clauses import affected_hosts, describe_fault, effect_of
+from sengu.experiments.fmea.clauses import affected_hosts, describe_effect, describe_fault
 from sengu.experiments.fmea.evaluator import Regression, list_costs, summarise_costs
 from sengu.experiments.fmea.exposure import FaultRates
 from sengu.experiments.fmea.failure_modes import STOP_ALL
@@ -188,14 +188,14 @@ def describe_cause(outcome: FaultOutcome, harm: HarmKind) -> str:
     return HUNG_INSTANCE if is_hung else outcome.balanced.cause_of(harm)
 
 
-def finding_of(
+def build_finding(
     outcome: FaultOutcome, design: DesignSpec, harm: HarmKind | None = None
 ) -> Finding | None:
     """Return one fault or chain as a finding, by default of its worst harm; None if harmless."""
     harm = harm or next(iter(harms_of(outcome)), None)
     if harm is None:
         return None
-    when, effect = f"When {describe_fault(outcome, design)}", effect_of(outcome, harm)
+    when, effect = f"When {describe_fault(outcome, design)}", describe_effect(outcome, harm)
     return Finding(harm, when, effect, f"{describe_cause(outcome, harm)}.", outcome)
 
 
@@ -321,7 +321,7 @@ def _merge(
 ) -> Finding:
     """Return the finding of a group, named after its costliest fault."""
     first, *others = sorted(members, key=lambda member: -rates.annual_harm_s(member, group.harm))
-    finding = finding_of(first, table.design, group.harm)
+    finding = build_finding(first, table.design, group.harm)
     assert finding is not None
     if table.placement != INITIAL:
         store = f" of {table.placement.store}" * first.several_stores

@@ -13,9 +13,9 @@ from sengu.experiments.fmea.attribution import find_decisive_timer, verify_hints
 from sengu.experiments.fmea.candidates import affects, candidate_fixes, combine
 from sengu.experiments.fmea.changes import MANY_WRITES
 from sengu.experiments.fmea.clauses import (
+    describe_effect,
     describe_fault,
     describe_outage,
-    effect_of,
     hosts_of_masters,
 )
 from sengu.experiments.fmea.evaluator import (
@@ -335,15 +335,15 @@ def _describe_result(finding: Finding, after: FaultOutcome) -> str:
     outage = describe_outage(row, masterless=after.masterless)
     if finding.harm == "outage":
         is_lossier = worsened_harm(finding.outcome, after) == "lost writes"
-        return outage + f", but {effect_of(after, 'lost writes')}" * is_lossier
+        return outage + f", but {describe_effect(after, 'lost writes')}" * is_lossier
     fixed = [name for name in finding.outcome.two_masters_of if name not in after.two_masters_of]
     if finding.harm == "split brain" and fixed and after.two_masters_of:
         return f"{join_words(fixed)} has one master; the other stores need their own fix"
     if finding.harm == "split brain" and "split brain" in harms_of(after):
-        data = effect_of(after, "split brain")
+        data = describe_effect(after, "split brain")
     elif row.writes_lost:
         data = "there is one master only, " * (finding.harm == "split brain")
-        data += effect_of(after, "lost writes")
+        data += describe_effect(after, "lost writes")
     else:
         data = "there is one master only" if finding.harm == "split brain" else "no write is lost"
     return f"{data}, {'and' if row.worst.is_brief else 'but'} {outage}"

@@ -341,7 +341,7 @@ def _batches(
     """Yield the batches, ordered so that consecutive ones reuse the same worlds."""
     parts, by_part = DesignParts(design), defaultdict(list)
     for fault in faults:
-        part = parts.struck_by(fault)
+        part = parts.part_affected_by(fault)
         by_part[id(part)].append((part, fault))
     for group in by_part.values():
         for first in range(0, len(seeds), BATCH_SEEDS):

@@ -122,7 +122,7 @@ class DesignParts:
         self._peers = _peer_groups(design) if len(design.applications) > 1 else {}
         self._parts: dict[frozenset[str], DesignSpec] = {}
 
-    def struck_by(self, fault: FailureMode) -> DesignSpec:
+    def part_affected_by(self, fault: FailureMode) -> DesignSpec:
         """Return the design without the hosts that cannot notice a fault."""
         hosts: frozenset[str] = frozenset()
         for command in fault.script:
@@ -143,7 +143,7 @@ def _peer_groups(design: DesignSpec) -> dict[str, frozenset[str]]:
     if design.operator is not None or world.service.second != "good":
         return {}
     return {
-        host: frozenset(world.network.peers_of(host)) & design.hosts.keys()
+        host: frozenset(world.network.find_peers(host)) & design.hosts.keys()
         for host in design.hosts
         if host not in design.sites
     }

@@ -15,7 +15,7 @@ from sengu.experiments.fmea.wording import FaultRow, fault_row
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.wrapping import fill
 from sengu.experiments.spec.phrases import pluralise
-from sengu.models.script.code import available_files, option_for
+from sengu.models.script.code import available_files, format_script_args
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -79,10 +79,10 @@ def _wrap_item(text: str) -> str:
     )
 
 
-def design_words(word: str, settings: Iterable[str] = ()) -> list[str]:
+def design_arguments(word: str, settings: Iterable[str] = ()) -> list[str]:
     """Return the command-line arguments that select a design, its overrides and its scripts."""
     sets = (part for setting in settings for part in ("--set", setting))
-    return [word, *sets, *option_for(available_files())]
+    return [word, *sets, *format_script_args(available_files())]
 
 
 def command(outcome: FaultOutcome, design: Iterable[str], seed: int | None = None) -> str:

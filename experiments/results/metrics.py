@@ -159,7 +159,7 @@ def canonical_spelling(word: str, known: Collection[str]) -> str:
     return swapped if swapped in known else word
 
 
-def metric_of(word: str) -> Metric:
+def parse_metric(word: str) -> Metric:
     """Return the metric with this command-line name; raises ValueError if there is none."""
     metrics = {metric.word: metric for metric in ESTIMATED}
     word = canonical_spelling(word, metrics)

@@ -16,9 +16,9 @@ from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.wording import (
     CAUSES,
     METRICS,
+    choose_formatter,
     format_probability,
-    formatter_of,
-    without_unit,
+    strip_time_unit,
 )
 
 if TYPE_CHECKING:
@@ -33,7 +33,7 @@ _RATE_UNCERTAINTY_KEYS = ("unknown", "least_known", "range_told", "harm_by_cause
 def _cell(name: str, value: Interval | None) -> str:
     if name.startswith("p_"):
         return format_probability(value)
-    return number_cell(value, number=formatter_of(name))
+    return number_cell(value, number=choose_formatter(name))
 
 
 def render_summary(summaries: Sequence[DesignSummary]) -> Table:
@@ -120,7 +120,7 @@ def _table_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
         values = [summary.in_table(name) for summary in summaries]
         if all(value is None for value in values):
             continue
-        yield [without_unit(labelled.label_of(name)), *(_cell(name, value) for value in values)]
+        yield [strip_time_unit(labelled.label_of(name)), *(_cell(name, value) for value in values)]
         for store, store_values in by_store(summaries, name):
             yield [f"  of {store}", *(_cell(name, value) for value in store_values)]
     causes = list(dict.fromkeys(c for s in summaries for c in s.unserved_minutes_by_cause))

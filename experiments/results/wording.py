@@ -170,16 +170,16 @@ def metric_title(name: str) -> str:
 
 
 def metric_name(name: str) -> str:
-    """Return `metric_title` without its time unit, for values formatted by `formatter_of`."""
-    return without_unit(metric_title(name))
+    """Return `metric_title` without its time unit, for values formatted by `choose_formatter`."""
+    return strip_time_unit(metric_title(name))
 
 
-def without_unit(label: str) -> str:
+def strip_time_unit(label: str) -> str:
     """Remove the time unit: ``downtime, min/year`` becomes ``downtime a year``."""
     return re.sub(r", (min|s)$", "", re.sub(r", (min|s)/year$", " a year", label))
 
 
-def formatter_of(name: str) -> Formatter:
+def choose_formatter(name: str) -> Formatter:
     """Return the formatter for a summary metric, according to the unit in its name."""
     if name.startswith("p_") or name in ("availability", "uptime"):
         return format_percent

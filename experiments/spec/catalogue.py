@@ -151,11 +151,11 @@ def _load(kind: Kind, word: str, model: type[M], overrides: Sequence[str]) -> tu
     try:
         spec, _ = read_spec(document.root(), model, overrides, folder=document.folder)
     except SpecError as error:
-        raise (with_profile_prefix(error) if kind == "profile" else error) from None
+        raise (restore_profile_prefix(error) if kind == "profile" else error) from None
     return document.name, spec
 
 
-def with_profile_prefix(error: SpecError) -> SpecError:
+def restore_profile_prefix(error: SpecError) -> SpecError:
     """Restore the ``profile.`` prefix in an error about a profile override."""
     if not error.file.startswith("--set "):
         return error

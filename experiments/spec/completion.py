@@ -22,7 +22,7 @@ from sengu.experiments.spec.short_forms import expand_short_forms
 from sengu.experiments.spec.unchecked import BlockContext, called_applications
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.spec.base import StrictModel
-from sengu.models.base.spec.shapes import Shape, child_shape, is_table, known_keys, models_of
+from sengu.models.base.spec.shapes import Shape, child_shape, is_table, known_keys, spec_classes
 
 Path = tuple[str, ...]
 
@@ -96,7 +96,7 @@ def _fill_defaults(
         if is_table(shape):
             for name, child in value.items():
                 yield from descend(child, child_shape(shape, name), (*path, name))
-        elif models := models_of(shape):
+        elif models := spec_classes(shape):
             yield from fill(value, models[0], path)
 
     yield from fill(design, model, ())

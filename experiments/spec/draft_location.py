@@ -19,7 +19,7 @@ _NAME: Final = re.compile(rf"{DRAFT_NAME}(?:-(\d{{1,6}}))?\.yaml")
 _NOTE: Final = "# Directory of the configuration files: "
 
 
-def with_source_note(text: str, source: Path, destination: Path) -> str:
+def append_source_note(text: str, source: Path, destination: Path) -> str:
     """Append a comment with the path of the source directory, relative to the draft."""
     return f"{text}\n{_NOTE}{os.path.relpath(source.resolve(), destination.resolve())!r}\n"
 
@@ -44,7 +44,7 @@ def find_moved_draft(word: str) -> Path | None:
 def _is_made_from(draft: Path, source: Path) -> bool:
     try:
         is_own = not hasattr(os, "getuid") or draft.stat().st_uid == os.getuid()
-        note = with_source_note("", source, draft.parent)
+        note = append_source_note("", source, draft.parent)
         return is_own and draft.is_file() and note in draft.read_text("utf-8", "replace")
     except OSError:
         return False

@@ -10,7 +10,7 @@ from sengu.experiments.spec.nodes import ListNode, MappingNode, Node, ScalarNode
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.spec.positions import Place, describe_place, find_enclosing_block, path_text
 from sengu.models.base.spec.quantities import did_you_mean, format_value
-from sengu.models.base.spec.shapes import choices, known_keys, models_of
+from sengu.models.base.spec.shapes import choices, known_keys, spec_classes
 
 _MAPPING = "a mapping (key: value)"
 _EXPECTED = {
@@ -59,7 +59,7 @@ def describe_unknown_key(place: Place, key: str) -> str:
     """Return the message for an unknown key in the mapping at `place`."""
     known = known_keys(place.shape)
     hint = _suggest_synonym(place, key) or did_you_mean(key, known)
-    general = next((model.unknown_key_hint for model in models_of(place.shape)), "")
+    general = next((model.unknown_key_hint for model in spec_classes(place.shape)), "")
     if not hint and general:
         hint = f"; {general}"
     elif not hint and known:
@@ -70,7 +70,7 @@ def describe_unknown_key(place: Place, key: str) -> str:
 def _suggest_synonym(place: Place, key: str) -> str:
     """Return a hint if the key is another tool's name for an option; otherwise an empty string."""
     word = key.lower().replace("_", "-")
-    hint = next((model.other_names.get(word, "") for model in models_of(place.shape)), "")
+    hint = next((model.other_names.get(word, "") for model in spec_classes(place.shape)), "")
     if not hint:
         return ""
     return f"; {hint}" if " " in hint else f"; did you mean {format_value(hint)}?"
@@ -87,7 +87,7 @@ def describe_missing_keys(missing: Sequence[tuple[Place, str]]) -> str:
 
 def _example(place: Place, key: str) -> str:
     """Return the schema's example for a key, if it has one."""
-    for model in models_of(place.shape):
+    for model in spec_classes(place.shape):
         fields = (field for name, field in model.model_fields.items() if key in (field.alias, name))
         for examples in (field.examples for field in fields if field.examples):
             return f"{key}: {json.dumps(examples[0])}".replace('"', "")

@@ -22,7 +22,7 @@ from sengu.experiments.spec.resolved import distribution_to_mapping
 from sengu.experiments.spec.short_forms import HOST_LIST_TABLES
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import LETTERS, NAME_PATTERN
-from sengu.models.base.spec.shapes import Shape, child_shape, known_key, known_keys, models_of
+from sengu.models.base.spec.shapes import Shape, child_shape, known_key, known_keys, spec_classes
 
 _DIALECT = "https://json-schema.org/draft/2020-12/schema"
 
@@ -111,7 +111,7 @@ def describe_key(model: type[StrictModel], path: str) -> str:
     description = ""
     for written in path.split("."):
         key = known_key(written, shape)
-        for block in models_of(shape):
+        for block in spec_classes(shape):
             description = _read_field_docstrings(block).get(key.replace("-", "_"), description)
         shape = child_shape(shape, key)
     return description
@@ -155,9 +155,9 @@ def _collect_blocks(model: type[StrictModel]) -> dict[str, type[StrictModel]]:
     for key in known_keys((model,)):
         shape = child_shape((model,), key)
         for inner in (
-            *models_of(shape),
-            *models_of(child_shape(shape, "any")),
-            *models_of(child_shape(shape, 0)),
+            *spec_classes(shape),
+            *spec_classes(child_shape(shape, "any")),
+            *spec_classes(child_shape(shape, 0)),
         ):
             blocks |= _collect_blocks(inner)
     return blocks

@@ -39,7 +39,13 @@ from sengu.experiments.spec.yaml_document import parse_document
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.spec.base import FieldError, StrictModel
 from sengu.models.base.spec.quantities import file_key, format_value, nearest
-from sengu.models.base.spec.shapes import Shape, child_shape, coerce_literal, known_keys, with_unit
+from sengu.models.base.spec.shapes import (
+    Shape,
+    append_unit,
+    child_shape,
+    coerce_literal,
+    known_keys,
+)
 from sengu.sim.distributions import ConflictingKeysError
 
 M = TypeVar("M", bound=StrictModel)
@@ -140,7 +146,7 @@ def _coerce(node: Node, shape: Shape) -> Any:
             ]
         case MappingNode():
             return {
-                key: with_unit(key, _coerce(entry.node, child_shape(shape, key)), shape)
+                key: append_unit(key, _coerce(entry.node, child_shape(shape, key)), shape)
                 for key, entry in node.entries.items()
             }
 

@@ -35,7 +35,7 @@ from sengu.models.base.spec.shapes import (
     is_table,
     known_key,
     known_keys,
-    models_of,
+    spec_classes,
 )
 from sengu.sim.distributions import Distribution, compatible_keys, rename_distribution_key
 
@@ -128,7 +128,7 @@ def _replace_in_mapping(
     if child is None:
         # A missing group or table is created; a missing entry of a table is a mistyped name.
         shape = child_shape(place.shape, key)
-        if rest and (is_table(place.shape) or not (models_of(shape) or is_table(shape))):
+        if rest and (is_table(place.shape) or not (spec_classes(shape) or is_table(shape))):
             raise _unknown_key_error(place, key, [*node.entries, *known_keys(place.shape)], mark)
         if not rest and isinstance(value, ScalarNode) and _has_blocks(place):
             _reject_misplaced_key(place, key, mark)
@@ -168,7 +168,9 @@ def _drop_superseded(shape: Shape, entries: Mapping[str, Entry], key: str) -> Ma
             **named,
             **{parameter: entry for parameter, entry in entries.items() if parameter in remaining},
         }
-    superseded = {other for model in models_of(shape) for other in model.in_place_of.get(key, ())}
+    superseded = {
+        other for model in spec_classes(shape) for other in model.in_place_of.get(key, ())
+    }
     return {option: entry for option, entry in entries.items() if option not in superseded}
 
 
@@ -201,7 +203,7 @@ def _match_key(known: Mapping[str, object], parts: list[str]) -> tuple[str, list
 
 def _has_blocks(place: Place) -> bool:
     """Return whether the place is a table of blocks with user-defined names."""
-    return is_table(place.shape) and bool(models_of(child_shape(place.shape, "")))
+    return is_table(place.shape) and bool(spec_classes(child_shape(place.shape, "")))
 
 
 def _reject_misplaced_key(place: Place, key: str, mark: Mark) -> None:

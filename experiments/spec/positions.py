@@ -12,7 +12,7 @@ from sengu.experiments.spec.nodes import ListNode, MappingNode, Node, ScalarNode
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import file_key, format_value
-from sengu.models.base.spec.shapes import Shape, child_shape, is_table, models_of, narrow
+from sengu.models.base.spec.shapes import Shape, child_shape, is_table, narrow, spec_classes
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,7 +75,7 @@ def key_mark(place: Place, key: str) -> Mark:
 def find_enclosing_block(place: Place) -> Place:
     """Return the nearest mapping at or above `place` whose spec has a `kind`."""
     while place.parent is not None:
-        if isinstance(place.node, MappingNode) and any(m.kind for m in models_of(place.shape)):
+        if isinstance(place.node, MappingNode) and any(m.kind for m in spec_classes(place.shape)):
             return place
         place = place.parent
     return place
@@ -95,7 +95,7 @@ def path_text(place: Place, above: Place | None = None) -> str:
 
 def describe_place(place: Place) -> str:
     """Describe the mapping at `place` for an error: `sentinel 'foo'`, `disk of host 'a01'`."""
-    kinds = [model.kind for model in models_of(place.shape) if model.kind]
+    kinds = [model.kind for model in spec_classes(place.shape) if model.kind]
     if not kinds:
         return path_text(place)
     if name := _find_name(place):

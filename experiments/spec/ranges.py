@@ -22,7 +22,7 @@ from sengu.models.base.files.errors import Mark
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.host_ranges import expand_range, is_range
 from sengu.models.base.spec.quantities import format_value
-from sengu.models.base.spec.shapes import Shape, child_shape, is_list, is_table, models_of
+from sengu.models.base.spec.shapes import Shape, child_shape, is_list, is_table, spec_classes
 
 MAX_EXPANDED_VALUES: Final = 50_000
 """The maximum number of values that the ranges of one document may expand to."""
@@ -69,7 +69,7 @@ class _RangeExpander:
                     for expanded in self.item(item, child_shape(shape, index))
                 ]
                 return ListNode(tuple(items), node.mark)
-            case ScalarNode() if is_list(shape) or is_table(shape) or models_of(shape):
+            case ScalarNode() if is_list(shape) or is_table(shape) or spec_classes(shape):
                 expanded_items = [*self.item(node, ())]
                 return (
                     node if expanded_items == [node] else ListNode(tuple(expanded_items), node.mark)

@@ -21,7 +21,7 @@ from sengu.models.base.spec.shapes import (
     is_table,
     known_key,
     known_keys,
-    models_of,
+    spec_classes,
 )
 
 HOST_LIST_TABLES: Final = ("instances", "processes", "priority")
@@ -74,7 +74,7 @@ def _expand_entries(
 
 def _expand(node: Node, shape: Shape, path: tuple[str, ...], unnamed: Mapping[str, str]) -> Node:
     if isinstance(node, ScalarNode) and isinstance(node.value, str):
-        blocks = models_of(child_shape(shape, "any")) if is_table(shape) else ()
+        blocks = spec_classes(child_shape(shape, "any")) if is_table(shape) else ()
         if (
             is_list(shape)
             or path[-1] in HOST_LIST_TABLES
@@ -85,7 +85,7 @@ def _expand(node: Node, shape: Shape, path: tuple[str, ...], unnamed: Mapping[st
         if _is_unnamed(node, shape):
             node = _make_mapping([unnamed.get(path[-1], path[-1])], [node], node)
         node = _expand_table(node, shape, path)
-    elif models := models_of(shape):
+    elif models := spec_classes(shape):
         node = _expand_block(node, models[0].short_form)
     return _expand_entries(node, shape, path, unnamed) if isinstance(node, MappingNode) else node
 
@@ -95,7 +95,7 @@ def _is_unnamed(node: Node, shape: Shape) -> bool:
 
     For blocks that need only a name, such as hosts, a list is a list of names instead.
     """
-    for model in models_of(child_shape(shape, "any")):
+    for model in spec_classes(child_shape(shape, "any")):
         if not model.short_form or model.short_form[0] in REQUIRED.get(model, {}):
             return False
         match node:
@@ -113,7 +113,7 @@ def _is_unnamed(node: Node, shape: Shape) -> bool:
 
 def _expand_table(node: Node, shape: Shape, path: tuple[str, ...]) -> Node:
     """Expand a list of names or hosts to a table."""
-    blocks = models_of(child_shape(shape, "any"))
+    blocks = spec_classes(child_shape(shape, "any"))
     if path == ("hosts",) and isinstance(node, MappingNode):
         node = _invert_sites(node)
     if blocks and blocks[0].short_form is not None:

@@ -153,10 +153,10 @@ def pack_tables(tables: Tables) -> tuple[bytes, ...]:
     A year has about a hundred rows. As Python objects they take a hundred times the memory of their
     values, which matters in a study of ten thousand years.
     """
-    return tuple(as_stream(to_arrow(name, getattr(tables, name))) for name in TABLES)
+    return tuple(to_arrow_stream(to_arrow(name, getattr(tables, name))) for name in TABLES)
 
 
-def as_stream(table: Any) -> bytes:
+def to_arrow_stream(table: Any) -> bytes:
     """Return an Arrow table as a stream, compressed with LZ4."""
     import pyarrow as pa
 

@@ -13,7 +13,7 @@ from numpy.typing import NDArray
 from sengu.experiments.results.metrics import HARM, Metric
 from sengu.experiments.results.sample import Sample
 from sengu.experiments.results.statistics.decision import distance, distance_of_means
-from sengu.experiments.results.statistics.stopping import look_sizes
+from sengu.experiments.results.statistics.stopping import interim_sample_sizes
 from sengu.experiments.study.precision import STOPPABLE, PointMetric, Precision, Reach
 
 if TYPE_CHECKING:
@@ -69,7 +69,7 @@ class Decision:
     def looks(self, limit: int) -> Iterator[int]:
         """Yield the replication counts of the interim checks, ending with ``limit``."""
         # Each check can decide wrongly, so use few of them.
-        return look_sizes(min(self.first_look, limit), limit, growth=2.0)
+        return interim_sample_sizes(min(self.first_look, limit), limit, growth=2.0)
 
     def reaches(
         self, names: Sequence[tuple[str, str]], samples: Sequence[Sample]

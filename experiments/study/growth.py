@@ -14,10 +14,15 @@ from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.results.checksums import COMPLETE, digest
 from sengu.experiments.results.parquet import Rows, count_rows, read_row_ranges, read_rows
 from sengu.experiments.results.schema import TABLES
-from sengu.experiments.study.chunk_files import CHUNKS, ChunkFiles, PackedChunk, as_stream
+from sengu.experiments.study.chunk_files import CHUNKS, ChunkFiles, PackedChunk, to_arrow_stream
 from sengu.experiments.study.errors import StudyError, StudyRefused
 from sengu.experiments.study.plan import Chunk, Study
-from sengu.experiments.study.spec_json import SPEC, describe_changes, encode_document, study_from
+from sengu.experiments.study.spec_json import (
+    SPEC,
+    describe_changes,
+    encode_document,
+    study_from_document,
+)
 from sengu.experiments.study.storage import (
     count_failed_runs,
     read_document,
@@ -47,7 +52,7 @@ def plan_extension(directory: Path, years: int) -> tuple[Study, int]:
     Raises StudyRefused if this version of sengu does not reproduce the stored results.
     """
     require_complete(directory)
-    study = study_from({**read_document(directory), "years": years}, directory)
+    study = study_from_document({**read_document(directory), "years": years}, directory)
     require_code(directory, study)
     stored_runs = count_rows(directory, "runs")
     verify_complete_study(directory, study, study.runs - stored_runs)
@@ -115,5 +120,5 @@ def _stored_chunks(directory: Path, study: Study) -> Iterator[tuple[Chunk, Packe
                 rows = Rows(row_range.first + begin, end - begin)
                 tables[name] = read_rows(directory, name, columns, rows)
             events = sum(filter(None, tables["runs"]["kernel_events"].to_pylist()))
-            streams = tuple(map(as_stream, tables.values()))
+            streams = tuple(map(to_arrow_stream, tables.values()))
             yield Chunk(number, first, last), PackedChunk(streams, events * _CPU_S_PER_EVENT)

@@ -13,7 +13,7 @@ import math
 from collections.abc import Callable, Sequence
 from typing import Final
 
-from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, ESTIMATED, metric_of
+from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, ESTIMATED, parse_metric
 from sengu.experiments.study.estimators.importance_sampling.cycles import STREAM_SIZE, NotExact
 from sengu.experiments.study.estimators.importance_sampling.study import (
     IncidentOrder,
@@ -116,7 +116,7 @@ class IncidentLooks:
         self.done += incidents
         if self.done < self.planned and self._count_events() > self.budget:
             raise _OverBudget
-        left_s = self.pace.seconds_for(self.done, self.planned - self.done)
+        left_s = self.pace.estimate_seconds(self.done, self.planned - self.done)
         if left_s is not None:
             self.left(left_s)
 
@@ -147,7 +147,7 @@ class IncidentLooks:
         )
         order = IncidentOrder(
             *(point.design_name, point.design, point.profile_name, point.profile),
-            metric=metric_of(wanted.metric),
+            metric=parse_metric(wanted.metric),
             seed=self.study.seed,
             life_years=self.study.life_runs,
         )

@@ -37,7 +37,7 @@ class Terminated(KeyboardInterrupt):
 
 
 @contextmanager
-def terminations_raised() -> Iterator[None]:
+def raise_on_termination() -> Iterator[None]:
     """Raise Terminated on SIGTERM and SIGHUP in the block; only the main thread gets signals.
 
     An ignored signal stays ignored, so `nohup` keeps working.

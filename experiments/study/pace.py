@@ -17,7 +17,7 @@ class Pace:
         self._began_s = time.monotonic()
         self._marks = deque([(self._began_s, 0.0)])
 
-    def seconds_for(self, done: float, left: float) -> float | None:
+    def estimate_seconds(self, done: float, left: float) -> float | None:
         """Estimate the seconds for the remaining work, or return None if unknown.
 
         ``done`` and ``left`` are in any common unit, such as runs or CPU seconds.

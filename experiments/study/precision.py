@@ -19,7 +19,7 @@ from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.stopping import (
     FIRST_LOOK,
     allowed_half_width,
-    look_sizes,
+    interim_sample_sizes,
     relative_half_width,
 )
 
@@ -108,7 +108,7 @@ class Precision:
 
     def looks(self, limit: int) -> Iterator[int]:
         """Yield the replication counts of the interim checks, ending with ``limit``."""
-        return look_sizes(min(self.first_look, limit), limit)
+        return interim_sample_sizes(min(self.first_look, limit), limit)
 
     def reaches(
         self, names: Sequence[tuple[str, str]], samples: Sequence[Sample]

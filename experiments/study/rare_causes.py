@@ -19,12 +19,12 @@ from sengu.experiments.results.statistics.interval import INCIDENT, UNMET_CAUSES
 from sengu.experiments.results.statistics.unknown_rates import (
     RateUncertainty,
     UndersampledCause,
+    add_rate_uncertainty,
     has_uncertain_rate,
     least_known,
-    with_unknown_rates,
 )
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.simulation.world.faults import targets_of
+from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.experiments.study.serialization import from_json
 from sengu.models.assembly.design.design import DesignSpec
@@ -40,7 +40,7 @@ def with_ranges(summary: DesignSummary, unknown: RateUncertainty) -> DesignSumma
     """Return a summary with intervals that include the uncertainty of the failure rates."""
     mean, parts = summary.numbers[DOWNTIME.number], summary.unserved_minutes_by_cause
     interval = _downtime_range(summary, DOWNTIME.number, unknown)
-    by_years = with_unknown_rates(mean, parts, replace(unknown, rates={}))
+    by_years = add_rate_uncertainty(mean, parts, replace(unknown, rates={}))
     cause = least_known(parts, unknown) if _width(by_years) < _width(interval) / 2 else ""
     numbers = summary.numbers | {
         f"{name}_with_unknown_rates": _downtime_range(summary, name, unknown)
@@ -79,14 +79,14 @@ def _widen_for_undersampled(summary: DesignSummary, unknown: RateUncertainty) ->
 
 
 def _downtime_range(summary: DesignSummary, name: str, unknown: RateUncertainty) -> Interval:
-    interval = with_unknown_rates(summary.numbers[name], summary.by_cause(name), unknown)
+    interval = add_rate_uncertainty(summary.numbers[name], summary.by_cause(name), unknown)
     return replace(interval, high=min(interval.high or 0.0, MINUTES_PER_YEAR))
 
 
 def _add_harm_ranges(numbers: Numbers, by_cause: HarmByCause, unknown: RateUncertainty) -> Numbers:
     """Add the intervals for split brain and lost writes under uncertain rates."""
     return numbers | {
-        f"{name}_with_unknown_rates": with_unknown_rates(numbers[name], parts, unknown)
+        f"{name}_with_unknown_rates": add_rate_uncertainty(numbers[name], parts, unknown)
         for name, parts in by_cause.items()
         if numbers[name].estimate and numbers[name].high is not None
     }
@@ -195,7 +195,7 @@ def rare_causes(
     rare = []
     for cause, every_s in _find_undersampled_causes(profile, years):
         fault = profile.faults[cause]
-        if targets := targets_of(fault, design):
+        if targets := resolve_targets(fault, design):
             strikes = (1 if fault.together else len(targets)) * YEAR_S / every_s
             max_minutes = min(strikes * _mean_duration_s(fault, profile) / 60, MINUTES_PER_YEAR)
             rare.append(RareCause(cause, targets[0], every_s, max_minutes, strikes))

@@ -13,7 +13,7 @@ from itertools import islice
 from pathlib import Path
 from typing import Any, Final
 
-from sengu.experiments.simulation.world.faults import targets_of
+from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.decision import goal_from_json
 from sengu.experiments.study.errors import StudyRefused
@@ -143,7 +143,7 @@ def has_same_source(document: Document) -> bool:
     return document.get("source") == source_digest()
 
 
-def study_from(document: Document, directory: Path) -> Study:
+def study_from_document(document: Document, directory: Path) -> Study:
     """Build the study that a document describes; ``directory`` is used in error messages.
 
     Options that were added after it was stored get their defaults. Raises StudyRefused if the
@@ -202,12 +202,12 @@ def describe_changes(
     """Summarise how a stored study differs from ``study``, or return "" if it does not.
 
     The version, descriptive texts and faults that affect no design are ignored. Raises like
-    `study_from`.
+    `study_from_document`.
     """
     if may_have_fewer_years and document.get("years", math.inf) < study.replications:
         document = {**document, "years": study.replications}
     stored = _drop_descriptions(
-        _round_trip_document(_drop_idle_faults(study_from(document, directory)))
+        _round_trip_document(_drop_idle_faults(study_from_document(document, directory)))
     )
     return summarise_differences(
         stored, _drop_descriptions(_round_trip_document(_drop_idle_faults(study)))
@@ -224,7 +224,7 @@ def _drop_idle_faults(study: Study) -> Study:
         faults = {
             cause: fault
             for cause, fault in point.profile.faults.items()
-            if any(targets_of(fault, design) for design in designs[point.profile_name])
+            if any(resolve_targets(fault, design) for design in designs[point.profile_name])
         }
         return point.profile.model_copy(update={"faults": faults})
 

@@ -16,7 +16,7 @@ from dataclasses import asdict, dataclass
 from typing import Any, Final, NamedTuple
 
 from sengu.experiments.results.estimates import unserved_minutes
-from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, Metric, metric_of
+from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, Metric, parse_metric
 from sengu.experiments.results.sample import Sample, read_sample
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.chunk_files import ChunkFiles
@@ -114,7 +114,7 @@ class Stopping:
         """Return the metric for a name in the goal or in ``means``."""
         if word == DOWNTIME.word and self.downtime == CLASS_DOWN.column:
             return CLASS_DOWN
-        return CLASS_DOWN if word == CLASS_DOWN.column else metric_of(word)
+        return CLASS_DOWN if word == CLASS_DOWN.column else parse_metric(word)
 
     @property
     def decided(self) -> Metric | None:

@@ -32,7 +32,7 @@ from sengu.experiments.study.spec_json import (
     SPEC,
     encode_document,
     migrate,
-    study_from,
+    study_from_document,
     study_to_document,
 )
 from sengu.experiments.study.stopping import Stopping
@@ -136,7 +136,7 @@ def reopen(directory: Path) -> tuple[Study, ChunkFiles]:
         raise StudyRefused(
             f"{directory}: contains no unfinished study: there is no {CHUNKS}{finished}"
         )
-    study = study_from(document, directory)
+    study = study_from_document(document, directory)
     return study, ChunkFiles(directory, digest((directory / SPEC).read_bytes()))
 
 

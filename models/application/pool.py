@@ -227,7 +227,7 @@ class Pool(Entity):
 
     def _is_blocked_by(self, connection: Connection) -> bool:
         """Return whether the server is running but blocks the pool's requests."""
-        return connection.server.holds_writes
+        return connection.server.blocks_writes
 
     @property
     def reply_timeout_ns(self) -> int:
@@ -444,15 +444,13 @@ class Pool(Entity):
     def _next_attempt_at(self, previous: NextAttempt, outlook: NextAttempt, started_ns: int) -> int:
         """Return when the current attempt succeeds, or else when the next one starts, in ns."""
         now, retry_ns = self.kernel.now, self.spec.retry_interval
-        if previous.closed_since:
+        if previous.was_closed_by_proxy:
             return now + retry_ns
         takes_ns, resolution = previous.attempt.takes_ns, outlook.resolution
         relays = previous.resolution.relays
         if relays and relays == resolution.relays and outlook.attempt.takes_ns > takes_ns:
             # The server refused, then went silent: the proxy uses up its remaining retries.
-            takes_ns = min(
-                relays[0].wait_if_silenced_ns(now - started_ns), self.spec.connect_timeout
-            )
+            takes_ns = min(relays[0].silent_connect_ns(now - started_ns), self.spec.connect_timeout)
         times_out_ns = started_ns + takes_ns
         next_attempt_ns = started_ns + self.spec.next_attempt_ns(takes_ns)
         if outlook.attempt.takes_ns or not previous.resolution.has_same_destination(resolution):

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.application.connections.driver import ENDS_SILENCE, KERNEL, Driver
-from sengu.models.application.connections.drivers import DRIVERS, reader_of
+from sengu.models.application.connections.drivers import DRIVERS, find_driver_name
 from sengu.models.application.log_lines import APPLICATION_LOG
 from sengu.models.base.changes import (
     describe_location,
@@ -90,7 +90,7 @@ def _find_driver(design: DesignSpec, store: str, client: str | None) -> Driver |
     """
     is_redis = store in design.redis or store in design.redis_cluster
     kind = "postgresql" if store in design.postgresql else "redis" if is_redis else "mysql"
-    return DRIVERS.get(reader_of(kind, client) or "") if client else None
+    return DRIVERS.get(find_driver_name(kind, client) or "") if client else None
 
 
 def _timeout_option(driver: Driver | None) -> tuple[str, str]:

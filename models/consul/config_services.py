@@ -120,7 +120,7 @@ def _agent_host(draft: Draft, config: Config, configs: Sequence[Config]) -> str:
     """Return the host of a file, from its own options, its path, or the only agent in its
     directory.
     """
-    if host := draft.machine(next(own_aliases(config))) or draft.host_of_file(config):
+    if host := draft.machine(next(own_aliases(config))) or draft.find_host_for_file(config):
         return host
     directory = PurePath(config.name).parent
     neighbours = (other for other in configs if PurePath(other.name).parent == directory)

@@ -286,7 +286,7 @@ class Server(Entity):
         if since_ns >= 0:
             grid = self.election_timer.grid
             assert isinstance(grid, Paired)
-            self.term += grid.count_until(now) - grid.count_until(since_ns)
+            self.term += grid.count_ticks_until(now) - grid.count_ticks_until(since_ns)
             self.cannot_win_since_ns = now
 
     def _start_election(self) -> None:

@@ -46,7 +46,7 @@ def _register_store_checks(
     assert service.check is not None
     for server in store.servers.values():
         host = server.process.host.name
-        probe = partial(store.role_on, host)
+        probe = partial(store.get_role_on, host)
         cluster.register_check(host, name, service.tags, service.check, probe)
 
 

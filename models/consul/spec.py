@@ -309,7 +309,7 @@ class ConsulSpec(StrictModel):
             return self.gossip.suspicion_mult
         return 4 if _SUSPICION_MULT_4.applies_to(self.version) else 5
 
-    def dns_name_of(self, service: str) -> str:
+    def format_dns_name(self, service: str) -> str:
         """Return the DNS name of a service, under its first tag if it has one."""
         tags = self.services[service].tags[:1]
         return ".".join((*tags, service, "service", self.datacenter, "consul"))

@@ -228,7 +228,7 @@ class Member(Entity):
             return
         grid = self.timer.grid
         assert isinstance(grid, Paired)
-        failed = grid.count_until(now) - grid.count_until(since_ns)
+        failed = grid.count_ticks_until(now) - grid.count_ticks_until(since_ns)
         self.futile_since_ns = now
         if failed:
             self.role, self.known_leader = "candidate", None

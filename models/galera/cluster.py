@@ -23,7 +23,7 @@ from sengu.sim.distributions import Distribution, Uniform
 from sengu.sim.engine import Kernel
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, hidden, state
-from sengu.sim.tcp import resumes_at
+from sengu.sim.tcp import compute_resume_time
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
@@ -73,7 +73,7 @@ class Link(Entity):
             self.carries, self.stalls = False, True
             self.step.set(max(now, self.cut_ns + timeout_ns), self._close)
         elif now - self.cut_ns < timeout_ns:
-            self.step.set(resumes_at(now, self.cut_ns, None), self._resume)
+            self.step.set(compute_resume_time(now, self.cut_ns, None), self._resume)
         else:
             drawn_ns = _CONNECT_DELAY.sample_ns(self.kernel.stream(self.path, "connects"))
             self.step.set(now + drawn_ns, self._connect)

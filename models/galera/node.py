@@ -79,7 +79,7 @@ class GaleraNode(ConsensusData):
         return self._may_write and self.member.is_operational
 
     @property
-    def holds_writes(self) -> bool:
+    def blocks_writes(self) -> bool:
         """Whether writes block until an unresponsive node responds or is removed."""
         return self._may_write and not self.member.is_operational
 
@@ -121,7 +121,8 @@ class GaleraNode(ConsensusData):
             donor = self.store.donor(view) if self.store is not None else None
             was_serving = donor is not None and donor.synced and donor.synced_in != view.number
             ahead = donor is not None and (
-                was_serving or self.branches.has_extra_records(donor.head_now(), self.head_now())
+                was_serving
+                or self.branches.has_extra_records(donor.current_head(), self.current_head())
             )
             if ahead:
                 self.schedule_transition(

@@ -49,7 +49,7 @@ class GaleraRunbook(RunbookOf[GaleraStore]):
         if not nodes or any(view is not None and view.primary for view in views):
             return
         first = max(
-            nodes, key=lambda node: (len(node.member.reachable_members), node.head_now().offset)
+            nodes, key=lambda node: (len(node.member.reachable_members), node.current_head().offset)
         )
         host = first.process.host.name
         if first.listening:

@@ -105,7 +105,7 @@ class GaleraStore(BranchingStore[GaleraNode]):
         """
         nodes = [node for node in self._nodes_in_design_order() if node.address in view.members]
         synced = next((node for node in nodes if node.synced), None)
-        return synced or max(nodes, key=lambda node: node.head_now().offset, default=None)
+        return synced or max(nodes, key=lambda node: node.current_head().offset, default=None)
 
     def _make_source_finder(self, node: GaleraNode) -> Callable[[], GaleraNode | None]:
         def find() -> GaleraNode | None:

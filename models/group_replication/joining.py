@@ -169,7 +169,7 @@ class JoinProcedure(Entity):
         if donor is None:
             return
         self.reset()
-        if self.member.branches.has_extra_records(self.member.head_now(), donor.head_now()):
+        if self.member.branches.has_extra_records(self.member.current_head(), donor.current_head()):
             # "This member has more executed transactions than those present in the group."
             self.member.record("refused", reason="has transactions that the group lacks")
             self.member.enter_error_state()

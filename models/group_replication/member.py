@@ -123,7 +123,7 @@ class GroupMember(ConsensusData):
         )
 
     @property
-    def holds_writes(self) -> bool:
+    def blocks_writes(self) -> bool:
         """Whether writes block waiting for other members instead of failing."""
         return self.process.running and not (self.super_read_only or self.has_consensus)
 

@@ -67,7 +67,7 @@ class GroupRunbook(RunbookOf[GroupStore]):
             self._force_members(max(members, key=self.group.reached))
         elif servers:
             self._bootstrap(
-                max(servers, key=lambda server: (server.head_now().offset, server.address))
+                max(servers, key=lambda server: (server.current_head().offset, server.address))
             )
         self._rejoin_servers()
 
@@ -113,7 +113,7 @@ class GroupRunbook(RunbookOf[GroupStore]):
             return
         for address in self.misconfigured():
             server = self.store.servers[address]
-            if self.store.branches.has_extra_records(server.head_now(), donor.head_now()):
+            if self.store.branches.has_extra_records(server.current_head(), donor.current_head()):
                 source = f"'USER'@'{donor.process.host.name}':3306 IDENTIFIED BY 'PASSWORD'"
                 clone_command = f'{_cli(server)} -e "CLONE INSTANCE FROM {source}"'
                 others = [other for other in self.store.servers.values() if other is not server]

@@ -51,4 +51,6 @@ class GroupStore(BranchingStore[GroupMember]):
         """Record the writes that exist only on servers outside the group as lost."""
         primary = self.servers.get(self.group.agreed.primary, self.first_master)
         outside = (server for server in self.servers.values() if server.view is None)
-        self.branches.count_stranded((server.head_now() for server in outside), primary.head_now())
+        self.branches.count_stranded(
+            (server.current_head() for server in outside), primary.current_head()
+        )

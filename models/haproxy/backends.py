@@ -349,7 +349,7 @@ def detect_proxy(backend: Backend, deployment: Deployment) -> str:
         address for addresses in deployment.listening.values() for address in addresses
     )
     is_local = any(
-        server.address.is_host_of(address, deployment.machines)
+        server.address.has_same_host(address, deployment.machines)
         for address in database_addresses
         for server in backend.servers
     )
@@ -381,7 +381,7 @@ def detect_store(backend: Backend, apis: set[str], deployment: Deployment) -> st
         return "postgresql"
     for store, addresses in deployment.listening.items():
         if any(
-            server.address.may_be(address, deployment.machines)
+            server.address.may_match(address, deployment.machines)
             for server in servers
             for address in addresses
         ):

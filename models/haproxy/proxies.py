@@ -9,7 +9,7 @@ from sengu.models.application.call import BackendShare
 from sengu.models.application.spec import StoreUseSpec
 from sengu.models.base.hosts.ground import Infrastructure
 from sengu.models.base.network.connection import End, Port
-from sengu.models.base.network.resolution import Resolution, via_proxy
+from sengu.models.base.network.resolution import Resolution, make_proxy_resolver
 from sengu.models.base.stores.fronts import BuildContext
 from sengu.models.base.stores.store import Store
 from sengu.models.base.system import Lane
@@ -84,7 +84,7 @@ def store_resolver(
         servers = tuple(store.servers[line.address] for line in lines)
         return Resolution(servers, shares=section.shares, relays=lines, proxy=proxy)
 
-    return via_proxy(proxy, client, use.connect_timeout, resolve)
+    return make_proxy_resolver(proxy, client, use.connect_timeout, resolve)
 
 
 def backend_resolver(

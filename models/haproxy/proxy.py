@@ -62,7 +62,7 @@ class CheckedServer(Relay):
         """The number of times that ``shutdown-sessions`` has closed the server's connections."""
         return self.check.times_down if self.spec.on_marked_down else 0
 
-    def wait_if_silenced_ns(self, refused_ns: int) -> int:
+    def silent_connect_ns(self, refused_ns: int) -> int:
         """Return how long a connect takes if the server first refuses and then stops responding.
 
         ``refused_ns`` is the time for which the server refuses connections.

@@ -271,7 +271,7 @@ def leader_out_of_reach(deployment: Deployment) -> Iterator[Breach]:
             continue
         for members in deployment.groups_of(backend.store):
             matches = {
-                name: {member.is_place_of(server, machines) for server in servers}
+                name: {member.is_same_endpoint(server, machines) for server in servers}
                 for name, member in members.items()
             }
             for name, same in matches.items():

@@ -17,7 +17,7 @@ from sengu.models.base.spec.base import (
     StrictModel,
     SupervisorDelay,
 )
-from sengu.models.base.spec.blocks import Place, earlier_block_on, listed, require_server
+from sengu.models.base.spec.blocks import Place, find_earlier_block, listed, require_server
 from sengu.models.base.system import PlacedProgram
 from sengu.models.haproxy.system import HAPROXY
 from sengu.sim.clock import from_seconds
@@ -142,7 +142,7 @@ class HaproxySpec(StrictModel):
         """Raise FieldError unless each section routes to servers that support its check."""
         name, proxies = str(place[-1]), design.haproxy
         for index, host in enumerate(self.hosts):
-            other = earlier_block_on(
+            other = find_earlier_block(
                 host, index, name, {key: proxy.hosts for key, proxy in proxies.items()}
             )
             if other:

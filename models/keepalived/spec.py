@@ -19,7 +19,7 @@ from sengu.models.base.spec.base import (
     SupervisorDelay,
     YesNo,
 )
-from sengu.models.base.spec.blocks import Place, earlier_block_on, listed
+from sengu.models.base.spec.blocks import Place, find_earlier_block, listed
 from sengu.models.base.spec.remarks import warn_once
 from sengu.models.base.system import PlacedProgram
 from sengu.models.keepalived.system import KEEPALIVED
@@ -129,7 +129,7 @@ class VrrpInstanceSpec(StrictModel):
         """Raise FieldError unless the programs that its scripts check run on all of its hosts."""
         addresses = {name: spec.hosts for name, spec in design.keepalived.items()}
         for index, host in enumerate(self.hosts):
-            if other := earlier_block_on(host, index, str(place[-1]), addresses):
+            if other := find_earlier_block(host, index, str(place[-1]), addresses):
                 host_place: Place = (*place, "priority", host)
                 raise FieldError(host_place, f"'{host}' already runs the keepalived '{other}'")
         for script, script_spec in self.track_script.items():

@@ -149,7 +149,7 @@ def unknown_keys(section: Directive, known: str) -> tuple[str, ...]:
     )
 
 
-def labels_at(resource: Directive, *keys: str) -> dict[str, str]:
+def get_labels(resource: Directive, *keys: str) -> dict[str, str]:
     """Return the labels at a path of keys."""
     section = resource.at(*keys)
     return {label.words[0]: label.value for label in section.inside} if section is not None else {}

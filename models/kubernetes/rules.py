@@ -16,7 +16,7 @@ from sengu.models.kubernetes.config import (
     pod_sets,
     running_pods,
 )
-from sengu.models.kubernetes.pods import ZONE, PodSet, labels_at
+from sengu.models.kubernetes.pods import ZONE, PodSet, get_labels
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
@@ -220,10 +220,10 @@ def _iter_budgets(deployment: Deployment) -> Iterator[tuple[Directive, int]]:
     roots = [config.root for config in deployment.of(MANIFESTS)]
     counts = [(pod_set.labels, len(pod_set.pods)) for pod_set in sets if pod_set.labels]
     for entry in roots:
-        labels = labels_at(entry, "spec", "template", "metadata", "labels")
+        labels = get_labels(entry, "spec", "template", "metadata", "labels")
         counts.append((labels, read_int(entry.at("spec", "replicas"), 1)))
     for entry in manifests_of_kind(deployment, "PodDisruptionBudget"):
-        selector = labels_at(entry, "spec", "selector", "matchLabels").items()
+        selector = get_labels(entry, "spec", "selector", "matchLabels").items()
         selected = (count for labels, count in counts if selector and selector <= labels.items())
         yield entry.last("spec") or entry, sum(selected)
 

@@ -13,7 +13,7 @@ from typing import Final
 from sengu.models.etcd.cluster import EtcdCluster
 from sengu.sim.clock import from_seconds
 from sengu.sim.state import Entity, hidden, state
-from sengu.sim.tcp import connects_at
+from sengu.sim.tcp import compute_connect_time
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
@@ -107,7 +107,7 @@ class KubeProxy(Entity):
 
         dialled_ns = ping_ns + _PING_TIMEOUT_NS + next(backoffs_ns)
         syns_ns = tuple(syn_ns for syn_ns in self.api.network.syns_ns if syn_ns < _DIAL_TIMEOUT_NS)
-        return connects_at(now, dialled_ns, redial_ns, syns_ns)[0]
+        return compute_connect_time(now, dialled_ns, redial_ns, syns_ns)[0]
 
     def _backoffs_ns(self) -> Iterator[int]:
         """Yield a reflector's backoff delays: exponential, with up to 100 % jitter."""

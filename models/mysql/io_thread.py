@@ -22,7 +22,7 @@ from sengu.sim.alarm import Alarm
 from sengu.sim.grid import Grid, Regular, Stepped
 from sengu.sim.network import Route
 from sengu.sim.state import Entity, computed, hidden, state
-from sengu.sim.tcp import resumes_at, retransmissions_ns
+from sengu.sim.tcp import compute_resume_time, retransmissions_ns
 from sengu.sim.ticker import Ticker
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
@@ -277,7 +277,7 @@ class IoThread(Entity):
         if self.kernel.now - self.cut_at_ns > _LAST_TRY_NS:
             self.master_end_gone = True
         if self.running == "Yes" and not self.master_end_gone:
-            at_ns = resumes_at(self.kernel.now, self.cut_at_ns, None)
+            at_ns = compute_resume_time(self.kernel.now, self.cut_at_ns, None)
             self.resume_timer.set(at_ns, self._resume_tcp)
 
     def _resume_tcp(self) -> None:

@@ -34,7 +34,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         super().__init__(store, manager, clusters)
         self.consul = clusters.get("consul")
 
-    def for_version(self, command: str) -> str:
+    def translate_command(self, command: str) -> str:
         """Translate a statement into the syntax of the servers' version."""
         return command_for_version(command, self.store.spec.version)
 

@@ -116,7 +116,7 @@ class MySqlStore(StoreOf[MySqlServer]):
         """The number of acknowledged writes lost so far."""
         return self.group.acked_writes.lost
 
-    def writes_only_on(self, server: Server, others: Collection[Server]) -> float:
+    def count_exclusive_writes(self, server: Server, others: Collection[Server]) -> float:
         """Return the number of acknowledged writes that ``server`` has and the ``others`` lack."""
         other_servers = [self.servers[other.address] for other in others]
         return self.group.acked_writes.count_missing(self.servers[server.address], other_servers)

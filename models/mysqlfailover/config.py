@@ -77,7 +77,7 @@ def _add(draft: Draft) -> None:
     if not monitors or "mysql" not in draft.blocks:
         return
     command, group = monitors[0].root, draft.blocks["mysql"][STORE]
-    host = draft.host_of_file(monitors[0])
+    host = draft.find_host_for_file(monitors[0])
     members = draft.members([host], draft.label(monitors[0].name)) if host else None
     draft.add(Group("mysqlfailover", members or draft.members(["admin1"]), "monitor"))
     if paths := _unresolved_login_paths(draft.deployment, command):

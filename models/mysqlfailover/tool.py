@@ -110,7 +110,7 @@ class MysqlFailover(Entity):
         self.thread = Thread(f"{self.path}/thread", process, self._on_exit)
         self.loop = Loop(self)
         self._configure()
-        grid = self.cycle_now().grid(kernel.now)
+        grid = self.current_cycle().grid(kernel.now)
         self.ticker = Ticker(kernel, f"{self.path}/loop", grid, self._is_tick_needed, self._tick)
         self.errant_check = Ticker(
             kernel, f"{self.path}/pedantic", grid, self._should_check_errant, self._check_errant
@@ -205,14 +205,14 @@ class MysqlFailover(Entity):
 
     def can_skip_cycle(self) -> bool:
         """Return whether the ticks of a cycle that starts now can be skipped."""
-        return self.is_healthy() and self.cycle_now().can_be_skipped
+        return self.is_healthy() and self.current_cycle().can_be_skipped
 
     @property
     def probes_silent_slave(self) -> bool:
         """Whether each cycle probes a silent replica."""
         return self.cycle is not None and bool(self.cycle.probes_ns)
 
-    def cycle_now(self) -> Cycle:
+    def current_cycle(self) -> Cycle:
         """Return the current duration of each step of a cycle. Steps take longer on slow hosts."""
         times, own_factor = self.spec.query_times, self.process.host.slow_factor
         master_factor = own_factor * self.master.process.host.slow_factor
@@ -240,7 +240,7 @@ class MysqlFailover(Entity):
     def _is_tick_needed(self) -> bool:
         if self.busy or not self.process.running:
             return False
-        return not (self.is_healthy() and self.cycle == self.cycle_now())
+        return not (self.is_healthy() and self.cycle == self.current_cycle())
 
     def _tick(self) -> None:
         self._leave_grid(self.kernel.now)
@@ -283,7 +283,7 @@ class MysqlFailover(Entity):
     def enter_grid(self, began_ns: int) -> None:
         """Skip ticks from now on; the current healthy cycle started at ``began_ns``."""
         self.phase, self.busy = "calm", False
-        self.cycle, self.began_ns = self.cycle_now(), began_ns
+        self.cycle, self.began_ns = self.current_cycle(), began_ns
         grid = self._build_grid()
         self.ticker.regrid(grid)
         self.errant_check.regrid(Regular(began_ns + self.cycle.slaves_checked_ns, grid.period_ns))
@@ -313,7 +313,7 @@ class MysqlFailover(Entity):
         register(self, clear=self.command_line.force)
         self.errant_known = self.find_errant_replicas()
         if into_cycle_ns is None:
-            period_ns = self.cycle_now().period_ns
+            period_ns = self.current_cycle().period_ns
             into_cycle_ns = self.kernel.stream(self.path, "phase").between(0, period_ns)
         self.enter_grid(self.kernel.now - into_cycle_ns)
 

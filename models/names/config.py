@@ -124,7 +124,7 @@ def _place_clients(draft: Draft, connections: Sequence[Directive]) -> None:
     """Run the application on the hosts that hold these connections, if all hosts are known."""
     sources = {connection.mark.source for connection in connections}
     files = (config for config in draft.deployment.configs if config.name in sources)
-    hosts = {draft.host_of_file(config): draft.label(config.name) for config in files}
+    hosts = {draft.find_host_for_file(config): draft.label(config.name) for config in files}
     if not draft.client_hosts and all(hosts):
         draft.client_hosts = [draft.host(host, origin) for host, origin in hosts.items()]
 
@@ -240,7 +240,9 @@ def _template_hosts(draft: Draft) -> dict[str, Sourced]:
     if placed := draft.placed_hosts("consul-template"):
         return {"hosts": Sourced(placed, PLACED)}
     files = draft.deployment.of(CONSUL_TEMPLATE_FILES)
-    hosts = {as_name(draft.host_of_file(config)): draft.label(config.name) for config in files}
+    hosts = {
+        as_name(draft.find_host_for_file(config)): draft.label(config.name) for config in files
+    }
     if draft.client_hosts and {*draft.client_hosts} <= hosts.keys() <= draft.hosts.keys():
         return {"hosts": Sourced([*hosts], "; ".join(hosts.values()))}
     return {}

@@ -340,8 +340,8 @@ class PostgresqlServer(ReplicatedData):
     def _copy_data_from(self, primary: PostgresqlServer) -> None:
         if self.process.disk_full:
             return
-        old_head = self.head_now()
-        self.head, self.head_since_ns = primary.head_now(), self.kernel.now
+        old_head = self.current_head()
+        self.head, self.head_since_ns = primary.current_head(), self.kernel.now
         self.clean, self.own_timeline = False, primary.timeline
         self.receiver.refused_by = None
         self._discard(old_head)
@@ -358,7 +358,7 @@ class PostgresqlServer(ReplicatedData):
 
     def position(self) -> float:
         """Return the server's WAL position, in writes; for a standby, the received position."""
-        head = self.head_now()
+        head = self.current_head()
         return head.offset + head.padding
 
     def recoverable_head(self) -> Head:
@@ -372,7 +372,7 @@ class PostgresqlServer(ReplicatedData):
         1 before current recovery point" (``rescanLatestTimeLine`` in
         ``access/transam/xlogrecovery.c``).
         """
-        return self.branches.has_extra_records(self.head_now(), primary.head_now())
+        return self.branches.has_extra_records(self.current_head(), primary.current_head())
 
     def add_checkpoint(self) -> None:
         """Write a checkpoint record (``CreateCheckPoint`` in ``access/transam/xlog.c``)."""
@@ -410,7 +410,7 @@ class PostgresqlServer(ReplicatedData):
     def start_receiving(self) -> None:
         """Start tracking the primary's WAL position, minus the writes in flight."""
         assert self.primary is not None
-        self.head, self.head_since_ns = self.primary.head_now(), self.kernel.now
+        self.head, self.head_since_ns = self.primary.current_head(), self.kernel.now
         self.follows = True
 
     def stop_receiving(self) -> None:

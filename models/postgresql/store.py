@@ -101,4 +101,6 @@ class PostgresqlStore(BranchingStore[PostgresqlServer]):
             key=lambda server: (server.timeline, server.is_master, server.process.running),
         )
         diverged = (server for server in self.servers.values() if server.diverged(newest))
-        self.branches.count_stranded((server.head_now() for server in diverged), newest.head_now())
+        self.branches.count_stranded(
+            (server.current_head() for server in diverged), newest.current_head()
+        )

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.sim.alarm import Alarm
 from sengu.sim.state import Entity, computed, hidden, state
-from sengu.sim.tcp import resumes_at
+from sengu.sim.tcp import compute_resume_time
 from sengu.sim.watch import Watch
 
 if TYPE_CHECKING:
@@ -84,7 +84,7 @@ class WalSender(Entity):
 
     def _on_path_change(self, reached: bool) -> None:
         if reached:
-            self.answered.arm(resumes_at(self.kernel.now, self.cut_ns, None))
+            self.answered.arm(compute_resume_time(self.kernel.now, self.cut_ns, None))
         else:
             self.cut_ns = self.kernel.now
             self.answered.disarm()

@@ -75,10 +75,10 @@ class WalStream(Entity):
             return now + from_seconds(self._draw_uniform("write") / offered_per_s)
         if (
             self._draw_uniform("in-flight")
-            < primary.accepted_since_per_s(now) * self._commit_round_trip_s()
+            < primary.peak_accepted_per_s(now) * self._commit_round_trip_s()
         ):
             return now
-        if primary.accepted_since_per_s(now - _SNAPSHOT_NS):
+        if primary.peak_accepted_per_s(now - _SNAPSHOT_NS):
             return now + round(self._draw_uniform("snapshot") * _SNAPSHOT_NS)
         answered_ago_ns = (
             self._draw_uniform("reply") * self.receiver.server.spec.wal_receiver_status_interval
@@ -95,6 +95,6 @@ class WalStream(Entity):
         """Return when the standby next reports: one status interval after its last reply."""
         now, server = self.kernel.now, self.receiver.server
         interval_ns = server.spec.wal_receiver_status_interval
-        if server.primary is not None and server.primary.accepted_since_per_s(now):
+        if server.primary is not None and server.primary.peak_accepted_per_s(now):
             return now + interval_ns
         return now + round(self._draw_uniform("status") * interval_ns)

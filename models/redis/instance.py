@@ -76,7 +76,9 @@ class Instance(Entity):
         therefore ranks below any replica that has synchronised, however stale.
         """
         server = self.server
-        return server.history.replication_offset(server.head_now()) if server.has_offset else -1.0
+        return (
+            server.history.replication_offset(server.current_head()) if server.has_offset else -1.0
+        )
 
     def link_down_ns(self) -> int:
         """Return INFO's ``master_link_down_since_seconds`` in ns, or 0 if the link is up.

@@ -193,7 +193,7 @@ class Replication(Entity):
         if master is not None:
             self._disconnect("connecting")
             self.incarnation, self.resets_seen = master.process.incarnation, master.resets
-            self.server.head = master.head_now()
+            self.server.head = master.current_head()
             self.server.store_resync_dump()
             self.phase = "streaming"
             self.since_ns, self.was_linked = -1, True
@@ -230,8 +230,8 @@ class Replication(Entity):
         resyncs = RESYNCS_AFTER_FAILOVER.applies_to(self.server.spec.version)
         if not resyncs and self.server.head.branch != master.head.branch:
             return False
-        own_head = self.server.head_now()
-        shares_history = self.server.history.allows_partial_resync(master.head_now(), own_head)
+        own_head = self.server.current_head()
+        shares_history = self.server.history.allows_partial_resync(master.current_head(), own_head)
         return shares_history and master.backlog_covers(own_head, self.server.in_sync_ns)
 
     @property
@@ -270,7 +270,7 @@ class Replication(Entity):
         if master is None or not arrives:
             self._disconnect("connecting")
             return
-        self.server.discard(master.head_now())
+        self.server.discard(master.current_head())
         self.server.store_resync_dump()
         self._start_streaming("full-resync")
 
@@ -387,11 +387,11 @@ class Replication(Entity):
 
     def _writes_per_s(self) -> float:
         master = self.server.master
-        return 0.0 if master is None else master.accepted_since_per_s(self.kernel.now)
+        return 0.0 if master is None else master.peak_accepted_per_s(self.kernel.now)
 
     def _missing_writes(self) -> float:
         master = self.server.master or self.server
-        return max(0.0, master.head_now().offset - self.server.recoverable_head().offset)
+        return max(0.0, master.current_head().offset - self.server.recoverable_head().offset)
 
     def _next_ack_ns(self) -> int:
         return self.cron.grid.first_tick_after(self.kernel.now)

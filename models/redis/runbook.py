@@ -72,7 +72,7 @@ class RedisRunbook(RunbookOf[RedisStore]):
             self.store.first_master.spec.version
         )
 
-    def for_version(self, command: str) -> str:
+    def translate_command(self, command: str) -> str:
         """Translate a command into the syntax of the servers' version."""
         return command_for_version(command, self.store.first_master.spec.version)
 

@@ -182,7 +182,7 @@ class RedisServer(ReplicatedData):
         if self.follows or self.is_master:
             self.in_sync_ns = self.kernel.now
         if self.follows:
-            self.head, self.head_since_ns = self.head_now(), self.kernel.now
+            self.head, self.head_since_ns = self.current_head(), self.kernel.now
             self.follows = False
         else:
             self.snapshot_position()
@@ -190,7 +190,7 @@ class RedisServer(ReplicatedData):
     def receive_in_flight(self) -> None:
         """Stop following a master that has gone silent, after receiving the writes in flight."""
         if self.follows:
-            received = self.head_now()
+            received = self.current_head()
             self.head = Head(received.branch, received.offset + self.in_flight())
             self.head_since_ns = self.in_sync_ns = self.kernel.now
             self.follows = False
@@ -198,12 +198,12 @@ class RedisServer(ReplicatedData):
     def follow(self) -> None:
         """Follow the master's position from now on, minus the writes in flight."""
         assert self.master is not None
-        self.head, self.head_since_ns = self.master.head_now(), self.kernel.now
+        self.head, self.head_since_ns = self.master.current_head(), self.kernel.now
         self.follows = True
 
     def discard(self, new_head: Head) -> None:
         """Replace the data set with ``new_head``. Writes that no other server has are lost."""
-        own_head = self.head_now()
+        own_head = self.current_head()
         self.follows = False
         self.head, self.head_since_ns = new_head, self.kernel.now
         others = [other.recoverable_head() for other in self.group if other is not self]
@@ -227,7 +227,7 @@ class RedisServer(ReplicatedData):
 
     def backlog_covers(self, own_head: Head, since_ns: int) -> bool:
         """Return whether its backlog still covers everything after a replica's position."""
-        writes = self.head_now().offset - own_head.offset
+        writes = self.current_head().offset - own_head.offset
         elapsed_s = to_seconds(self.kernel.now - since_ns)
         size = self.spec.dataset.write_size
         behind_bytes = bytes_since(writes, size, elapsed_s, self.hellos_per_s)
@@ -239,7 +239,7 @@ class RedisServer(ReplicatedData):
         The dump is kept even with ``save ""`` (``readSyncBulkPayload``; ``rdb-del-sync-files``
         defaults to no).
         """
-        own_head = self.head_now()
+        own_head = self.current_head()
         self.backlog_from = own_head.offset
         if not self.spec.appendonly:
             self.saved_head, self.saved_at_ns = own_head, self.kernel.now

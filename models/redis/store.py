@@ -93,7 +93,7 @@ class RedisStore(BranchingStore[RedisServer]):
         server = self.servers[address]
         return server.process.alive and server.saved_role == "master"
 
-    def role_on(self, host: str) -> Role:
+    def get_role_on(self, host: str) -> Role:
         """Return the result of ``redis-cli info | grep role`` on a host."""
         server = self.on_hosts[host]
         if not server.process.alive:

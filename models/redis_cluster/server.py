@@ -109,5 +109,5 @@ class Shard(RedisStore):
         """Return this shard's spec from the design."""
         blocks = ground.design.redis_cluster.items()
         return next(
-            group[name] for cluster, spec in blocks if name in (group := spec.in_shards(cluster))
+            group[name] for cluster, spec in blocks if name in (group := spec.shard_specs(cluster))
         )

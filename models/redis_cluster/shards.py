@@ -161,7 +161,7 @@ def start_clusters(
 ) -> Iterator[ShardManager]:
     """Start the bus of each cluster, and yield it as the manager of each of its shards."""
     for name, spec in sorted(ground.design.redis_cluster.items()):
-        shards = {shard: stores[shard] for shard in spec.in_shards(name)}
+        shards = {shard: stores[shard] for shard in spec.shard_specs(name)}
         bus = Bus(ground.kernel, name, spec, shards, ground.network)
         yield from (ShardManager(ground, store, bus) for store in shards.values())
 

@@ -86,7 +86,7 @@ class RedisClusterSpec(RedisSpec):
     """
     restart: SupervisorDelay = None
 
-    def in_shards(self, name: str) -> dict[str, ShardGroupSpec]:
+    def shard_specs(self, name: str) -> dict[str, ShardGroupSpec]:
         """Return the spec of each shard as a data store, by name."""
         options = {key: getattr(self, key) for key in RedisSpec.model_fields}
         options["restart"] = self.restart
@@ -97,7 +97,7 @@ class RedisClusterSpec(RedisSpec):
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
         """Yield each of its processes with the host that runs it."""
-        for number, (shard, group) in enumerate(self.in_shards(name).items()):
+        for number, (shard, group) in enumerate(self.shard_specs(name).items()):
             for place, program in enumerate(group.programs(shard, hosts)):
                 yield program._replace(place=("shards", number, place))
 

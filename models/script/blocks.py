@@ -11,7 +11,7 @@ from pydantic import AfterValidator, Field
 from sengu.models.base.spec.base import FieldError, Name, StrictModel, SupervisorDelay
 from sengu.models.base.spec.blocks import Place, listed
 from sengu.models.base.system import PlacedProgram
-from sengu.models.script.code import find_code, option_for
+from sengu.models.script.code import find_code, format_script_args
 from sengu.models.script.spec import ScriptSpec
 from sengu.models.script.system import SCRIPT
 
@@ -71,8 +71,8 @@ def _attach_code(scripts: dict[str, ScriptOnHostsSpec]) -> dict[str, ScriptOnHos
 Scripts = Annotated[dict[Name, ScriptOnHostsSpec], AfterValidator(_attach_code)]
 
 
-def option_for_scripts(designs: Iterable[DesignSpec]) -> str:
+def format_script_options(designs: Iterable[DesignSpec]) -> str:
     """Return the ``--script`` options for these designs, with a leading space if any."""
     codes = (script.code for design in designs for script in design.scripts.values())
-    arguments = option_for(code.file for code in codes if code is not None and code.file)
+    arguments = format_script_args(code.file for code in codes if code is not None and code.file)
     return f" {join(arguments)}" if arguments else ""

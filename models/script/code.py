@@ -126,20 +126,20 @@ def available_files() -> tuple[str, ...]:
     return tuple(code.file for code in _AVAILABLE.get())
 
 
-def option_for(files: Iterable[str]) -> list[str]:
+def format_script_args(files: Iterable[str]) -> list[str]:
     """Return the ``--script`` arguments for these files, skipping code that has no file."""
     paths = (file for file in dict.fromkeys(files) if not file.startswith("<"))
     return [argument for file in paths for argument in ("--script", file)]
 
 
-def function_of(script: str) -> str:
+def to_function_name(script: str) -> str:
     """Return the function name for a script: ``move_address`` for ``move-address``."""
     return script.replace("-", "_").replace(".", "_")
 
 
 def find_code(script: str) -> Code | None:
     """Return the available code that defines a script's function, or None."""
-    function = function_of(script)
+    function = to_function_name(script)
     match = next((code for code in _AVAILABLE.get() if function in code.functions), None)
     if match is not None:
         _USED.add(match.digest)
@@ -177,7 +177,7 @@ def unused_code_warnings(codes: Sequence[Code]) -> Iterator[str]:
 
 def missing_code_error(script: str, code: Code | None) -> str:
     """Return an error message, with a remedy, for a script whose code is unavailable."""
-    function, available = function_of(script), _AVAILABLE.get()
+    function, available = to_function_name(script), _AVAILABLE.get()
     other = find_code(script)
     if code is not None and other is not None:
         return f"ran with different code from that in {other.file}: {code.digest[:19]}..."

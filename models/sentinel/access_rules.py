@@ -188,7 +188,7 @@ def sentinels_disagree(deployment: Deployment) -> Iterator[Breach]:
         for monitor in config.root.each("sentinel", "monitor"):
             first = monitors.setdefault(" ".join(monitor.words[2:3]), monitor)
             address, first_address = (":".join(line.words[3:5]) for line in (monitor, first))
-            if address_of(address).is_place_of(address_of(first_address), machines) is False:
+            if address_of(address).is_same_endpoint(address_of(first_address), machines) is False:
                 values = (
                     f"{monitor.words[2]}: {address} here, {first_address} in {first.mark.source}"
                 )

@@ -73,7 +73,7 @@ class Failover(Entity):
     # Starting --------------------------------------------------------------------------------
 
     @property
-    def start_due(self) -> bool:
+    def is_start_due(self) -> bool:
         """Whether an attempt would start at the next tick."""
         return self.sentinel.odown and self.stage == "none" and self.next_attempt.due
 

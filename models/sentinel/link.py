@@ -48,7 +48,7 @@ from sengu.sim.grid import Grid, Ticks
 from sengu.sim.network import Route
 from sengu.sim.packet_loss import FIRST_WAIT_S, TCP_TIMEOUT_S, LossyConnection, silence_s
 from sengu.sim.state import Entity, computed, hidden, state
-from sengu.sim.tcp import TCP_TIMEOUT_NS, connects_at, resumes_at
+from sengu.sim.tcp import TCP_TIMEOUT_NS, compute_connect_time, compute_resume_time
 from sengu.sim.ticker import Ticker
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
@@ -418,11 +418,13 @@ class TcpConnection(Entity):
         opened_ns = self.opened(self.cut_ns)
         if opened_ns is None or opened_ns > now:
             self.fresh = False
-            return resumes_at(now, self.waiting_since(self.cut_ns), opened_ns)
+            return compute_resume_time(now, self.waiting_since(self.cut_ns), opened_ns)
         # A long outage spans many attempts. Skip all but the last few.
         skipped = (now - opened_ns) // REOPENED_EVERY_NS - 3
         opened_ns += max(0, skipped) * REOPENED_EVERY_NS
-        try_ns, begun_ns = connects_at(now, opened_ns, self._next_attempt_ns, self.route.syns_ns)
+        try_ns, begun_ns = compute_connect_time(
+            now, opened_ns, self._next_attempt_ns, self.route.syns_ns
+        )
         # If no hello has become due since it was opened, none is queued.
         self.fresh = try_ns - begun_ns < HELLO_NS
         return try_ns

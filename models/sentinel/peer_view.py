@@ -59,7 +59,7 @@ class PeerView(Entity):
             f"{path}/ask",
             self._build_grid(sentinel.ticks),
             self._is_request_due,
-            self.send_ask,
+            self.send_down_query,
         )
         self.polling_changes = Watch(
             kernel,
@@ -126,16 +126,16 @@ class PeerView(Entity):
     def repeat_request(self) -> None:
         """Repeat an unanswered request, unless it was sent at this tick."""
         if self.is_unanswered and self.sent_ns < self.kernel.now:
-            self.send_ask()
+            self.send_down_query()
 
     def ask_now(self) -> None:
         """Query the peer at this tick, and then one second after each reply."""
         self._restart_request_period()
         # A silent connection has been closed by now, and the new one is not established.
         if self.link.connected and self.link.tcp.carries:
-            self.send_ask()
+            self.send_down_query()
 
-    def send_ask(self) -> None:
+    def send_down_query(self) -> None:
         """Send is-master-down-by-addr. During a failover, it also requests a vote."""
         self.awaiting_reply, self.sent_ns = True, self.kernel.now
         sender, peer = self.sentinel, self.peer

@@ -145,11 +145,11 @@ class Sentinel(Entity):
     # The timer -------------------------------------------------------------------------------
 
     def _is_tick_due(self) -> bool:
-        due = self.tilt_timeout.due if self.tilt else self._work_due
+        due = self.tilt_timeout.due if self.tilt else self._is_work_due
         return due and self.process.running
 
     @property
-    def _work_due(self) -> bool:
+    def _is_work_due(self) -> bool:
         for view in self.views:
             if view.sdown_would_change:
                 return True
@@ -158,7 +158,7 @@ class Sentinel(Entity):
                 return True
         if self.meets_odown_condition != self.odown:
             return True
-        return self.failover.start_due or self.failover.is_step_due
+        return self.failover.is_start_due or self.failover.is_step_due
 
     def _tick(self) -> None:
         """Run one tick of ``sentinelTimer``: first the master, then replicas, then peers."""
@@ -173,7 +173,7 @@ class Sentinel(Entity):
         should_ask |= self._check_sdown(self.master_view)
         should_ask &= self.master_sdown
         self._check_odown()
-        if self.failover.start_due:
+        if self.failover.is_start_due:
             self.failover.start()
             should_ask = True
         self.failover.step()

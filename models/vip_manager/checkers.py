@@ -31,7 +31,7 @@ from sengu.sim.alarm import Alarm
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.streams import Stream
-from sengu.sim.tcp import TCP_TIMEOUT_NS, resumes_at
+from sengu.sim.tcp import TCP_TIMEOUT_NS, compute_resume_time
 from sengu.sim.watch import Watch
 
 if TYPE_CHECKING:
@@ -157,7 +157,7 @@ class EtcdPoller(Entity):
             return
         blocking = [member for member in self.members if member.process.host.name in silent]
         if not blocking:
-            self.unblock.arm(resumes_at(now, min(self.blocked_since_ns, now), None))
+            self.unblock.arm(compute_resume_time(now, min(self.blocked_since_ns, now), None))
         elif all(member.answers and member.process.host.running for member in blocking):
             self.unblock.disarm()  # A frozen member's kernel still ACKs, so TCP never gives up.
         else:

@@ -17,7 +17,7 @@ from statistics import median
 from tempfile import TemporaryDirectory
 from typing import Final, NamedTuple
 
-from sengu.experiments.results.metrics import metric_of
+from sengu.experiments.results.metrics import parse_metric
 from sengu.experiments.results.parquet import read_columns
 from sengu.experiments.results.statistics.decision import distance
 from sengu.experiments.study.decision import DEFAULT_MARGIN
@@ -83,7 +83,7 @@ def _time_released(
     spent_s, _ = measure_cpu(
         [sys.executable, "-c", program, *arguments, "--workers", "1"], directory
     )
-    columns = [metric_of(metric).column for metric in METRICS]
+    columns = [parse_metric(metric).column for metric in METRICS]
     runs = read_columns(out, "runs", ["design", *columns])
     needed = {}
     for metric, column in zip(METRICS, columns, strict=True):

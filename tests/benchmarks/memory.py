@@ -20,7 +20,7 @@ from typing import Any, Final
 
 from sengu.experiments.results.parquet import to_arrow
 from sengu.experiments.results.schema import TABLES
-from sengu.experiments.study.chunk_files import PackedChunk, as_stream
+from sengu.experiments.study.chunk_files import PackedChunk, to_arrow_stream
 from sengu.experiments.study.chunk_work import chunk_tables, run_chunk
 from sengu.experiments.study.execution import Execution, resume_study
 from sengu.experiments.study.plan import Chunk, Study, StudyPoint
@@ -78,7 +78,7 @@ def build_study(directory: Path, runs: int) -> None:
     for first in range(0, runs, CHUNK_RUNS):
         last = min(first + CHUNK_RUNS, runs) - 1
         rows = {name: repeat_runs(table, first, last) for name, table in template.items()}
-        streams = tuple(as_stream(rows[name]) for name in TABLES)
+        streams = tuple(to_arrow_stream(rows[name]) for name in TABLES)
         files.add(Chunk(0, first, last), PackedChunk(streams, 1.0))
 
 

@@ -19,7 +19,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from sengu.experiments.simulation.trials.fault_script import parse_fault
-from sengu.experiments.simulation.trials.trial import TrialConfig, names_of, run_trial
+from sengu.experiments.simulation.trials.trial import TrialConfig, list_targets, run_trial
 from sengu.experiments.spec.load import parse_spec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import NS_PER_S
@@ -57,7 +57,7 @@ def measured(kind: str, hosts: int) -> tuple[float, float, int]:
     """Return the CPU seconds to build the world, the peak memory in MB, and a fault's events."""
     design = parse_spec(make_design_text(kind, hosts), "size.yaml", DesignSpec)
     started_s = time.process_time()
-    names = names_of(design)
+    names = list_targets(design)
     build_s = time.process_time() - started_s
     memory_mb = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024
     events = [

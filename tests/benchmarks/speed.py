@@ -30,7 +30,7 @@ from sengu.experiments.simulation.recording.garbage import (
 )
 from sengu.experiments.simulation.recording.recorder import Recorder
 from sengu.experiments.simulation.world.building import build_world
-from sengu.experiments.simulation.world.faults import targets_of
+from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.study.chunk_files import pack_tables
 from sengu.experiments.study.chunk_work import chunk_tables, run_chunk
 from sengu.sim.clock import YEAR_NS, from_seconds
@@ -229,7 +229,7 @@ def time_drawing(order: RunOrder) -> tuple[float, int]:
     if people is not None:
         crew = Crew(kernel, "crew", people.crew, people.acknowledge, people.fix, trace)
     for cause, spec in order.profile.faults.items():
-        for target in targets_of(spec, order.design):
+        for target in resolve_targets(spec, order.design):
             effects = [(target, Effect(lambda: None, lambda: None))]
             path, repairer = source_path(cause, target), crew if spec.repaired_by else None
             if spec.every is None:

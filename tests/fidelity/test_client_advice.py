@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from sengu.models.application.clients import CLIENTS
-from sengu.models.application.connections.drivers import DRIVERS, reader_of
+from sengu.models.application.connections.drivers import DRIVERS, find_driver_name
 from tests.validation.real_programs.client_advice import (
     CASES,
     ONE_ADDRESS,
@@ -46,7 +46,7 @@ def test_the_advice_improves_recovery(key: str) -> None:
         (url, client)
         for url in ("postgresql://", "mysql://", "redis://")
         for client in CLIENTS
-        if reader_of(url, client)
+        if find_driver_name(url, client)
     ],
 )
 def test_each_client_has_its_own_trial(url: str, client: str) -> None:

@@ -94,7 +94,7 @@ def _measure_dns_answers(replication: int) -> Counter[tuple[str, ...]]:
     def attach(new_trial: Trial) -> None:
         consul, designed = new_trial.world.consul, new_trial.config.design.consul
         assert consul is not None and designed is not None
-        name = designed.dns_name_of("foo-redis")
+        name = designed.format_dns_name("foo-redis")
         meter = StateMeter(
             new_trial.world.kernel,
             "test/answers",

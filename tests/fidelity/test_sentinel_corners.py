@@ -42,7 +42,7 @@ def test_a_ring_of_replicas_keeps_its_data() -> None:
     second.replicaof(first)
     finished.world.kernel.run_until(finished.world.kernel.now + 10 * NS_PER_S)
     assert {first.role, second.role} == {"slave"}
-    assert first.head_now().offset == pytest.approx(second.head_now().offset)
+    assert first.current_head().offset == pytest.approx(second.current_head().offset)
     assert not first.follows and not second.follows
 
 
@@ -57,7 +57,7 @@ def test_a_ring_of_three_keeps_replicating() -> None:
     first.replicaof(third)
     kernel.run_until(kernel.now + 10 * NS_PER_S)
     assert {server.role for server in (first, second, third)} == {"slave"}
-    assert all(server.head_now().offset >= 0 for server in (first, second, third))
+    assert all(server.current_head().offset >= 0 for server in (first, second, third))
 
 
 def test_a_returned_master_that_was_not_converted_is_not_chosen() -> None:

@@ -71,14 +71,14 @@ def test_a_sentinel_queries_its_peers_at_every_tick_until_they_reply(
     of each other at the same time.
     """
     asks: list[float] = []
-    send_ask = PeerView.send_ask
+    send_down_query = PeerView.send_down_query
 
     def record_query(peer: PeerView) -> None:
         if peer.sentinel.name == "s1@a":
             asks.append(peer.kernel.now / NS_PER_S)
-        send_ask(peer)
+        send_down_query(peer)
 
-    monkeypatch.setattr(PeerView, "send_ask", record_query)
+    monkeypatch.setattr(PeerView, "send_down_query", record_query)
     sets = ("network.within-site=40ms", "sentinel.foo.quorum=3")
     repeated, followed_up = 0, 0
     for replication in range(12):

@@ -13,11 +13,11 @@ from sengu.sim.streams import Streams
 from tests.support.parameters import slow_unless
 from tests.support.shipped_specs import profile_of
 from tests.validation.consistency.engines import (
-    Hastened,
+    Accelerated,
     compare_engines,
     describe_first_difference,
+    make_stressed_run,
     stress,
-    stressed_order,
 )
 
 # These combine the systems of the other designs, and differ from each other in one detail.
@@ -30,7 +30,7 @@ STORMS = slow_unless(lambda design: design not in (*WHOLE, *MOVED), shipped("des
 @pytest.mark.parametrize("design", STORMS)
 def test_engines_agree_in_a_storm(design: str) -> None:
     """If this fails, a guard would read unobservable state, making every study wrong."""
-    config = stressed_order(design, "cloud-2015", 0, factor=8000, horizon_s=1200.0)
+    config = make_stressed_run(design, "cloud-2015", 0, factor=8000, horizon_s=1200.0)
     comparison = compare_engines(config)
     assert comparison.difference is None, comparison.difference
     assert comparison.faults > 3
@@ -42,7 +42,7 @@ def test_engines_agree_where_faults_seldom_overlap(design: str) -> None:
     """If this fails, the fast engine would skip a relevant tick during recovery from a single
     fault.
     """
-    config = stressed_order(design, "cloud-2015", 7, factor=500, horizon_s=3600.0)
+    config = make_stressed_run(design, "cloud-2015", 7, factor=500, horizon_s=3600.0)
     comparison = compare_engines(config)
     assert comparison.difference is None, comparison.difference
     assert comparison.faults > 0
@@ -55,7 +55,7 @@ def test_engines_agree_where_replicas_follow_replicas() -> None:
     """
     sets = ["hosts.a03={site: east, boot: 2min}", "redis.foo.replicas=[a02, a03]"]
     _, design = load_design("deck-redis", sets)
-    config = stressed_order("deck-redis", "cloud-2015", 3, factor=2000, horizon_s=1500.0)
+    config = make_stressed_run("deck-redis", "cloud-2015", 3, factor=2000, horizon_s=1500.0)
     comparison = compare_engines(replace(config, design=design))
     assert comparison.difference is None, comparison.difference
     assert comparison.faults > 3
@@ -81,7 +81,7 @@ def test_an_accelerated_distribution_is_scaled() -> None:
     in time.
     """
     base = Exponential(1000.0)
-    hastened = Hastened(base, 4)
+    hastened = Accelerated(base, 4)
     assert hastened.median_s == base.median_s / 4
     assert hastened.quantile(0.3) == base.quantile(0.3) / 4
     assert hastened.cdf(100.0) == base.cdf(400.0)

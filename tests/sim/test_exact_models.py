@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 from sengu.sim.clock import NS_PER_S
-from sengu.sim.engine import Engine, Kernel, rank_of
+from sengu.sim.engine import Engine, Kernel, compute_rank
 from sengu.sim.streams import Streams
 from tests.support.parameters import slow_unless
 from tests.validation.exact import embedded_control, latent, workstation_cluster
@@ -16,7 +16,7 @@ from tests.validation.exact.markov import Chain
 from tests.validation.exact.model import Model, Row, Samples, mean_of, ratio_of, share_of
 from tests.validation.exact.poisson_grid import PoissonGrid
 from tests.validation.exact.standby import DESIGNS, Design, long_run, mttf_h
-from tests.validation.exact.suite import FAMILIES, exact_report, judged_rows
+from tests.validation.exact.suite import FAMILIES, exact_report, judge_model
 
 MODELS = [model for family in FAMILIES.values() for model in family.models]
 LENIENT = 4.0
@@ -44,7 +44,7 @@ def test_exact_values_match_the_published_figures() -> None:
     rows = [row for model in MODELS for row in model.rows(model.sample(min(model.quick, 3)))]
     printed = [row for row in rows if row.printed]
     assert len(printed) > 70
-    assert [row.name for row in printed if not row.print_agrees] == []
+    assert [row.name for row in printed if not row.matches_published] == []
 
 
 @pytest.mark.parametrize("engine", ["naive", "audit"])
@@ -155,7 +155,7 @@ def test_a_row_reports_a_deviation() -> None:
     as exact.
     """
     good, bad = Row("a", 1.0, 1.02, 0.01), Row("b", 1.0, 1.04, 0.01, printed="1.02")
-    assert (good.holds(), bad.holds(), good.print_agrees, bad.print_agrees) == (
+    assert (good.holds(), bad.holds(), good.matches_published, bad.matches_published) == (
         True,
         False,
         True,
@@ -178,13 +178,13 @@ def test_an_outlier_is_resampled(offset: float) -> None:
 
     def run(kernel: Kernel) -> list[float]:
         # The first sample deviates by chance; the second, with another seed, only by `offset`.
-        chance = 5.0 if kernel.streams.seed == rank_of("noise") else offset
+        chance = 5.0 if kernel.streams.seed == compute_rank("noise") else offset
         return [chance + kernel.stream("noise").uniform() - 0.5]
 
     def rows(samples: Samples) -> list[Row]:
         return [Row("noise", 1.0, 1 + float(np.mean(samples)), 0.1)]
 
-    (row,) = judged_rows(Model("noise", run, rows, 20, 5), seed=0)
+    (row,) = judge_model(Model("noise", run, rows, 20, 5), seed=0)
     assert row.first_z is not None
     assert row.first_z > 3
     assert row.holds() is (offset == 0.0)

@@ -5,7 +5,7 @@ from itertools import pairwise
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from sengu.models.assembly.faults.kinds import effect_of
+from sengu.models.assembly.faults.kinds import build_effect
 from sengu.models.assembly.faults.options import FaultOptions
 from sengu.models.assembly.faults.targets import Targets
 from sengu.models.base.hosts.host import Host
@@ -117,7 +117,7 @@ def _stalls(hosts: tuple[str, ...]) -> list[int]:
     network = Network(kernel, site_of, lambda _one, _other: 1_000_000, lambda _a, _b: Fixed(0.1))
     machines = {name: Host(kernel, name, trace, 250_000) for name in hosts}
     options = FaultOptions(p_loss=0.3)
-    effect = effect_of("wan", "loss", "east-west", Targets(machines, {}, network), options)
+    effect = build_effect("wan", "loss", "east-west", Targets(machines, {}, network), options)
     FaultBoard(kernel, trace).begin("wan", "loss", "east-west", effect)
     changes: list[int] = []
     connection = network.route("a01", "b01").connection

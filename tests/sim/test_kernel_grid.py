@@ -159,4 +159,4 @@ def test_a_stepped_grid_refuses_offsets_out_of_order(offsets: tuple[int, ...]) -
 def test_paired_counts_its_ticks(phase: int, at: int) -> None:
     """If this fails, skipped ticks would be miscounted."""
     ticks = _paired(phase, 4, 11)
-    assert Paired(phase, 4, 11, _stream()).count_until(at) == bisect_right(ticks, at)
+    assert Paired(phase, 4, 11, _stream()).count_ticks_until(at) == bisect_right(ticks, at)

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 import pytest
 
 from sengu.sim.alarm import Alarm
-from sengu.sim.engine import Engine, Kernel, rank_of
+from sengu.sim.engine import Engine, Kernel, compute_rank
 from sengu.sim.grid import Regular
 from sengu.sim.metering import Integral, StateMeter
 from sengu.sim.state import Entity, state
@@ -65,7 +65,7 @@ def test_a_change_at_a_tick_is_ordered_by_rank(engine: Engine, path: str) -> Non
     ticking = Ticking(engine, path)
     _set(ticking.kernel, ticking.knob, 1, 23)
     ticking.kernel.run_until(100)
-    assert ticking.ticks == ([23] if rank_of(path) > rank_of("set/23/1") else [33])
+    assert ticking.ticks == ([23] if compute_rank(path) > compute_rank("set/23/1") else [33])
 
 
 @pytest.mark.parametrize("engine", ENGINES)
@@ -106,7 +106,7 @@ def test_two_sources_cannot_share_a_rank() -> None:
     """If this fails, ties between two sources would depend on the build order."""
     kernel = Kernel()
     kernel.claim_rank("a")
-    kernel._claimed[rank_of("b")] = "c"
+    kernel._claimed[compute_rank("b")] = "c"
     with pytest.raises(ValueError, match="b and c have the same rank"):
         kernel.claim_rank("b")
 
@@ -145,7 +145,7 @@ def test_reactions_run_after_all_reads_of_a_round() -> None:
         Watch(kernel, name, lambda: (knob.value, other.value), lambda _, n=name: react(n), (0, 0))
     knob.value = 1
     kernel.settle()
-    first, second = sorted(("a", "b"), key=rank_of)
+    first, second = sorted(("a", "b"), key=compute_rank)
     assert seen == [(first, 0), (second, 1), (first, 1), (second, 1)]
 
 

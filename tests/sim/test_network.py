@@ -22,7 +22,7 @@ def test_faults_affect_paths_that_are_not_yet_in_use() -> None:
     """If this fails, a connection opened after a failover would ignore earlier faults."""
     net = network()
     net.prune_unused_paths(shared_hosts=["users"])
-    assert net.peers_of("a") == ("a", "b", "c", "users")
+    assert net.find_peers("a") == ("a", "b", "c", "users")
     assert ("a", "c") not in net.routes
 
     def partition(count: int) -> None:

@@ -32,7 +32,7 @@ from sengu.sim.state import Entity, StateError
 from tests.support.parameters import one_in
 from tests.support.shipped_specs import design_of
 from tests.support.short_trials import PROXIED_REDIS, run_faults
-from tests.validation.consistency.engines import stressed_order
+from tests.validation.consistency.engines import make_stressed_run
 
 Declaration = tuple[type[Entity], str]
 
@@ -123,7 +123,9 @@ def once(host):
 
 def run_worlds() -> None:
     for design, replication, options in WORLDS:
-        config = stressed_order(design, "cloud-2015", replication, factor=3000.0, horizon_s=7200.0)
+        config = make_stressed_run(
+            design, "cloud-2015", replication, factor=3000.0, horizon_s=7200.0
+        )
         changed = design_of(design, options)
         simulate(replace(config, design=changed))
     # No shipped profile has planned work.

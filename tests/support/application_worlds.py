@@ -28,7 +28,7 @@ class FakeServer(Server):
     accepts: bool = state(True)
     is_master: bool = state(True)
     read_only: bool = state(False)
-    holds_writes: bool = state(False)
+    blocks_writes: bool = state(False)
     recovering: bool = state(False)
     refuses_logins: bool = state(False)
 

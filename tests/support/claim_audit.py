@@ -23,7 +23,7 @@ from sengu.experiments.fmea.clauses import describe_fault
 from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.fmea.table import finding_command
-from sengu.models.base.spec.blocks import blocks_in
+from sengu.models.base.spec.blocks import iter_blocks
 from sengu.models.base.spec.quantities import file_key
 from tests.support.random_designs import random_design
 
@@ -249,7 +249,7 @@ class Audit:
             for hint in re.findall(r"\((.*?)\)", cause)
             for word in re.findall(r"[\w-]+", hint)
         }
-        for path, block in blocks_in(sengu.design(self.path).spec):
+        for path, block in iter_blocks(sengu.design(self.path).spec):
             for key in map(file_key, type(block).model_fields):
                 if path and key in words - {"host"}:
                     words.discard(key)

@@ -243,7 +243,7 @@ ADVICE = {
         f"kill mysql@{A} at 60s",
     ),
     "most-masters-on-one-host": Advice(
-        "3 masters or more, each on a host of its own",
+        "at least 3 masters, each on its own host",
         {"nodes": nodes((A, B), (A, C), (B, C))},
         {"nodes": nodes((A, B), (B, C), (C, A))},
         DEAD_HOST,

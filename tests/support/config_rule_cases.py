@@ -306,7 +306,7 @@ CASES = {
     ),
     "weight-moves-nothing": Case(
         files(one=keepalived("priority 150", 50), two=keepalived("priority 100", 50)),
-        "VI_1: alive has weight 50: 150 is left, and the others have 150",
+        "VI_1: alive has weight 50: priority drops to 150, and the others have 150",
         files(one=keepalived("priority 150", 51), two=keepalived("priority 100", 51)),
     ),
     "nothing-tracked": Case(

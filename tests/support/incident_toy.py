@@ -95,11 +95,11 @@ def toy_study(number: int, per_s: float = 0.0) -> Estimate:
     return yearly_mean(parts.sample())
 
 
-def toy_truth() -> float:
+def compute_toy_mean() -> float:
     """Return the exact annual mean, by stepping the Markov chain in small increments."""
     steps = 4000
     share = {"whole": 1.0, "worn": 0.0}
-    total, per_step = 0.0, incidents_a_year() / steps
+    total, per_step = 0.0, compute_incident_rate() / steps
     for _ in range(steps):
         moved = {"whole": 0.0, "worn": 0.0}
         for state, p_state in share.items():
@@ -113,7 +113,7 @@ def toy_truth() -> float:
     return total
 
 
-def incidents_a_year() -> float:
+def compute_incident_rate() -> float:
     """Return the expected number of incidents per year."""
     return YEAR_S / (1 / RATE_PER_S + REPAIR_S)
 

@@ -21,7 +21,7 @@ SQL_LAG_S = 0.5
 RATE_PER_S = 100.0
 
 
-def a_spec(**options: object) -> MySqlSpec:
+def make_mysql_spec(**options: object) -> MySqlSpec:
     """Return a spec with ``options`` and fixed lags, which make losses predictable."""
     lags: dict[str, object] = {
         "master": "db01",
@@ -37,7 +37,7 @@ def a_spec(**options: object) -> MySqlSpec:
 def semi_sync(**options: object) -> MySqlSpec:
     """Return a spec with both semi-sync plugins enabled."""
     plugins = {"rpl_semi_sync_master_enabled": True, "rpl_semi_sync_slave_enabled": True}
-    return a_spec(**{**plugins, **options})
+    return make_mysql_spec(**{**plugins, **options})
 
 
 class MySqlWorld(ServerWorld):
@@ -73,7 +73,7 @@ class MySqlWorld(ServerWorld):
             process = Process(
                 self.kernel, f"mysql@{name}", host, supervisor=supervisor, boot=Fixed(boot_s)
             )
-            server_spec = (specs or {}).get(name) or spec or a_spec()
+            server_spec = (specs or {}).get(name) or spec or make_mysql_spec()
             server = MySqlServer(process, server_spec, self.acked_writes, self.network)
             self.servers[name] = server
             self.clients[name] = Clients(self.kernel, f"clients/{name}")

@@ -25,7 +25,7 @@ PEOPLE = PeopleSpec(
 )
 
 
-class PeopleWorld:
+class OperatorWorld:
     """A shipped design with overrides, in which only ``faults`` occur."""
 
     def __init__(

@@ -112,7 +112,7 @@ class RedisWorld(ServerWorld):
         """Return how many writes were ever acknowledged."""
         return sum(counter.count_so_far() for counter in self.acknowledged)
 
-    def held_writes(self) -> float:
+    def count_stored_writes(self) -> float:
         """Return the number of distinct writes that exist in memory or on disk anywhere."""
         seen: list[Head] = []
         total = 0.0

@@ -56,7 +56,7 @@ def stories(acts: Sequence[str]) -> st.SearchStrategy[Story]:
     return st.lists(step, max_size=25)
 
 
-def common_acts(world: ServerWorld, name: str, process: Process) -> Acts:
+def make_common_actions(world: ServerWorld, name: str, process: Process) -> Acts:
     """Return the actions on the process, the host and the clients of a server."""
     host = process.host
 

@@ -32,7 +32,7 @@ from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.fmea.annual.sources import list_sources
 from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.findings import SHOWN, finding_of, rank_findings
+from sengu.experiments.fmea.findings import SHOWN, build_finding, rank_findings
 from sengu.experiments.fmea.remedies import complete_findings, survey_placements
 from sengu.experiments.fmea.survey import survey_with
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
@@ -137,7 +137,7 @@ def _handle_remedy(board: BoardState, body: Body, send: Send) -> None:
     outcomes = survey_with(map_over, spec, list_faults_in_order(spec), board.simulator.seeds)
     evaluator = FixEvaluator(design, map_over, outcomes)
     ranked = rank_findings(spec, profile, outcomes, survey_placements(evaluator, profile))
-    unranked = filter(None, (finding_of(outcome, spec) for outcome in outcomes))
+    unranked = filter(None, (build_finding(outcome, spec) for outcome in outcomes))
     matching = (
         finding for finding in chain(ranked, unranked) if make_finding_key(finding) == body["key"]
     )

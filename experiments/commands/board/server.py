@@ -33,10 +33,10 @@ from sengu.experiments.commands.board.simulator import OutdatedError
 from sengu.experiments.commands.board.state import BoardState
 from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.spec.catalogue import is_path, split_overrides
-from sengu.experiments.study.interruption import terminations_raised
+from sengu.experiments.study.interruption import raise_on_termination
 from sengu.models.base.files.contents import MAX_BYTES
 from sengu.models.base.files.errors import SpecError
-from sengu.sim.process_lock import PROCESS_LOCK, lock_released
+from sengu.sim.process_lock import PROCESS_LOCK, suspend_lock
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
@@ -100,7 +100,7 @@ def serve(board: BoardState, port: int, *, browser: bool) -> Board:
         server = Server((LOOPBACK, read_integer("port", port, 0, 65_535)), board)
     except OSError as error:
         raise ArgumentError("port", f"{port}: {str(error.strerror).lower()}") from None
-    with lock_released():  # Each request takes the lock, as do other threads of the caller.
+    with suspend_lock():  # Each request takes the lock, as do other threads of the caller.
         return _serve_until_interrupted(server, browser=browser)
 
 
@@ -111,7 +111,7 @@ def _serve_until_interrupted(server: Server, *, browser: bool) -> Board:
     if browser:
         webbrowser.open(server.address)
     try:
-        with terminations_raised(), suppress(KeyboardInterrupt):
+        with raise_on_termination(), suppress(KeyboardInterrupt):
             thread.join()
         # Save first: the user may not wait for the workers to exit.
         drafts = server.board.save_drafts()

@@ -24,7 +24,7 @@ from sengu.experiments.study.workers import (
     WorkStopped,
     processors,
 )
-from sengu.sim.process_lock import PROCESS_LOCK, lock_released
+from sengu.sim.process_lock import PROCESS_LOCK, suspend_lock
 
 if TYPE_CHECKING:
     from sengu.experiments.spec.profile import ProfileSpec
@@ -121,7 +121,7 @@ class Simulator:
     def _wait(self, name: str, future: Future[R]) -> R:
         pool = self._pools.get(name)
         try:
-            with lock_released():
+            with suspend_lock():
                 return future.result()
         except (CancelledError, WorkStopped):
             raise OutdatedError from None

@@ -12,7 +12,7 @@ from operator import itemgetter
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.fmea.changes import Change
-from sengu.experiments.fmea.clauses import clause_of, hosts_of_masters
+from sengu.experiments.fmea.clauses import build_clause, hosts_of_masters
 from sengu.experiments.fmea.counterparts import match_faults
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.failure_modes import (
@@ -20,7 +20,13 @@ from sengu.experiments.fmea.failure_modes import (
     FailureMode,
     possible_faults,
 )
-from sengu.experiments.fmea.findings import SHOWN, Finding, PlacedTable, finding_of, rank_findings
+from sengu.experiments.fmea.findings import (
+    SHOWN,
+    Finding,
+    PlacedTable,
+    build_finding,
+    rank_findings,
+)
 from sengu.experiments.fmea.remedies import survey_placements
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with
 from sengu.experiments.fmea.verdict import design_verdict
@@ -132,12 +138,12 @@ class FaultTable:
             if process and (host, harms) in seen:
                 continue  # It adds nothing to the row of its host.
             seen.add((target, harms))
-            finding = finding_of(current, design) if current else None
+            finding = build_finding(current, design) if current else None
             is_compared = len(outcomes) > 1 and (complete or None not in outcomes)
             harm = max(outcome.balanced.badness for outcome in outcomes if outcome)
             row = {
                 "fault": name,
-                "label": clause_of(name, design).text,
+                "label": build_clause(name, design).text,
                 "target": host,
                 "assumed": host in design.assumed_hosts,
                 "cells": [outcome and _serialise_cell(outcome) for outcome in outcomes],

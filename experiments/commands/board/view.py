@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.configs import check_design
-from sengu.experiments.api.designs import Design, display_title
+from sengu.experiments.api.designs import Design, get_display_title
 from sengu.experiments.commands.board.edits import NEW_STORES, is_movable
 from sengu.experiments.commands.tune.timeouts import TimeOut, list_timeouts
 from sengu.experiments.figures.drawings.drawing import draw
@@ -29,7 +29,7 @@ def describe_design(design: Design, warnings: Sequence[str] = ()) -> Json:
     full, small = (draw(spec, small=flag) for flag in (False, True))
     topology, provenance = full.topology, spec.provenance
     return {
-        "title": display_title(design),
+        "title": get_display_title(design),
         "drawing": svg(full),
         "small": svg(small),
         "legend": [f"{letter} {system.singular}" for letter, system in small.legend.items()],

@@ -26,10 +26,10 @@ from sengu.experiments.spec.configs.drafts.build import (
 )
 from sengu.experiments.spec.configs.file_set import read_files
 from sengu.experiments.spec.configs.reports import (
-    as_lines,
     as_text,
-    as_workflow_command,
     format_counts,
+    format_finding_lines,
+    format_github_annotation,
 )
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import URL, ForeignFileError
@@ -70,13 +70,13 @@ class Checked(Findings, Answer):
         yield from describe_deployment(self.deployment)
         for description, findings in self.designs.values():
             yield Verbatim(description if findings else f"ok: {description}")
-            yield from (Verbatim(as_lines(finding)) for finding in findings)
+            yield from (Verbatim(format_finding_lines(finding)) for finding in findings)
         if self.deployment.configs:
             yield from describe_findings(self._config_findings, self.deployment)
 
     def for_github(self) -> Iterable[str]:
         """Return the findings as GitHub annotations."""
-        return (Verbatim(as_workflow_command(finding)) for finding in self)
+        return (Verbatim(format_github_annotation(finding)) for finding in self)
 
     def json(self) -> object:
         if not self.deployment.configs:

@@ -19,7 +19,7 @@ from sengu.experiments.results.summary_table import replace_infinities
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.assumed_rates import describe_study_rates
 from sengu.experiments.study.analysis.comparison_table import (
-    confidences_of,
+    confidence_levels,
     describe_decisions,
     describe_flips,
     describe_typical_years,
@@ -107,7 +107,7 @@ class Comparison(Answer):
         """Compare all designs of a study; raise ValueError if there is only one."""
         runs = stored.only("runs", NEEDED)
         summaries = stored.summaries()
-        ranked = rankings(runs, summaries, confidences_of(stored.stopping))
+        ranked = rankings(runs, summaries, confidence_levels(stored.stopping))
         if any(len(ranking.standings) < 2 for ranking in ranked):
             raise ValueError("a comparison needs two designs")
         decisions = describe_decisions(ranked, stored.stopping) if stored.stopping else ()

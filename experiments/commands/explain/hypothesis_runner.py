@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 from sengu.experiments.commands.explain.hypotheses import FAULT_START_S, FaultHypothesis
 from sengu.experiments.commands.explain.inferred_design import InferredDesign
 from sengu.experiments.commands.explain.log_events import LogSource, Span, merge_spans
-from sengu.experiments.simulation.logs.entries import Entry, build_log_entries, silent_periods
+from sengu.experiments.simulation.logs.entries import Entry, build_log_entries, find_silent_periods
 from sengu.experiments.simulation.logs.listener import Listener
 from sengu.experiments.simulation.logs.observed_events import programs_of
 from sengu.experiments.simulation.trials.fault_script import parse_fault
@@ -149,7 +149,7 @@ class HypothesisRunner:
         self, trial: Trial, entries: Sequence[Entry], end_of_trial_s: float
     ) -> Iterator[tuple[LogSource, Span]]:
         programs = programs_of(trial)
-        for entity, spans in silent_periods(trial, entries, end_of_trial_s).items():
+        for entity, spans in find_silent_periods(trial, entries, end_of_trial_s).items():
             program = programs.get(entity)
             host = self.design.name(program.host if program else entity)
             log = program.system.log if program else None

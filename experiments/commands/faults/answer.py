@@ -44,7 +44,7 @@ from sengu.experiments.fmea.table import (
     alike,
     change_table,
     command,
-    design_words,
+    design_arguments,
     fault_table,
     finding_command,
     finding_lines,
@@ -143,7 +143,7 @@ def tabulate_faults(
     """Return the FMEA table of a design, or its differences from that of ``against``."""
     limit_s = None if max_down is None else read_duration("max_down", max_down) / NS_PER_S
     now, before = Design.of(of, settings), None if against is None else Design.of(against)
-    called = design_words(now.word, settings)
+    called = design_arguments(now.word, settings)
     if before is None:
         result: Faults | FaultChanges = analyse_design(now, called=called, **options)
     else:

@@ -20,7 +20,7 @@ from sengu.experiments.simulation.recording.rows import Point, stage_rows
 from sengu.experiments.simulation.timeline.timeline import Timeline, build_timeline
 from sengu.experiments.simulation.trials.event_log import as_events
 from sengu.models.base.stores.stages import Stage, StageSeconds
-from sengu.models.script.blocks import option_for_scripts
+from sengu.models.script.blocks import format_script_options
 from sengu.sim.recorded_faults import RecordedFault
 from sengu.sim.trace import Record
 
@@ -128,7 +128,7 @@ class Replay(Answer):
         return post_mortem(
             *(self.incident, self.start_ns, self.faults, self.stages, self.timeline),
             difference=self.difference,
-            code=option_for_scripts([self.order.design]),
+            code=format_script_options([self.order.design]),
         )
 
 

@@ -16,7 +16,7 @@ from sengu.experiments.simulation.recording.driven_world import DrivenWorld, Run
 from sengu.experiments.simulation.recording.rows import Point, incident_rows
 from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.study.errors import StudyRefused
-from sengu.experiments.study.spec_json import study_from
+from sengu.experiments.study.spec_json import study_from_document
 from sengu.experiments.study.storage import read_document
 from sengu.models.base.errors import SenguError
 from sengu.sim.clock import NS_PER_S, from_seconds
@@ -45,7 +45,7 @@ def load_run_order(directory: Path, incident: Mapping[str, Any]) -> RunOrder:
     version, or with an edited ``spec.json``.
     """
     try:
-        study = study_from(read_document(directory), directory)
+        study = study_from_document(read_document(directory), directory)
     except StudyRefused as error:
         raise IncidentError(f"the incident cannot be run again: {error}") from None
     names = [(point.design_name, point.profile_name) for point in study.points]

@@ -17,11 +17,11 @@ from sengu.experiments.api.arguments import (
     read_duration,
     read_integer,
 )
-from sengu.experiments.api.designs import Design, Profile, display_title
+from sengu.experiments.api.designs import Design, Profile, get_display_title
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.api.progress import is_command_line, show_progress
 from sengu.experiments.commands.inject.milestones import outcome
-from sengu.experiments.commands.inject.remarks import remarks_on
+from sengu.experiments.commands.inject.remarks import list_remarks
 from sengu.experiments.commands.inject.report import TrialReport
 from sengu.experiments.commands.inject.tables import (
     build_full_table,
@@ -195,7 +195,7 @@ class Trials(Answer):
 
         rows = MAX_ROWS if rows is None else read_integer("rows", rows, 1, 1000)
         return draw_trial(
-            self._get_config(trial), display_title(self.design), make_target(ax, size), rows
+            self._get_config(trial), get_display_title(self.design), make_target(ax, size), rows
         )
 
     def logs(self, directory: Path | str, trial: int = 0) -> list[Path]:
@@ -265,7 +265,7 @@ class Trials(Answer):
     def remarks(self) -> Iterator[str]:
         """Return notes on unsimulated settings and, for one trial, on likely mistakes."""
         design_notes = dict.fromkeys(self.design.spec.stated)
-        trial_notes = remarks_on(self._report.trial) if self._prints_events else ()
+        trial_notes = list_remarks(self._report.trial) if self._prints_events else ()
         return (f"note: {text}" for text in (*design_notes, *trial_notes))
 
     def __repr__(self) -> str:

@@ -49,7 +49,7 @@ def measure_redis_milestones(trial: Trial, log: EventLog, setup: Setup) -> Miles
     return row | _build_count_columns(trial, log)
 
 
-def sentinels_of(trial: Trial) -> tuple[Sentinel, ...]:
+def get_sentinels(trial: Trial) -> tuple[Sentinel, ...]:
     """Return the Sentinels of the trial's store."""
     managers = trial.world.managers.values()
     return next((manager.programs for manager in managers if isinstance(manager, Sentinels)), ())
@@ -76,7 +76,7 @@ def _build_failover_columns(trial: Trial, log: EventLog) -> Milestones:
 def _map_column_prefixes(trial: Trial) -> dict[str, str]:
     """Map each Sentinel process (``s1@a``) to its column prefix (``S1``)."""
     return {
-        sentinel.name: sentinel.name.partition("@")[0].upper() for sentinel in sentinels_of(trial)
+        sentinel.name: sentinel.name.partition("@")[0].upper() for sentinel in get_sentinels(trial)
     }
 
 
@@ -225,5 +225,5 @@ def _build_count_columns(trial: Trial, log: EventLog) -> Milestones:
 
 def _find_final_master(trial: Trial) -> str:
     """Return the master address that most running Sentinels report at the end."""
-    running = [sentinel.answer for sentinel in sentinels_of(trial) if sentinel.process.running]
+    running = [sentinel.answer for sentinel in get_sentinels(trial) if sentinel.process.running]
     return max(sorted(set(running)), key=running.count, default="")

@@ -27,18 +27,18 @@ _LINK_FAULTS = ("cut", "partition", "flap", "loss", "delay", "detour")
 _HOUR_NS = 3600 * NS_PER_S
 
 
-def remarks_on(trial: Trial) -> Iterator[str]:
+def list_remarks(trial: Trial) -> Iterator[str]:
     """Yield remarks on each fault of a finished trial, and on its final state.
 
     This runs additional trials.
     """
     for index, fault in enumerate(trial.config.faults):
         label = f"{fault.kind} {fault.target} at {format_duration(fault.at_ns)}"
-        if trial.world.targets.names.leader_alias_in(fault.target):
+        if trial.world.targets.names.find_leader_alias(fault.target):
             reason = "there was no leader, or both ends of the link were the same host"
             yield f"{label}: not injected; {reason}"
             continue
-        if fault.kind == "kill" and trial.world.processes[fault.target].stays_dead:
+        if fault.kind == "kill" and trial.world.processes[fault.target].is_unsupervised:
             yield f"{label}: the process stays down, because it has no restart setting"
         program = trial.world.processes[fault.target].program if fault.kind == "restart" else None
         if isinstance(program, GracefulProgram):

@@ -46,7 +46,9 @@ class TrialReport:
         kernel, service = trial.world.kernel, trial.world.service
 
         def is_only_hung() -> bool:
-            return bool(service.failing) and not service.failing_among(service.balanced_shares)
+            return bool(service.failing) and not service.find_failing_applications(
+                service.balanced_shares
+            )
 
         self._hung = StateMeter(kernel, "inject/hung", is_only_hung, initial=False)
 

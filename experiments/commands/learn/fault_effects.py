@@ -17,7 +17,7 @@ from sengu.experiments.fmea.consequences import Consequences
 from sengu.experiments.fmea.failure_modes import BEGINS_NS, FailureMode
 from sengu.experiments.fmea.survey import survey_faults
 from sengu.experiments.simulation.trials.fault_script import FaultCommand
-from sengu.experiments.simulation.world.faults import targets_of
+from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.profile import FaultSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.kinds import FAULT_KINDS
@@ -193,7 +193,7 @@ def _list_injections(
     fault: FaultSpec, design: DesignSpec, length_s: float
 ) -> Iterator[FailureMode]:
     """Yield the fault on each target, or on all at once for a common-cause failure."""
-    targets = targets_of(fault, design)
+    targets = resolve_targets(fault, design)
     for affected in [targets] if fault.together and targets else [(target,) for target in targets]:
         lasts_ns = from_seconds(length_s)
         script = tuple(

@@ -22,9 +22,13 @@ from sengu.experiments.api.display import Verbatim
 from sengu.experiments.api.progress import emit, print_status
 from sengu.experiments.commands.check.answer import describe_deployment, describe_findings
 from sengu.experiments.commands.check.documents import describe_document
-from sengu.experiments.commands.look.files import read_all, written_design
+from sengu.experiments.commands.look.files import read_all, write_draft
 from sengu.experiments.spec.configs.drafts.build import list_not_simulated
-from sengu.experiments.spec.configs.reports import as_headline, as_lines, format_counts
+from sengu.experiments.spec.configs.reports import (
+    format_counts,
+    format_finding_headline,
+    format_finding_lines,
+)
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.base.files.errors import SpecError
 
@@ -72,7 +76,7 @@ def report_on(
             *_describe_unsimulated(deployment, everything=everything),
         )
         _check_files(deployment, everything=everything)
-        place, design = written_design(deployment, out, words)
+        place, design = write_draft(deployment, out, words)
         designs[place] = design
     for word, checked in designs.items():
         if checked is not None:
@@ -102,7 +106,7 @@ def _check_files(deployment: Deployment, *, everything: bool) -> None:
     if everything or not findings:
         emit(*describe_findings(findings, deployment))
     else:
-        emit(*map(Verbatim, _truncate([*map(as_headline, serious)])))
+        emit(*map(Verbatim, _truncate([*map(format_finding_headline, serious)])))
         emit(f"{format_counts(findings)}; --all explains each, and what to write instead")
     for line in deployment.notes:
         print_status(line)
@@ -119,7 +123,9 @@ def _check_design(word: str, *, everything: bool) -> Design | None:
     emit(
         *map(
             Verbatim,
-            map(as_lines, findings) if everything else _truncate([*map(as_headline, findings)]),
+            map(format_finding_lines, findings)
+            if everything
+            else _truncate([*map(format_finding_headline, findings)]),
         )
     )
     return design

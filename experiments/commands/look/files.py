@@ -8,7 +8,7 @@ from pathlib import Path
 from shlex import quote
 from tempfile import mkdtemp
 
-from sengu.experiments.api.arguments import writing_to
+from sengu.experiments.api.arguments import report_write_errors
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.progress import print_status
 from sengu.experiments.commands.check.documents import document_of, kind_of
@@ -16,7 +16,7 @@ from sengu.experiments.commands.review.differences import differences
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.spec.configs.drafts.build import describe_site_source, draft_yaml
 from sengu.experiments.spec.configs.file_set import FileSet, read_files
-from sengu.experiments.spec.draft_location import DRAFT_NAME, TEMPORARY_PREFIX, with_source_note
+from sengu.experiments.spec.draft_location import DRAFT_NAME, TEMPORARY_PREFIX, append_source_note
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import ForeignFileError
 from sengu.models.base.files.errors import SpecError
@@ -49,16 +49,16 @@ def is_drafted(word: str) -> bool:
     )
 
 
-def written_design(
+def write_draft(
     deployment: Deployment, out: Path | None, arguments: Sequence[str]
 ) -> tuple[str, Design]:
     """Draft a design and save it; return its path and the design."""
     text = draft_yaml(deployment)
     preferred = out or _choose_directory(arguments) / f"{DRAFT_NAME}.yaml"
     if out is None:
-        text = with_source_note(text, Path(deployment.configs[0].name).parent, preferred.parent)
+        text = append_source_note(text, Path(deployment.configs[0].name).parent, preferred.parent)
     path = out or _unused_path(preferred, text)
-    with writing_to("out", path), atomic_write(path) as temporary:
+    with report_write_errors("out", path), atomic_write(path) as temporary:
         temporary.write_text(text, encoding="utf-8")
     print_status(f"{path}: the design made from these files; its assumptions are listed at the top")
     design = Design(document_of(str(path))).require_service()

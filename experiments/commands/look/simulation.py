@@ -24,7 +24,7 @@ from sengu.experiments.results.formatting import (
     format_percent,
 )
 from sengu.experiments.study.worker_map import worker_map
-from sengu.models.script.code import available_files, option_for
+from sengu.models.script.code import available_files, format_script_args
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -53,7 +53,7 @@ class FirstLook:
         self._design, self._typed, self._workers = design, typed, read_workers(workers)
         self._profile = choose_profile(design, profile)
         self._annual = AnnualEstimator(design.spec, self._profile.spec)
-        self._called = [word, *option_for(available_files())]
+        self._called = [word, *format_script_args(available_files())]
 
     def run(self, everything: bool) -> None:
         """Print each part as soon as it is simulated; with ``everything``, also the tables."""

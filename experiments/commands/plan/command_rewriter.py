@@ -20,7 +20,7 @@ from sengu.experiments.commands.plan.shell_quoting import (
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.programs import SYSTEMD
-from sengu.models.assembly.configs.units import started_program
+from sengu.models.assembly.configs.units import find_started_program
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.hosts import host_of, is_address, is_generic_host, own_aliases
 from sengu.models.base.files.placeholders import is_placeholder
@@ -182,7 +182,7 @@ class CommandRewriter:
 
     def _find_unit(self, program: str, host: str) -> Config | None:
         files = self.deployment.of(SYSTEMD)
-        units = [unit for unit in files if program and started_program(unit.root) == program]
+        units = [unit for unit in files if program and find_started_program(unit.root) == program]
         return min(units, key=lambda unit: self._find_config_host(unit) != host, default=None)
 
     # Program by program ------------------------------------------------------------------------
@@ -582,7 +582,7 @@ def _parse_exec_start(unit: Config) -> list[str]:
     """Return the program that a systemd unit starts, and its arguments."""
     line = unit.root.at("service", "execstart")
     words = (line.value if line else "").lstrip("-@+!").split()
-    program = started_program(unit.root)
+    program = find_started_program(unit.root)
     return next(
         (words[index:] for index, word in enumerate(words) if word.endswith(program)), words
     )

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Final
 
 from sengu.experiments.api.arguments import ArgumentError
-from sengu.experiments.spec.configs.file_set import files_of
+from sengu.experiments.spec.configs.file_set import list_input_files
 from sengu.experiments.spec.shipped import shipped
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.files.hosts import is_site_name
@@ -76,7 +76,7 @@ def is_red_hat(paths: Sequence[Path]) -> bool:
 
 def read_reported_masters(folder: Path) -> Iterator[tuple[str, tuple[str, ...], str]]:
     """Yield the masters named in saved command output: program, host aliases and file."""
-    for file in files_of(folder):
+    for file in list_input_files(folder):
         text = _read_text(Path(file))
         for program, pattern in _MASTER_PATTERNS:
             yield from ((program, match.groups(), file) for match in pattern.finditer(text))

@@ -23,7 +23,7 @@ from sengu.experiments.commands.plan.host_directories import (
 from sengu.experiments.commands.plan.preparation import find_best_saving
 from sengu.experiments.commands.plan.second_failures import find_second_failures
 from sengu.experiments.commands.plan.strategies import CANDIDATE_POLICIES, search_strategies
-from sengu.experiments.simulation.world.patch_days import maintenance_for
+from sengu.experiments.simulation.world.patch_days import build_maintenance
 from sengu.experiments.simulation.world.planned_rounds import Work
 from sengu.experiments.spec.phrases import join_first
 from sengu.models.assembly.configs.deployment import Deployment
@@ -195,7 +195,7 @@ def _find_system(design: DesignSpec, upgrade: str) -> System:
 
 def _define_work(design: DesignSpec, upgrade: str, hosts: Sequence[str]) -> Work:
     if not upgrade:
-        return maintenance_for(tuple(hosts), None)
+        return build_maintenance(tuple(hosts), None)
     system = _find_system(design, upgrade)
     everything = {f"{program.process}@{program.host}" for program in design.programs()}
     processes: dict[str, None] = {}
@@ -211,4 +211,4 @@ def _define_work(design: DesignSpec, upgrade: str, hosts: Sequence[str]) -> Work
         raise ArgumentError("upgrade", f"{pods[0].partition('@')[2]} is a pod; {advice}")
     if system.upgrade == "reload":
         return Work("reload", tuple(processes), _RESTART)
-    return maintenance_for(tuple(processes), None if system.upgrade == "stop" else _RESTART)
+    return build_maintenance(tuple(processes), None if system.upgrade == "stop" else _RESTART)

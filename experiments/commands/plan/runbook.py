@@ -104,7 +104,7 @@ def list_health_checks(
     clusters = {
         part: (str(place[0]), name)
         for place, name, block in design.blocks()
-        if hasattr(block, "in_shards")
+        if hasattr(block, "shard_specs")
         for part in design.parts_of(name)
     }
     versions = {

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 from sengu.experiments.api.answer import Answer
-from sengu.experiments.api.arguments import ArgumentError, writing_to
+from sengu.experiments.api.arguments import ArgumentError, report_write_errors
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.commands.run.figures import KINDS, METRICS, draw_figure
 from sengu.experiments.figures.picture import NotDrawable, make_target, save
@@ -49,6 +49,6 @@ def plot_study(
         raise ArgumentError("size", str(error)) from None
     figure = draw_figure(kind, directory, choice, place)
     for path in out:
-        with writing_to("out", path):
+        with report_write_errors("out", path):
             save(figure, path)
     return PlotResult(out)

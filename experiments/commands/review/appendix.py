@@ -15,7 +15,7 @@ from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.results.formatting import format_minutes
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
 from sengu.experiments.results.summary_table import render_summary
-from sengu.experiments.results.wording import METRICS, without_unit
+from sengu.experiments.results.wording import METRICS, strip_time_unit
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
@@ -41,7 +41,10 @@ def list_definitions(review: Review) -> Iterator[tuple[str, str]]:
     summary = review.all_summaries[0]
     for name, metric in METRICS.items():
         if metric.meaning and name in summary.numbers:
-            yield without_unit(summary.label_of(name)), metric.meaning.format(period=summary.period)
+            yield (
+                strip_time_unit(summary.label_of(name)),
+                metric.meaning.format(period=summary.period),
+            )
 
 
 def render_comparison_tables(review: Review) -> Markup:

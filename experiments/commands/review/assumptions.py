@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.formatting import format_percent, format_rate, format_seconds
 from sengu.experiments.results.wording import cause_label
-from sengu.experiments.simulation.world.faults import targets_of
+from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.phrases import join_words, pluralise
 from sengu.experiments.study.analysis.assumed_rates import TARGET_LABELS, describe_assumed_sites
 from sengu.sim.clock import YEAR_S
@@ -128,7 +128,7 @@ def list_profile_entries(
     With a ``review``, faults that affect nothing in its designs are omitted.
     """
     for name, fault in profile.faults.items():
-        if review is None or any(targets_of(fault, d.spec) for d in review.designs.values()):
+        if review is None or any(resolve_targets(fault, d.spec) for d in review.designs.values()):
             yield Assumption(name, _describe_fault(fault), fault.source)
     for name, planned in profile.planned.items():
         yield Assumption(name, f"planned work {planned.in_words}", planned.source)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.clauses import clause_of
+from sengu.experiments.fmea.clauses import build_clause
 from sengu.experiments.fmea.table import alike
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import short_number
@@ -47,7 +47,7 @@ def build_fault_rows(outcomes: Sequence[FaultOutcome], design: DesignSpec) -> It
 
 def _describe_group(group: Sequence[FaultOutcome], design: DesignSpec) -> str:
     """Describe a group of faults in a sentence, such as "Host a or b dies"."""
-    clauses = [clause_of(outcome.fault, design) for outcome in group]
+    clauses = [build_clause(outcome.fault, design) for outcome in group]
     targets: dict[str, list[str]] = {}
     for template, target in clauses:
         targets.setdefault(template, []).append(target)

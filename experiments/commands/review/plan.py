@@ -21,12 +21,12 @@ from sengu.experiments.api.planning import MAX_YEARS_TO_DECIDE, build_study, rea
 from sengu.experiments.api.prices import NO_PRICES, Prices
 from sengu.experiments.api.progress import Notes
 from sengu.experiments.commands.run.promises import SloRequest
-from sengu.experiments.fmea.table import design_words
+from sengu.experiments.fmea.table import design_arguments
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.study.analysis.promise import AT_MOST
 from sengu.experiments.study.decision import DEFAULT_MARGIN
-from sengu.models.script.blocks import option_for_scripts
+from sengu.models.script.blocks import format_script_options
 
 if TYPE_CHECKING:
     from sengu.experiments.study.plan import Study
@@ -42,7 +42,7 @@ class PagePlan:
     Attributes:
         study: the main study.
         designs: the designs by name, with the overrides applied.
-        design_words: the command-line arguments that name each design.
+        design_arguments: the command-line arguments that name each design.
         variations: a study for each value of ``--sensitivity``, by ``path=value``.
         command: the command that reproduces the page.
         incidents: the number of incidents to show for each design.
@@ -51,7 +51,7 @@ class PagePlan:
 
     study: Study
     designs: Mapping[str, Design]
-    design_words: Mapping[str, Sequence[str]]
+    design_arguments: Mapping[str, Sequence[str]]
     variations: Mapping[str, Study]
     command: str
     incidents: int
@@ -109,11 +109,11 @@ def plan_page(
     return PagePlan(
         study=study,
         designs={name: Design.of(source, for_design) for name, source in by_name.items()},
-        design_words={
-            name: design_words(_name_source(by_name[name]), for_design) for name in by_name
+        design_arguments={
+            name: design_arguments(_name_source(by_name[name]), for_design) for name in by_name
         },
         variations={value: make_study(settings=[*settings, value]) for value in values},
-        command=shlex.join(words) + option_for_scripts(point.design for point in study.points),
+        command=shlex.join(words) + format_script_options(point.design for point in study.points),
         incidents=incidents,
         slo=slo,
         prices=prices,

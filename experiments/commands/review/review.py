@@ -10,13 +10,13 @@ from itertools import product
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
-from sengu.experiments.api.designs import Design, display_title
+from sengu.experiments.api.designs import Design, get_display_title
 from sengu.experiments.api.progress import print_status
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.faults.search.preview import Preview, preview
 from sengu.experiments.commands.run.answer import Results
-from sengu.experiments.figures.drawings.scene import Scene, key_scenes, record_scenes
+from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
 from sengu.experiments.fmea.annual.estimator import estimate_year
 from sengu.experiments.fmea.annual.table import recommend_by_year
 from sengu.experiments.fmea.contrast import QUOTED
@@ -112,7 +112,7 @@ class Review:
     def get_title(self, name: str) -> str:
         """Return a design's title, or "" if it only repeats the name."""
         design = self.plan.designs[name]
-        return "" if (title := display_title(design)) in (name, design.name) else title
+        return "" if (title := get_display_title(design)) in (name, design.name) else title
 
 
 def run_review(
@@ -170,7 +170,7 @@ def _review_design(plan: PagePlan, name: str, execution: Execution) -> DesignRev
     findings = rank_findings(spec, profile, outcomes, placements)
     verdict = design_verdict(spec, outcomes, findings)
     print_status(f"{name}: {verdict.text}")
-    chains = preview(spec, plan.design_words[name], study.seed)
+    chains = preview(spec, plan.design_arguments[name], study.seed)
     return DesignReview(spec, outcomes, findings, verdict, chains)
 
 
@@ -244,4 +244,4 @@ def _record_key_scenes(finding: Finding, subject: Design) -> tuple[Scene, Scene,
     config = TrialConfig(design, faults, parse_duration(outcome.until), finding.seed)
     _, scenes = record_scenes(config)
     end_s = to_seconds(config.until_ns - config.first_fault_ns)
-    return key_scenes(scenes, end_s, "down" if finding.harm == "outage" else "split-brain")
+    return pick_key_scenes(scenes, end_s, "down" if finding.harm == "outage" else "split-brain")

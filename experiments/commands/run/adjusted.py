@@ -12,7 +12,7 @@ from sengu.experiments.api.answer import Rows
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.metrics import ADJUSTED, CLASS_DOWN, DOWNTIME
 from sengu.experiments.results.number_table import ROUGH_NOTE, number_cell, number_table
-from sengu.experiments.results.wording import without_unit
+from sengu.experiments.results.wording import strip_time_unit
 from sengu.experiments.study.analysis.adjusted_means import adjusted_means
 from sengu.experiments.study.storage import require_complete
 
@@ -36,8 +36,8 @@ class Adjusted(Rows):
         released = (CLASS_DOWN._replace(label=DOWNTIME.label), *ADJUSTED[1:])
         headline = (mean for mean in self.found if mean.metric == DOWNTIME)
         return [
-            *map(adjusted_row, adjusted_means(self._directory, released)),
-            *(adjusted_row(mean) | {"metric": "unserved, min/year"} for mean in headline),
+            *map(build_adjusted_row, adjusted_means(self._directory, released)),
+            *(build_adjusted_row(mean) | {"metric": "unserved, min/year"} for mean in headline),
         ]
 
     def parts(self) -> Iterable[Table | str]:
@@ -45,7 +45,7 @@ class Adjusted(Rows):
             yield "no events occurred in this study, so there is no mean to adjust"
             return
         for _, group in groupby(self.found, lambda mean: (mean.profile, mean.design, mean.against)):
-            yield adjusted_table(list(group))
+            yield build_adjusted_table(list(group))
         yield ADJUSTED_CAPTION
 
 
@@ -57,7 +57,7 @@ ADJUSTED_CAPTION: Final = (
 )
 
 
-def adjusted_table(adjusted: Sequence[AdjustedMean]) -> Table:
+def build_adjusted_table(adjusted: Sequence[AdjustedMean]) -> Table:
     """Return the table for one design or one pair of designs, laid out for 100 columns."""
     first = adjusted[0]
     title = first.design if not first.against else f"{first.design} minus {first.against}"
@@ -70,7 +70,7 @@ def adjusted_table(adjusted: Sequence[AdjustedMean]) -> Table:
             number_cell(interval, number=mean.metric.format)
             for interval in (mean.plain, mean.adjusted)
         )
-        table.add_row(without_unit(mean.metric.title), *means, _format_gain(mean.factor))
+        table.add_row(strip_time_unit(mean.metric.title), *means, _format_gain(mean.factor))
     return table
 
 
@@ -80,7 +80,7 @@ def _format_gain(factor: float | None) -> str:
     return "exact" if math.isinf(factor) else f"{short_number(factor)} x"
 
 
-def adjusted_row(mean: AdjustedMean) -> dict[str, object]:
+def build_adjusted_row(mean: AdjustedMean) -> dict[str, object]:
     """Return an adjusted mean as a row for JSON or a data frame, in the metric's unit."""
     return {
         "design": mean.design,

@@ -23,13 +23,13 @@ from sengu.experiments.api.designs import load_scripts
 from sengu.experiments.api.display import Renderable, Verbatim, format_notes, format_paragraph
 from sengu.experiments.api.studies import continue_study, derive_exit_status
 from sengu.experiments.commands.compare.answer import Comparison
-from sengu.experiments.commands.run.data_frames import convert_tables, with_varied
+from sengu.experiments.commands.run.data_frames import add_swept_columns, convert_tables
 from sengu.experiments.commands.run.headline import headline
 from sengu.experiments.commands.run.promises import (
     Promises,
     SloRequest,
+    derive_slo_exit_code,
     require_shares,
-    slo_exit_code,
 )
 from sengu.experiments.figures.metrics_table import metrics_table
 from sengu.experiments.results.metrics import DOWNTIME, HARM_COLUMNS, SPLIT_BRAIN_RISK, WRITES_LOST
@@ -48,9 +48,9 @@ from sengu.experiments.study.analysis.periods import (
     downtime_column,
 )
 from sengu.experiments.study.analysis.promise import AT_MOST, Promise, check_slo
-from sengu.experiments.study.analysis.stages import stuck_clients
+from sengu.experiments.study.analysis.stages import describe_stuck_clients
 from sengu.experiments.study.analysis.sweep import render_sweep
-from sengu.experiments.study.analysis.sweep_metrics import with_sweep_numbers
+from sengu.experiments.study.analysis.sweep_metrics import add_sweep_metrics
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.execution import Execution, end_study
 from sengu.experiments.study.result import StudyResult, read_provenance
@@ -139,7 +139,7 @@ class Results(Answer):
 
         Raises ValueError if the period is unknown or longer than the runs.
         """
-        return with_varied(
+        return add_swept_columns(
             self._group_by_period(period), list(dict.fromkeys(self.tables.runs["design"]))
         )
 
@@ -196,7 +196,7 @@ class Results(Answer):
     def ending(self) -> ExitStatus:  # type: ignore[override]
         """Exit code 1 if runs failed, a goal was not reached, or the SLO is missed."""
         status = derive_exit_status(self._stored)
-        return status._replace(exit_code=status.exit_code or slo_exit_code(self.promised))
+        return status._replace(exit_code=status.exit_code or derive_slo_exit_code(self.promised))
 
     def _group_by_period(self, period: str) -> pd.DataFrame:
         read_choice("period", period, list(PERIODS))
@@ -234,7 +234,7 @@ class Results(Answer):
 
     def overview(self) -> Overview:
         """Return the main metrics with one row per design, for many designs or a sweep."""
-        return Overview(with_sweep_numbers(self.directory, self._stored.summaries()))
+        return Overview(add_sweep_metrics(self.directory, self._stored.summaries()))
 
     def compare(self) -> Comparison:
         """Compare the designs year by year, using common random numbers.
@@ -267,10 +267,10 @@ class Results(Answer):
         """
         import pandas as pd
 
-        from sengu.experiments.commands.run.adjusted import adjusted_row
+        from sengu.experiments.commands.run.adjusted import build_adjusted_row
         from sengu.experiments.study.analysis.adjusted_means import adjusted_means
 
-        return pd.DataFrame([adjusted_row(mean) for mean in adjusted_means(self.directory)])
+        return pd.DataFrame([build_adjusted_row(mean) for mean in adjusted_means(self.directory)])
 
     def incidents(self, worst: int | None = None, *, by: str = "downtime_s") -> pd.DataFrame:
         """Return the incidents, worst first.
@@ -398,7 +398,7 @@ class Results(Answer):
             *format_paragraph(self.decisions),
             *headline(summaries, describe_study_rates(self._stored), self._stores),
             *describe_first_years(self._stored),
-            *stuck_clients(self.directory, summaries, points),
+            *describe_stuck_clients(self.directory, summaries, points),
             *render_balances(read_balances(self.directory, summaries), points),
             *format_notes(self.notes),
         ]
@@ -466,7 +466,7 @@ def resume_results(
         results = Results(stored, asked=slo)
         # The stopping outcome was reported when the study finished.
         message = f"{directory}: is already complete{ignored}"
-        results.ending = ExitStatus(slo_exit_code(results.promised), (message,))
+        results.ending = ExitStatus(derive_slo_exit_code(results.promised), (message,))
         return results
     stored = end_study(directory) if as_is else continue_study(directory, execution)
     stored.long_split_brain_s = long_split_brain_s
@@ -495,7 +495,7 @@ class Summary(Renderable):
         one), text, and any swept parameters (durations in s).
         """
         table = metrics_table(self.designs)
-        return with_varied(table, list(dict.fromkeys(table["design"])))
+        return add_swept_columns(table, list(dict.fromkeys(table["design"])))
 
     def of(self, design: str, profile: str | None = None) -> DesignSummary:
         """Return the summary of one design and profile; raises ValueError if there is none."""

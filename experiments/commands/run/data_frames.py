@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from sengu.experiments.results.tables import Tables
-from sengu.experiments.study.analysis.sweep import as_numbers, swept_values
+from sengu.experiments.study.analysis.sweep import parse_numeric_values, swept_values
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
@@ -22,12 +22,14 @@ def convert_tables(stored: Tables) -> Tables:
     NaN. A column is appended for each swept parameter, and ``incidents`` also gets the month.
     """
     designs = list(dict.fromkeys(stored.runs["design"]))
-    tables = Tables(*(with_varied(with_numpy_types(table), designs) for table in stored))
+    tables = Tables(
+        *(add_swept_columns(convert_to_numpy_types(table), designs) for table in stored)
+    )
     month = tables.incidents["start_s"] // (YEAR_S / MONTHS_A_YEAR) + 1
     return tables._replace(incidents=tables.incidents.assign(month=month.astype("int64")))
 
 
-def with_numpy_types(table: pd.DataFrame) -> pd.DataFrame:
+def convert_to_numpy_types(table: pd.DataFrame) -> pd.DataFrame:
     """Replace pandas' nullable types, which NumPy treats as objects."""
     kinds = {
         name: "int64" if kind == "Int64" and not table[name].isna().any() else "float64"
@@ -37,7 +39,7 @@ def with_numpy_types(table: pd.DataFrame) -> pd.DataFrame:
     return table.astype(kinds)
 
 
-def with_varied(table: pd.DataFrame, designs: Sequence[str]) -> pd.DataFrame:
+def add_swept_columns(table: pd.DataFrame, designs: Sequence[str]) -> pd.DataFrame:
     """Add a column for each swept parameter, if ``designs`` are the points of a sweep.
 
     Durations are converted to seconds, and non-numeric values stay text.
@@ -50,6 +52,6 @@ def with_varied(table: pd.DataFrame, designs: Sequence[str]) -> pd.DataFrame:
     for name in names.pop():
         if name not in table.columns:
             texts = [values[design][name] for design in designs]
-            numbers = dict(zip(designs, as_numbers(texts) or texts, strict=True))
+            numbers = dict(zip(designs, parse_numeric_values(texts) or texts, strict=True))
             added[name] = table["design"].map(numbers)
     return table.assign(**added)

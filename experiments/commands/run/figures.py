@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 from sengu.experiments.api.arguments import read_choice
 from sengu.experiments.commands.incidents.figure import plot_incident_timeline, plot_names_timeline
-from sengu.experiments.figures.picture import NotDrawable, PlotTarget, added_panels
+from sengu.experiments.figures.picture import NotDrawable, PlotTarget, find_added_panels
 from sengu.experiments.figures.stored_study import PlotOptions, StoredStudy
 from sengu.experiments.results.metrics import (
     FAILOVERS_FALSE,
@@ -77,7 +77,7 @@ def draw_figure(
     if kind == "nines" and (choice.x_label or choice.y_labels):
         raise NotDrawable("nines is a table, and has no axes to label")
     ax = KINDS[kind].draw(StoredStudy(Path(directory), choice), place or PlotTarget())
-    panels = [ax, *added_panels(ax)]
+    panels = [ax, *find_added_panels(ax)]
     if len(choice.y_labels) > len(panels):
         raise NotDrawable(f"more y labels than panels; this figure has {len(panels)}")
     if choice.title or choice.x_label or choice.y_labels:
@@ -118,23 +118,23 @@ def _draw_ccdf(study: StoredStudy, place: PlotTarget) -> Axes:
 
 
 def _draw_waterfall(study: StoredStudy, place: PlotTarget) -> Axes:
-    from sengu.experiments.figures.stored_study import downtime_parts
+    from sengu.experiments.figures.stored_study import read_downtime_parts
     from sengu.experiments.figures.waterfall import plot_waterfall
 
     if study.choice.by is not None:
         read_choice("by", study.choice.by, ("stage", "cause"))
-    by, parts = downtime_parts(study)
+    by, parts = read_downtime_parts(study)
     return plot_waterfall(parts, place.axes(), by=by, sample=study.sample, grow=place.grows)
 
 
 def _draw_curve(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.curve import plot_curve
-    from sengu.experiments.figures.stored_study import full_path
+    from sengu.experiments.figures.stored_study import expand_parameter_path
     from sengu.experiments.study.analysis.sweep import swept_values
-    from sengu.experiments.study.analysis.sweep_conclusion import finding_title
-    from sengu.experiments.study.analysis.sweep_metrics import with_sweep_numbers
+    from sengu.experiments.study.analysis.sweep_conclusion import format_conclusion_title
+    from sengu.experiments.study.analysis.sweep_metrics import add_sweep_metrics
 
-    summaries = with_sweep_numbers(study.directory, study.selected_summaries)
+    summaries = add_sweep_metrics(study.directory, study.selected_summaries)
     varied = {tuple(swept_values(point.design)) for point in summaries}
     # A sweep has at least two points; a single design may merely have "=" in its name.
     is_single = len({point.design for point in study.summaries}) < 2
@@ -148,8 +148,8 @@ def _draw_curve(study: StoredStudy, place: PlotTarget) -> Axes:
     metrics = [_find_swept_metric(word, numbers) for word in words]
     runs = study.runs(*(metric.column for metric in metrics if metric.column))
     title, label = (
-        finding_title(runs, summaries, metrics, [along]),
-        full_path(study.document, along),
+        format_conclusion_title(runs, summaries, metrics, [along]),
+        expand_parameter_path(study.document, along),
     )
     return plot_curve(
         summaries, place.axes(), metrics, along, title=title, x_label=label, seed=study.seed
@@ -167,12 +167,12 @@ def _find_swept_metric(word: str, numbers: Collection[str]) -> Metric:
 
 def _draw_heat(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.heat import plot_heat
-    from sengu.experiments.study.analysis.sweep_conclusion import finding_title
+    from sengu.experiments.study.analysis.sweep_conclusion import format_conclusion_title
 
     summaries, number = study.finished_summaries, _resolve_metric(study, "heat")
     metric = _find_swept_metric(number, [number])
     runs = study.runs(*filter(None, [metric.column]))
-    title = finding_title(runs, summaries, [metric])
+    title = format_conclusion_title(runs, summaries, [metric])
     return plot_heat(summaries, place.axes(), title=title, metric=number, seed=study.seed)
 
 
@@ -192,7 +192,7 @@ def _draw_pareto(study: StoredStudy, place: PlotTarget) -> Axes:
 
 def _draw_paired(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.paired import plot_paired
-    from sengu.experiments.study.analysis.comparison_table import confidences_of
+    from sengu.experiments.study.analysis.comparison_table import confidence_levels
     from sengu.experiments.study.analysis.paired_comparison import ranking_by
     from sengu.experiments.study.analysis.verdict import verdicts
 
@@ -202,7 +202,7 @@ def _draw_paired(study: StoredStudy, place: PlotTarget) -> Axes:
     names = list(dict.fromkeys(runs["design"]))
     if len(names) != 2:
         raise NotDrawable(f"paired needs two designs, got {', '.join(names)}; use --design")
-    confidence = confidences_of(study.stopping).get(metric, 0.95)
+    confidence = confidence_levels(study.stopping).get(metric, 0.95)
     ranking = ranking_by(runs, study.selected_summaries, metric, confidence)
     if ranking is None:
         raise NotDrawable(f"{' and '.join(names)} have no completed year in common")
@@ -269,10 +269,10 @@ def _draw_load(study: StoredStudy, place: PlotTarget) -> Axes:
 def _draw_tornado(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.tornado import plot_tornado
     from sengu.experiments.results.schema import ResultsError
-    from sengu.experiments.study.analysis.one_at_a_time import as_frame, load_effects
+    from sengu.experiments.study.analysis.one_at_a_time import effects_to_frame, load_effects
 
     try:
-        table = as_frame(load_effects(study.directory))
+        table = effects_to_frame(load_effects(study.directory))
     except ResultsError as error:
         raise NotDrawable(str(error)) from None
     return plot_tornado(table, place.axes(), sample=study.sample, grow=place.grows)

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.api.display import Renderable
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.findings import finding_of
+from sengu.experiments.fmea.findings import build_finding
 from sengu.experiments.fmea.survey import survey_faults
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import format_elapsed
@@ -50,7 +50,7 @@ def require_shares(promise: float, at_most: float) -> None:
             raise ArgumentError(name, message)
 
 
-def slo_exit_code(verdicts: Sequence[Promise]) -> int:
+def derive_slo_exit_code(verdicts: Sequence[Promise]) -> int:
     """Return 0 if every design meets the SLO, 1 if any misses it, or `EXIT_UNDECIDED`."""
     answers = {verdict.answer for verdict in verdicts}
     if "no" in answers:
@@ -72,7 +72,7 @@ def add_site_losses(
         )
         prefix = f"With {name}: " if len(designs) > 1 else ""
         for outcome in outcomes:
-            if fault_row(outcome).is_lasting and (finding := finding_of(outcome, design)):
+            if fault_row(outcome).is_lasting and (finding := build_finding(outcome, design)):
                 sentences.append(
                     f"{prefix}{finding.when}, {finding.effect}; the SLO allows {allowed}."
                 )

@@ -16,7 +16,7 @@ from sengu.experiments.api.arguments import (
 from sengu.experiments.api.display import format_notes
 from sengu.experiments.api.planning import build_study
 from sengu.experiments.api.progress import Notes, show_progress
-from sengu.experiments.results.metrics import Metric, metric_of
+from sengu.experiments.results.metrics import Metric, parse_metric
 from sengu.experiments.study.estimators.importance_sampling.cycles import NotExact
 from sengu.experiments.study.estimators.importance_sampling.study import (
     IncidentOrder,
@@ -242,6 +242,6 @@ def _read_splits(splits: Sequence[int]) -> tuple[int, ...]:
 
 def _read_metric(word: str) -> Metric:
     try:
-        return metric_of(word)
+        return parse_metric(word)
     except ValueError as error:
         raise ArgumentError("metric", str(error)) from None

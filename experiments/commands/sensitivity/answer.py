@@ -40,9 +40,9 @@ from sengu.experiments.study.analysis.global_sensitivity import (
 from sengu.experiments.study.analysis.one_at_a_time import (
     MEASURES,
     annual_heading,
-    as_frame,
+    build_tornado_points,
     effects,
-    end_points,
+    effects_to_frame,
     save_effects,
 )
 from sengu.experiments.study.analysis.ranges import Range, range_of
@@ -135,7 +135,7 @@ def analyse_sensitivity(
     results = Results(stored, notes)
     if cube is None:
         estimates = effects(stored, ranges, metric)
-        frame = as_frame(estimates)
+        frame = effects_to_frame(estimates)
         save_effects(frame, stored.directory)
         table = build_effects_table(estimates, metric)
         return Sensitivity(frame, table, results)
@@ -173,7 +173,9 @@ def _list_points(
 ) -> list[tuple[str, list[str]]]:
     """Return the name and the overrides of each point of the study."""
     if cube is None:
-        return [(name, [setting] if setting else []) for name, setting in end_points(ranges)]
+        return [
+            (name, [setting] if setting else []) for name, setting in build_tornado_points(ranges)
+        ]
     return [
         (
             f"{method}-{number}",

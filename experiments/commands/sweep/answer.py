@@ -22,10 +22,10 @@ from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.analysis.assumed_rates import read_points
 from sengu.experiments.study.analysis.loads import is_load_notable, read_balances, render_balances
 from sengu.experiments.study.analysis.no_effect import describe_ineffective
-from sengu.experiments.study.analysis.stages import stuck_clients
+from sengu.experiments.study.analysis.stages import describe_stuck_clients
 from sengu.experiments.study.analysis.sweep import combinations, label, render_sweep
 from sengu.experiments.study.analysis.sweep_conclusion import CONCLUDED, PAIRED_BY, conclude
-from sengu.experiments.study.analysis.sweep_metrics import with_sweep_numbers
+from sengu.experiments.study.analysis.sweep_metrics import add_sweep_metrics
 from sengu.experiments.study.execution import Execution
 
 if TYPE_CHECKING:
@@ -82,7 +82,7 @@ class Sweep(Results):
 
     @cached_property
     def _points(self) -> list[DesignSummary]:
-        return with_sweep_numbers(self.directory, self._stored.summaries())
+        return add_sweep_metrics(self.directory, self._stored.summaries())
 
     @cached_property
     def conclusion(self) -> str:
@@ -119,7 +119,7 @@ class Sweep(Results):
         elif len(ineffective) < len(self.paths):
             yield "Conclusion: no significant difference; increase --years to detect smaller ones."
         yield from ineffective
-        yield from stuck_clients(self.directory, summaries, points)
+        yield from describe_stuck_clients(self.directory, summaries, points)
 
     def json(self) -> object:
         """Return the metrics of each point."""

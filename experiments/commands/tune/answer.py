@@ -34,10 +34,10 @@ from sengu.experiments.commands.tune.choices import (
 from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measured
 from sengu.experiments.commands.tune.patch import (
     Patch,
+    build_patch,
+    collect_edits,
     commands,
-    edits_for,
-    edits_of,
-    patch_of,
+    find_timeout_edits,
     wrap_long_command,
 )
 from sengu.experiments.commands.tune.search import Goal, find_extreme_settings, search_timeouts
@@ -175,7 +175,10 @@ def _is_editable(design_input: DesignInput, timeout: TimeOut) -> bool:
     """Return whether the timeout can be set in the user's configuration files."""
     if design_input.deployment is None or timeout.system == "patroni":
         return True
-    return any(edits_of(design_input.deployment, path, timeout.tried[0]) for path in timeout.paths)
+    return any(
+        find_timeout_edits(design_input.deployment, path, timeout.tried[0])
+        for path in timeout.paths
+    )
 
 
 def _select_timeouts(
@@ -276,7 +279,7 @@ class Tuning(Rows):
         """The best values as a patch for the files; None if the input was a design."""
         if self._deployment is None:
             return None
-        return patch_of(edits_for(self._deployment, self._changes))
+        return build_patch(collect_edits(self._deployment, self._changes))
 
     @property
     def patch_text(self) -> bytes:

@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measured
 from sengu.experiments.commands.tune.search import MIN_GAIN_S, Goal
 from sengu.experiments.commands.tune.timeouts import STEPS
-from sengu.experiments.commands.tune.waits import master_hosts
+from sengu.experiments.commands.tune.waits import find_master_hosts
 from sengu.experiments.simulation.recording.failovers import SHORT_NS
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import to_seconds
@@ -93,7 +93,7 @@ def estimate_silences(
     best = choices.get(BEST, choices[TODAY])
     short_s = min(*best.waits_s, to_seconds(SHORT_NS))
     longer_s = max((step for step in STEPS if step <= short_s), default=STEPS[0])
-    masters = master_hosts(design)
+    masters = find_master_hosts(design)
     by_cause: dict[str, float] = {}
     for source in evaluator.sensitive:
         # A fault of a site or link may affect a master; one of another host cannot.

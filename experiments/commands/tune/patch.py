@@ -16,7 +16,7 @@ from sengu.models.assembly.configs import programs as configured
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.programs import PROGRAMS_BY_PRECEDENCE
 from sengu.models.base.files.edits import Edit, manual_edit
-from sengu.models.base.files.errors import without_secrets
+from sengu.models.base.files.errors import redact_secrets
 from sengu.models.patroni.config import PATRONI_FILES
 
 _LINE_END: Final = re.compile("\r\n|\r|\n")
@@ -43,10 +43,10 @@ class Patch(NamedTuple):
     def shows_secrets(self) -> bool:
         """Whether a changed line contains a password."""
         text = self.text.decode(_BYTE_ENCODING)
-        return without_secrets(text) != text
+        return redact_secrets(text) != text
 
 
-def patch_of(edits: Iterable[Edit]) -> Patch:
+def build_patch(edits: Iterable[Edit]) -> Patch:
     """Return one patch for all files that the edits affect."""
     files: dict[str, list[Edit]] = {}
     for edit in edits:
@@ -57,7 +57,7 @@ def patch_of(edits: Iterable[Edit]) -> Patch:
     by_hand: list[str] = []
     for file, file_edits in files.items():
         before = Path(file).read_bytes()
-        after, rejected = edited(before, file_edits)
+        after, rejected = apply_edits(before, file_edits)
         name = os.path.relpath(file, folder)
         text += _make_diff(name, before.decode(_BYTE_ENCODING), after.decode(_BYTE_ENCODING))
         for edit in file_edits:
@@ -67,7 +67,7 @@ def patch_of(edits: Iterable[Edit]) -> Patch:
     return Patch(text, folder, tuple(dict.fromkeys(changes)), tuple(dict.fromkeys(by_hand)))
 
 
-def edited(content: bytes, edits: Sequence[Edit]) -> tuple[bytes, list[Edit]]:
+def apply_edits(content: bytes, edits: Sequence[Edit]) -> tuple[bytes, list[Edit]]:
     """Return the edited content of a file, and the edits that could not be applied."""
     if b"\0" in content:  # UTF-16
         return content, [*edits]
@@ -104,7 +104,7 @@ def _make_diff(name: str, before: str, after: str) -> bytes:
     diff: list[str] = []
     for context in (3, 2, 1, 0):
         diff = [*unified_diff(_split_lines(before), _split_lines(after), name, name, n=context)]
-        if not any(line[0] == " " and without_secrets(line) != line for line in diff):
+        if not any(line[0] == " " and redact_secrets(line) != line for line in diff):
             break
     terminated = (
         line if line.endswith("\n") else f"{line}\n\\ No newline at end of file\n" for line in diff
@@ -120,7 +120,7 @@ def _split_lines(text: str) -> list[str]:
 Edits = Iterator[Edit]
 
 
-def edits_of(deployment: Deployment, path: Sequence[str], value: str) -> list[Edit]:
+def find_timeout_edits(deployment: Deployment, path: Sequence[str], value: str) -> list[Edit]:
     """Return the file edits that give a timeout of the design this value.
 
     The list is empty if no file has the option, or if the program cannot express the value, such
@@ -143,10 +143,10 @@ def edits_of(deployment: Deployment, path: Sequence[str], value: str) -> list[Ed
     ]
 
 
-def edits_for(deployment: Deployment, values: Mapping[tuple[str, ...], str]) -> Edits:
+def collect_edits(deployment: Deployment, values: Mapping[tuple[str, ...], str]) -> Edits:
     """Yield the edits for several values, with a manual edit for an option that no file sets."""
     for path, value in values.items():
-        edits = edits_of(deployment, path, value)
+        edits = find_timeout_edits(deployment, path, value)
         yield from edits
         is_set_by_command = path[0] == "patroni" and path[-1] in PATRONI_FILES.tuned
         if not edits and not is_set_by_command:

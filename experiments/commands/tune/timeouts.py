@@ -13,7 +13,7 @@ from math import log
 from typing import Final, NamedTuple
 
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.base.spec.blocks import blocks_in
+from sengu.models.base.spec.blocks import iter_blocks
 from sengu.models.base.spec.quantities import file_key
 from sengu.sim.clock import NS_PER_S, format_duration, parse_duration
 
@@ -51,7 +51,7 @@ def list_timeouts(design: DesignSpec) -> list[TimeOut]:
     """Return the tunable timeouts of a design."""
     occurrences: dict[tuple[str, str], list[tuple[tuple[str, ...], str]]] = {}
     tried: dict[tuple[str, str], tuple[str, ...]] = {}
-    for path, block in blocks_in(design):
+    for path, block in iter_blocks(design):
         tunable = type(block).tunable.items()
         choices = [((*path, file_key(name)), getattr(block, name), ends) for name, ends in tunable]
         if hasattr(block, "worth_choosing_beside"):

@@ -24,7 +24,7 @@ FAILURE_DURATION_S: Final = 1800.0
 """The duration of the failure; mysqlfailover detects an unresponsive host after 15 to 22 min."""
 
 
-def master_hosts(design: DesignSpec) -> list[str]:
+def find_master_hosts(design: DesignSpec) -> list[str]:
     """Return the hosts whose failure makes a replica take over; all hosts if there is none."""
     return sorted(
         {program.copies for program in design.programs() if program.copies} or design.hosts
@@ -33,7 +33,7 @@ def master_hosts(design: DesignSpec) -> list[str]:
 
 def measure_wait_s(design: DesignSpec, profile: ProfileSpec, seed: int, trial: int) -> float:
     """Return the outage after a master's host fails, averaged over all masters."""
-    hosts = master_hosts(design)
+    hosts = find_master_hosts(design)
     order = RunOrder("", design, "", profile, seed, trial)
     start = Resettable(partial(build_run, order, driven=True), once=len(hosts) == 1)
     streams = Streams(seed, trial)

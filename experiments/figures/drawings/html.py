@@ -10,7 +10,7 @@ from markupsafe import Markup
 
 from sengu.experiments.figures.drawings import drawing as shapes
 from sengu.experiments.figures.drawings import layout
-from sengu.experiments.figures.drawings.topology import undrawn_parts
+from sengu.experiments.figures.drawings.topology import describe_omitted_parts
 from sengu.experiments.figures.style import PALETTE
 
 if TYPE_CHECKING:
@@ -31,7 +31,7 @@ def environment(*packages: str) -> Environment:
         lstrip_blocks=True,
     )
     jinja.filters["fit"] = _fit
-    jinja.globals.update(svg=svg, palette=PALETTE, undrawn_parts=undrawn_parts)
+    jinja.globals.update(svg=svg, palette=PALETTE, describe_omitted_parts=describe_omitted_parts)
     return jinja
 
 

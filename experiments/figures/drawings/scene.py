@@ -129,7 +129,7 @@ def find_initial_requests(design: DesignSpec) -> frozenset[Pair]:
     return frozenset(_request_hops(run_trial(TrialConfig(design, (), NS_PER_S)).world))
 
 
-def key_scenes(
+def pick_key_scenes(
     scenes: Sequence[Scene], end_s: float, harm: SecondClass = "split-brain"
 ) -> tuple[Scene, Scene, Scene]:
     """Pick the scenes before, during and after a failure; ``end_s`` is the end of the trial.

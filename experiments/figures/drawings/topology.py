@@ -119,7 +119,7 @@ def _replication_pairs(servers: list[PlacedProgram]) -> list[tuple[str, str]]:
     return [(addresses[0], replica) for replica in addresses[1:]]
 
 
-def undrawn_parts(design: DesignSpec) -> Iterator[str]:
+def describe_omitted_parts(design: DesignSpec) -> Iterator[str]:
     """Describe what a drawing omits, such as programs that run on every host."""
     if design.consul is not None:
         yield "a Consul agent on every host"

@@ -30,8 +30,8 @@ from sengu.experiments.results.statistics.compound_poisson import compound_bound
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.statistics.unknown_rates import (
     RateUncertainty,
+    add_rate_uncertainty,
     has_uncertain_rate,
-    with_unknown_rates,
 )
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_S
@@ -193,7 +193,7 @@ class YearlyTotal:
         if not rates:
             return None
         parts = {cause: self.only(faults).interval_of(harm) for cause, faults in by_cause.items()}
-        return with_unknown_rates(self.interval_of(harm), parts, RateUncertainty(rates))
+        return add_rate_uncertainty(self.interval_of(harm), parts, RateUncertainty(rates))
 
     def reduction(self, harm: str, baseline: YearlyTotal) -> Interval:
         """Return how much less of a harm there is than in ``baseline``, with its 95 % interval."""

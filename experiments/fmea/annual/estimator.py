@@ -11,7 +11,7 @@ from sengu.experiments.fmea.annual.integration import Effort, Integration
 from sengu.experiments.fmea.annual.sources import IncidentSource, list_sources
 from sengu.experiments.fmea.annual.whole_years import simulate_lives
 from sengu.experiments.simulation.recording.garbage import collect_after_run
-from sengu.experiments.simulation.world.faults import targets_of
+from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 
@@ -100,5 +100,5 @@ def _require_memoryless(
     for source in sources:
         if source.has_memory and source.per_year > _RARE_PER_YEAR:
             raise NotIntegrable(f"the time between {source.cause} faults is not exponential")
-    if design.swapped or any(targets_of(work, design) for work in profile.planned.values()):
+    if design.swapped or any(resolve_targets(work, design) for work in profile.planned.values()):
         raise NotIntegrable("planned work follows a calendar")

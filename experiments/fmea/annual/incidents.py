@@ -19,7 +19,7 @@ from sengu.experiments.simulation.recording.garbage import collect_after_trial
 from sengu.experiments.simulation.recording.rest_state import RestState, read_rest_state
 from sengu.experiments.spec.profile import DAY_NS, ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.assembly.faults.effects import share_stream
+from sengu.models.assembly.faults.effects import site_fault_stream
 from sengu.sim.clock import YEAR_NS, to_seconds
 
 _SETTLING_NS: Final = 7 * DAY_NS
@@ -127,7 +127,9 @@ class IncidentRunner:
     def _inject(self, run: DrivenWorld, injection: Injection) -> None:
         source = self._sources[injection.source]
         for host, is_affected in zip(source.exposed_hosts, injection.hosts, strict=True):
-            share_stream(run.kernel, source.cause, source.target, host).put(float(not is_affected))
+            site_fault_stream(run.kernel, source.cause, source.target, host).put(
+                float(not is_affected)
+            )
         run.trigger(source.number, injection.quantile)
 
 

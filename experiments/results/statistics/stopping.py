@@ -54,7 +54,7 @@ MIN_EVENTS: Final = THIN_EVENTS
 """The minimum number of events for a mean that is not rough."""
 
 
-def look_sizes(first: int, last: int, growth: float = GROWTH) -> Iterator[int]:
+def interim_sample_sizes(first: int, last: int, growth: float = GROWTH) -> Iterator[int]:
     """Yield the sample sizes of the interim checks, from ``first`` up to and including ``last``."""
     number = 0
     while (size := math.ceil(first * growth**number - 1e-9)) < last:

@@ -98,18 +98,18 @@ def rate_bounds(distribution: Distribution, confidence: float = 0.95) -> tuple[f
     return float(low), float(high)
 
 
-def with_unknown_rates(mean: Interval, parts: Parts, unknown: RateUncertainty) -> Interval:
+def add_rate_uncertainty(mean: Interval, parts: Parts, unknown: RateUncertainty) -> Interval:
     """Widen the interval of a mean to include rate uncertainty, at the same confidence level."""
     draws = _sample_mean(mean, "the mean") * _sample_rate_ratio(parts, unknown)
     return _set_quantile_bounds(mean, draws, draws + _sample_missed_harm(unknown))
 
 
-def difference_with_unknown_rates(
+def add_rate_uncertainty_to_difference(
     difference: Interval,
     parts: tuple[Parts, Parts],
     unknown: tuple[RateUncertainty, RateUncertainty],
 ) -> Interval:
-    """Like `with_unknown_rates`, for the first mean minus the second under shared rates."""
+    """Like `add_rate_uncertainty`, for the first mean minus the second under shared rates."""
     more, less = parts
     rescaled, gaps, total_gap, explained = np.zeros(DRAWS), np.zeros(DRAWS), 0.0, 0.0
     for cause in {**more, **less}:

@@ -58,7 +58,9 @@ def build_log_entries(
     return [*_EntryWriter(trial).lines(collect_events(trial, listener), stories)]
 
 
-def silent_periods(trial: Trial, entries: Iterable[Entry], until_s: float) -> dict[str, list[Span]]:
+def find_silent_periods(
+    trial: Trial, entries: Iterable[Entry], until_s: float
+) -> dict[str, list[Span]]:
     """Return the periods in which each process or host logs nothing because it is down or hung."""
     since: dict[str, float] = {}
     periods: dict[str, list[Span]] = defaultdict(list)

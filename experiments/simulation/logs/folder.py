@@ -23,7 +23,7 @@ from sengu.experiments.simulation.logs.entries import (
     Entry,
     Stories,
     build_log_entries,
-    silent_periods,
+    find_silent_periods,
 )
 from sengu.experiments.simulation.logs.formats import (
     Form,
@@ -130,7 +130,7 @@ class _LogGenerator:
         self._end_s = (trial.end_ns - trial.start_ns) / 1e9 + layout.after_s
         self._entries = build_log_entries(trial, listener, layout.stories)
         self._failures = [*find_failed_writes(trial, listener)]
-        self._downtimes = silent_periods(trial, self._entries, self._end_s)
+        self._downtimes = find_silent_periods(trial, self._entries, self._end_s)
 
     @property
     def _time_span(self) -> Span:

@@ -34,7 +34,7 @@ class Timeline:
     origin_s: float
 
 
-def trial_timeline(order: TrialConfig) -> tuple[Trial, Timeline]:
+def record_timeline(order: TrialConfig) -> tuple[Trial, Timeline]:
     """Run a trial and return it with its timeline, which spans the first fault to the last event.
 
     If users are still affected at the end, or there is a split brain, the timeline extends to the

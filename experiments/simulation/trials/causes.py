@@ -159,7 +159,7 @@ class CauseRecorder:
     def _diagnose_outage(self) -> _OutageCause | None:
         """Return the current cause; None unless something besides a hung instance fails."""
         service = self._world.service
-        if not service.failing_among(service.balanced_shares):
+        if not service.find_failing_applications(service.balanced_shares):
             return None
         blockers = self._trial.recorder.outage.ranked_blockers()
         blocker = next((item for item in blockers if not service.is_hung(item.instance)), None)

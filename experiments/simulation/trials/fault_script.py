@@ -11,7 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Final
 
-from sengu.models.assembly.faults.kinds import FAULT_KINDS, effect_of, resolve_target
+from sengu.models.assembly.faults.kinds import FAULT_KINDS, build_effect, resolve_target
 from sengu.models.assembly.faults.operations import boot_time_ns
 from sengu.models.assembly.faults.options import FaultOptions
 from sengu.models.assembly.faults.targets import TargetNames, Targets, TargetType
@@ -89,7 +89,7 @@ class FaultCommand:
 
     def schedule(self, board: FaultBoard, targets: Targets) -> None:
         """Schedule this fault; raise ValueError if the world lacks its target."""
-        effect = effect_of(SCRIPT, self.kind, self.target, targets, self.options)
+        effect = build_effect(SCRIPT, self.kind, self.target, targets, self.options)
         lasts_ns = self.lasts_ns
         if lasts_ns is None and FAULT_KINDS[self.kind].duration == "a boot":
             lasts_ns = boot_time_ns(targets, self.target)
@@ -164,7 +164,7 @@ def _parse(words: list[str], names: TargetNames) -> FaultCommand:
 
 def _check_target(verb: str, text: str, names: TargetNames) -> str:
     """Return the full name of a target. A leader alias is kept, if it is valid for some leader."""
-    alias = names.leader_alias_in(text)
+    alias = names.find_leader_alias(text)
     if alias is None:
         return resolve_target(verb, text, names).text
     errors = []

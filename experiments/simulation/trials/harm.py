@@ -121,7 +121,7 @@ def _store_harm(trial: Trial, manager: Manager) -> Harm:
 def _divergent_writes(store: Store) -> dict[str, float]:
     """Return the writes that only one master has, for each current or former master."""
     exclusive = {
-        server.address: store.writes_only_on(
+        server.address: store.count_exclusive_writes(
             server, [other for other in store.servers.values() if other is not server]
         )
         for server in store.servers.values()

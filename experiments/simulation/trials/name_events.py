@@ -13,7 +13,7 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.watch import Watch
 
 
-def looked_up_names(design: DesignSpec) -> list[tuple[str, str]]:
+def list_resolved_names(design: DesignSpec) -> list[tuple[str, str]]:
     """Return (host, name) for each name that an application resolves by DNS or hosts file."""
     pairs: set[tuple[str, str]] = set()
     for application in design.applications.values():
@@ -22,7 +22,7 @@ def looked_up_names(design: DesignSpec) -> list[tuple[str, str]]:
         for target, resolver, lookup in uses:
             service, name = design.service_of(target), lookup
             if name is None and service is not None and design.consul is not None:
-                name = design.consul.dns_name_of(service)
+                name = design.consul.format_dns_name(service)
             if name is not None and resolver in ("consul", "system"):
                 pairs.update((host, name) for host in application.instances.values())
     return sorted(pairs)
@@ -34,7 +34,7 @@ def trace_names(trial: Trial) -> None:
     ``dns-answer`` is the answer of the host's Consul agent, with sorted addresses. ``hosts-entry``
     lists the addresses in the hosts file, from the top. An address is the name of a host.
     """
-    for host, name in looked_up_names(trial.config.design):
+    for host, name in list_resolved_names(trial.config.design):
         _trace_name(trial, host, name)
 
 

@@ -57,7 +57,7 @@ def _describe_unknown_name(world: World, target: str, lookup: str | None) -> str
     service = design.service_of(target)
     if service is None or design.consul is None:
         return ""
-    right = design.consul.dns_name_of(service)
+    right = design.consul.format_dns_name(service)
     return "" if lookup == right else f"the name {lookup} does not resolve; write {right}"
 
 

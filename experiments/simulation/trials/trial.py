@@ -176,7 +176,7 @@ def no_faults() -> ProfileSpec:
     return load_profile("no-faults")[1]
 
 
-def names_of(design: DesignSpec) -> TargetNames:
+def list_targets(design: DesignSpec) -> TargetNames:
     """Return the possible fault targets of a design."""
     return build_world(design, no_faults(), Kernel(), traced=False).targets.names
 
@@ -191,7 +191,7 @@ def runs_on_ns(design: DesignSpec, command: FaultCommand) -> int:
 
 def parse_script(design: DesignSpec, texts: tuple[str, ...]) -> tuple[FaultCommand, ...]:
     """Parse fault commands for a design; raise a one-line ValueError if one is invalid."""
-    names = names_of(design)
+    names = list_targets(design)
     return tuple(parse_fault(text, names) for text in texts)
 
 
@@ -244,7 +244,7 @@ def inject_faults(trial: Trial) -> Trial:
     """Schedule the trial's faults, and run it to its end."""
     world = trial.world
     faults, names = [*trial.config.faults], world.targets.names
-    aliases = [names.leader_alias_in(fault.target) for fault in faults]
+    aliases = [names.find_leader_alias(fault.target) for fault in faults]
     for fault, alias in zip(faults, aliases, strict=True):
         if alias is None:
             _schedule(trial, fault)

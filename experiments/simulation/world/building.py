@@ -37,7 +37,7 @@ from sengu.models.base.stores.store import Clusters, Store
 from sengu.models.consul.cluster import ConsulCluster
 from sengu.models.names.manual_entries import build_local_resolvers, write_manual_entries
 from sengu.models.names.names import Names, build_names
-from sengu.models.script.code import function_of, missing_code_error
+from sengu.models.script.code import missing_code_error, to_function_name
 from sengu.models.script.script import Script
 from sengu.sim.distributions import Distribution
 from sengu.sim.engine import Kernel
@@ -299,7 +299,7 @@ def start_scripts(world: World, ground: Infrastructure, runbooks: Mapping[str, R
     for name, spec in sorted(ground.design.scripts.items()):
         for host in sorted(spec.hosts):
             process = world.processes[f"{name}@{host}"]
-            script = Script(process, function_of(name), spec, ground.network, question)
+            script = Script(process, to_function_name(name), spec, ground.network, question)
             world.scripts[process.path] = script
             process.start()
     for first, second in combinations(ground.design.hosts, 2):

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from sengu.experiments.spec.profile import FaultSpec, PlannedSpec, ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.assembly.faults.kinds import FAULT_KINDS, effect_of, target_host
+from sengu.models.assembly.faults.kinds import FAULT_KINDS, build_effect, target_host
 from sengu.models.assembly.faults.targets import Targets
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.hosts.process import Process
@@ -139,18 +139,18 @@ def _build_groups(
 ) -> Iterator[_Group]:
     for cause in sorted(profile.faults):
         spec = profile.faults[cause]
-        names = targets_of(spec, design)
+        names = resolve_targets(spec, design)
         groups = {cause: names} if spec.together and names else {name: (name,) for name in names}
         for name, members in groups.items():
             effects = [
-                (target, effect_of(cause, spec.fault, target, targets, spec.options))
+                (target, build_effect(cause, spec.fault, target, targets, spec.options))
                 for target in members
             ]
             repairer = crew if spec.repaired_by == "crew" else None
             yield _Group(cause, spec, source_path(cause, name), effects, repairer)
 
 
-def targets_of(spec: FaultSpec | PlannedSpec, design: DesignSpec) -> tuple[str, ...]:
+def resolve_targets(spec: FaultSpec | PlannedSpec, design: DesignSpec) -> tuple[str, ...]:
     """Return the sorted targets of a fault or of planned work in a design; there may be none."""
     if not isinstance(spec.on, str):
         return tuple(sorted(spec.on))
@@ -185,10 +185,10 @@ def first_store(design: DesignSpec) -> str:
     return next((name.partition("@")[2] for name in servers), min(design.hosts))
 
 
-def stores_never_killed(design: DesignSpec, profile: ProfileSpec) -> list[System]:
+def find_unkilled_stores(design: DesignSpec, profile: ProfileSpec) -> list[System]:
     """Return the kinds of data store that no ``kill`` fault targets; empty without such faults."""
     kills = [spec for spec in profile.faults.values() if spec.fault == "kill"]
-    killed = {name for spec in kills for name in targets_of(spec, design)}
+    killed = {name for spec in kills for name in resolve_targets(spec, design)}
     stores = (system for system in SYSTEMS if system.stores_data) if kills else ()
     return [
         system
@@ -203,8 +203,8 @@ def unsupervised_kill_targets(
     """Return, for each cause, the unsupervised processes that would stay down after a kill."""
     by_cause = {}
     for cause, spec in sorted(profile.faults.items()):
-        names = targets_of(spec, design) if spec.fault == "kill" else ()
-        unsupervised = [name for name in names if processes[name].stays_dead]
+        names = resolve_targets(spec, design) if spec.fault == "kill" else ()
+        unsupervised = [name for name in names if processes[name].is_unsupervised]
         if unsupervised:
             by_cause[cause] = unsupervised
     return by_cause

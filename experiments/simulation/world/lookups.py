@@ -98,7 +98,7 @@ class Directory:
             return target
         service = self.design.service_of(target)
         assert service is not None and self.design.consul is not None
-        return self.design.consul.dns_name_of(service)
+        return self.design.consul.format_dns_name(service)
 
     def master_name(self, store: str, use: StoreUseSpec) -> str:
         """Return the name that an instance looks up to find the master of a store."""
@@ -244,7 +244,7 @@ class Directory:
 
         ``listen`` is the HAProxy section that accepts the connection on that host, if any.
         """
-        entry = self.address(use).arp_entry_of(process.host.name)
+        entry = self.address(use).get_arp_entry(process.host.name)
         client = End(process, self.network)
         resolvers = {
             section.process.host: store_resolver(section, store, client, use)
@@ -291,7 +291,7 @@ class Directory:
         host, address = process.host.name, self._floating_endpoint(store, use)
         if use.resolver in get_args(VipProvider):
             virtual_ip = self.address(use)
-            host, address = virtual_ip.first.host, virtual_ip.arp_entry_of(host)
+            host, address = virtual_ip.first.host, virtual_ip.get_arp_entry(host)
         if use.haproxy is None:
             return None, address
         lines = self.proxies.near(use.haproxy, host).lines
@@ -329,7 +329,7 @@ class Directory:
         self, callee: str, call: CallSpec, process: Process
     ) -> Callable[[], tuple[BackendShare, ...]]:
         """Return a function that finds backends through a virtual IP, with or without HAProxy."""
-        entry = self.address(call).arp_entry_of(process.host.name)
+        entry = self.address(call).get_arp_entry(process.host.name)
         instances = self.applications[callee]
         resolvers = {
             section.process.host: backend_resolver(section, instances)

@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Final, get_args
 
-from sengu.experiments.simulation.world.faults import targets_of
+from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.simulation.world.planned_rounds import (
     CAREFUL,
     CARELESS,
@@ -28,7 +28,7 @@ matches the measured rounds (tests/fidelity/data/planned-real).
 """
 
 
-def maintenance_for(targets: tuple[str, ...], lasts: Distribution | None) -> Work:
+def build_maintenance(targets: tuple[str, ...], lasts: Distribution | None) -> Work:
     """Return the maintenance for these targets: a reboot for hosts, an upgrade for processes."""
     if any("@" in target for target in targets):
         return Work("down", targets, lasts or UNPACK_TIME)
@@ -46,7 +46,7 @@ def schedule_planned_work(
     With ``recorded``, only the targets that were worked on in that run are included.
     """
     for cause, planned in sorted(profile.planned.items()):
-        if targets := targets_of(planned, design):
+        if targets := resolve_targets(planned, design):
             PatchDays(world, cause, planned, targets, recorded)
 
 
@@ -71,7 +71,7 @@ class PatchDays:
         recorded: Sequence[RecordedFault] | None,
     ) -> None:
         self.world, self.cause, self.spec, self.recorded = world, cause, spec, recorded
-        self.work: Final = maintenance_for(targets, spec.lasts)
+        self.work: Final = build_maintenance(targets, spec.lasts)
         self.round: Round | None = None
         kernel = world.kernel
         self._call_at: Final[Callable[[int], object]] = partial(

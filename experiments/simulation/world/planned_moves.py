@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.assembly.faults.kinds import effect_of
+from sengu.models.assembly.faults.kinds import build_effect
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.fronts import Addresses
 from sengu.models.keepalived.vrrp import VrrpInstance
@@ -140,7 +140,7 @@ class ManualAddressMoves:
 
     def _stop(self, store: str, instance: VrrpInstance) -> None:
         board, path = self.world.board, instance.process.path
-        effect = effect_of(self.cause, "down", path, self.world.targets)
+        effect = build_effect(self.cause, "down", path, self.world.targets)
         self._stopped[instance] = (
             store,
             partial(board.end, board.begin(self.cause, "down", path, effect)),

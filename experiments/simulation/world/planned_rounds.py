@@ -21,7 +21,7 @@ from sengu.experiments.simulation.world.planned_moves import (
     move_leader,
     preemption_commands,
 )
-from sengu.models.assembly.faults.kinds import effect_of
+from sengu.models.assembly.faults.kinds import build_effect
 from sengu.models.assembly.faults.options import FaultOptions
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.hosts.process import Process
@@ -225,7 +225,7 @@ class Round:
         (old,) = runbook.store.accepting
         runbook.undoes = ""
         self._add_step("switchover", name, (name,), (), old.address, candidate.address)
-        effect = effect_of(self.cause, "switchover", name, targets, options)
+        effect = build_effect(self.cause, "switchover", name, targets, options)
         fault = self.world.board.begin(self.cause, "switchover", name, effect, 0)
         last_s = self.env.now + _REPAIR_AFTER_S
         for _ in self.addresses.follow(name, old, candidate):
@@ -258,7 +258,9 @@ class Round:
         )
         if kind != "reboot":
             self.steps[-1] = self.steps[-1]._replace(back=downgrade_command(design, target))
-        effects = {name: effect_of(self.cause, kind, name, self.world.targets) for name in together}
+        effects = {
+            name: build_effect(self.cause, kind, name, self.world.targets) for name in together
+        }
         faults = [board.begin(self.cause, kind, name, effect) for name, effect in effects.items()]
         while kind != "reload" and any(map(self._is_up, together)):
             yield self.env.timeout(_FAST_POLL_S)

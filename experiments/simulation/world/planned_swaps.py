@@ -80,7 +80,7 @@ class Swaps(Entity):
 
     def begin(self) -> None:
         """Stop writes if the store is healthy; otherwise skip this swap."""
-        if not self.runbook.ready_to_swap():
+        if not self.runbook.is_ready_to_swap():
             self.skipped += 1
             self.operator.record("swap-skipped")
             return
@@ -248,7 +248,7 @@ class Switchovers(Swaps):
         """Switch over if a replica is in sync. If ``fenced``, stop writes first."""
         runbook = self.runbook
         candidate = runbook.candidate()
-        if candidate is None or not runbook.ready_to_swap():
+        if candidate is None or not runbook.is_ready_to_swap():
             self.skipped += 1
             self.operator.record("switchover-refused")
             return

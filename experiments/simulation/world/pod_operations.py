@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Generator
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.models.assembly.faults.kinds import effect_of
+from sengu.models.assembly.faults.kinds import build_effect
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.runbook import Runbook
 from sengu.models.cloudnative_pg.instance import Instance
@@ -174,7 +174,7 @@ class RollingUpdate:
             and not (yield from self._wait_until(has_moved))
         ):
             return False
-        eviction = effect_of(cause, "evict", host.name, world.targets)
+        eviction = build_effect(cause, "evict", host.name, world.targets)
         fault = world.board.begin(cause, "evict", host.name, eviction)
         yield from self._wait_until(lambda: not host.running)
         boot = world.service.design.hosts[host.name].boot

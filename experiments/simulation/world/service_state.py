@@ -117,9 +117,9 @@ class ServiceState(Entity):
     @property
     def failing(self) -> tuple[str, ...]:
         """The applications whose share of successful requests is below ``down_below``."""
-        return self.failing_among(self.shares)
+        return self.find_failing_applications(self.shares)
 
-    def failing_among(self, shares: Mapping[str, float]) -> tuple[str, ...]:
+    def find_failing_applications(self, shares: Mapping[str, float]) -> tuple[str, ...]:
         """Return the applications that count as down at these success rates."""
         specs = self.design.applications
         return tuple(name for name, share in shares.items() if share < specs[name].down_below)

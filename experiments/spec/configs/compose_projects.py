@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
 
-from sengu.models.assembly.configs.compose_file import default_overrides, is_rendered
+from sengu.models.assembly.configs.compose_file import find_default_overrides, is_rendered
 from sengu.models.assembly.configs.text import read_text_or_empty
 from sengu.models.base.files.contents import is_stream
 from sengu.models.base.files.gaps import Gap, report_gap
@@ -65,7 +65,7 @@ def find_compose_projects(listed: Mapping[str, bool]) -> ComposeProjects:
         projects.overrides[named[0]] = later
         projects.merged |= {*map(os.path.normpath, later)}
     for file in (file for file in files if file not in (*later, *projects.overrides)):
-        projects.merged |= {*default_overrides(file)}
+        projects.merged |= {*find_default_overrides(file)}
     for main in (file for file in files if listed[file] and Path(file).name in _MAIN_NAMES):
         for variant in files:
             is_beside = variant != main and Path(variant).parent == Path(main).parent

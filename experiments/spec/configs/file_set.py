@@ -22,7 +22,7 @@ from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.kubernetes.helm import is_values_file
 from sengu.models.assembly.configs.kubernetes.kustomize import Patch, read_overlays
 from sengu.models.assembly.configs.kubernetes.manifests import IS_MANIFEST
-from sengu.models.assembly.configs.kubernetes.pod_clusters import with_pods
+from sengu.models.assembly.configs.kubernetes.pod_clusters import expand_pods
 from sengu.models.assembly.configs.overlooked import find_overlooked
 from sengu.models.assembly.configs.programs import resembles_design
 from sengu.models.assembly.configs.reading import (
@@ -171,7 +171,7 @@ def _list_files(file_set: FileSet, arguments: Sequence[str]) -> dict[str, bool]:
     """Return each file, and whether it was found in a directory rather than named."""
     listed: dict[str, bool] = {}
     for word in arguments:
-        files = files_of(word)
+        files = list_input_files(word)
         if not files and word not in shipped("profile"):
             file_set.errors.append(SpecError(word, 0, 0, "this directory has no readable file"))
         elif files in ([word], []):
@@ -211,7 +211,7 @@ def _read_listed(file_set: FileSet, listed: dict[str, bool]) -> None:
     manifests = [
         manifest for error in file_set.skipped for manifest in getattr(error, "manifests", ())
     ]
-    file_set.configs = with_pods([*file_set.configs, *manifests], [*listed])
+    file_set.configs = expand_pods([*file_set.configs, *manifests], [*listed])
     instances = filter(None, (config.instance for config in file_set.configs))
     inputs = {file for instance in instances for file in instance.inputs}
     file_set.configs = [  # what a container's script writes is part of that container
@@ -271,7 +271,7 @@ def _read_file(
             file_set.errors.append(error)
 
 
-def files_of(word: str | Path) -> list[str]:
+def list_input_files(word: str | Path) -> list[str]:
     """List a directory's files, except hidden ones and sengu's drafts. For a file, return only
     that.
     """

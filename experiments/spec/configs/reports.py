@@ -35,21 +35,21 @@ def as_text(finding: Finding, width: int) -> str:
         )
         for part in parts
     )
-    return "\n".join((as_headline(finding), *wrapped))
+    return "\n".join((format_finding_headline(finding), *wrapped))
 
 
-def as_headline(finding: Finding) -> str:
+def format_finding_headline(finding: Finding) -> str:
     """Format a finding in one line: position, level, title and rule name."""
     rule = finding.rule
     return f"{finding.place}: {rule.level}: {rule.title} [{rule.name}]"
 
 
-def as_lines(finding: Finding) -> str:
+def format_finding_lines(finding: Finding) -> str:
     """Format the headline, with the offending values below it."""
-    return f"{as_headline(finding)}\n{_INDENT}{finding.breach.values}"
+    return f"{format_finding_headline(finding)}\n{_INDENT}{finding.breach.values}"
 
 
-def as_row(finding: Finding) -> dict[str, Any]:
+def finding_to_row(finding: Finding) -> dict[str, Any]:
     """Convert a finding to a row for JSON and tables."""
     rule, breach = finding.rule, finding.breach
     return {
@@ -65,7 +65,7 @@ def as_row(finding: Finding) -> dict[str, Any]:
     }
 
 
-def as_workflow_command(finding: Finding) -> str:
+def format_github_annotation(finding: Finding) -> str:
     """Format a finding as a GitHub annotation, which appears beside the line in a pull request.
 
     Source: GitHub's "Workflow commands for GitHub Actions"; ``toolkit``, ``core/src/command.ts``.

@@ -13,11 +13,11 @@ from itertools import combinations
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.results.formatting import format_seconds
-from sengu.experiments.simulation.world.faults import targets_of
+from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.catalogue import load_profile
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study.errors import StudyRefused
-from sengu.experiments.study.spec_json import study_from
+from sengu.experiments.study.spec_json import study_from_document
 from sengu.experiments.study.storage import read_document
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.spec.assumed import NETWORK
@@ -151,7 +151,7 @@ def describe_rates(
 def read_points(stored: StudyResult) -> tuple[StudyPoint, ...]:
     """Return the points of a study, or none if this version cannot read them."""
     try:
-        return study_from(read_document(stored.directory), stored.directory).points
+        return study_from_document(read_document(stored.directory), stored.directory).points
     except StudyRefused:
         return ()
 
@@ -224,7 +224,7 @@ def _describe_links(design: DesignSpec, profile: ProfileSpec) -> str:
     rates_per_s, causes = dict.fromkeys(pairs, 0.0), Counter[str]()
     for fault in profile.faults.values():
         if fault.fault == "cut" and fault.every is not None:
-            for pair in rates_per_s.keys() & {*targets_of(fault, design)}:
+            for pair in rates_per_s.keys() & {*resolve_targets(fault, design)}:
                 rates_per_s[pair] += 1 / fault.every.mean_s
                 causes[pair] += 1
     if not pairs:

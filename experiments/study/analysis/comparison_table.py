@@ -24,7 +24,7 @@ from sengu.experiments.results.number_table import ROUGH_NOTE, number_table, sta
 from sengu.experiments.results.statistics.decision import CONFIDENCE, RISK
 from sengu.experiments.results.statistics.interval import INCIDENT, UNKNOWN_RATES
 from sengu.experiments.results.summary_table import replace_infinities, small_sample_note
-from sengu.experiments.results.wording import format_probability, formatter_of, without_unit
+from sengu.experiments.results.wording import choose_formatter, format_probability, strip_time_unit
 from sengu.experiments.study.analysis.metric_table import render_metrics
 from sengu.experiments.study.analysis.paired_comparison import (
     Ranking,
@@ -59,7 +59,7 @@ def describe_typical_years(rankings: Sequence[Ranking], profile: str) -> list[st
     return [*typical, *(verdict.close for verdict in open_means if verdict.close)]
 
 
-def confidences_of(stopping: Stopping | None) -> dict[Metric, float]:
+def confidence_levels(stopping: Stopping | None) -> dict[Metric, float]:
     """Return the confidence level of each decided metric, corrected for interim checks.
 
     At these levels, `rankings` and `describe_decisions` agree on what is significant.
@@ -186,8 +186,8 @@ def render_rankings(
         f"{_rates_note(shown)}{small_sample_note(summaries)}",
     )
     for ranking in shown:
-        table.add_row(without_unit(ranking.metric.title), style="bold")
-        number = formatter_of(ranking.metric.number or ranking.metric.column)
+        table.add_row(strip_time_unit(ranking.metric.title), style="bold")
+        number = choose_formatter(ranking.metric.number or ranking.metric.column)
         for standing in ranking.standings:
             table.add_row(*_standing_cells(standing, number))
         if ranking.metric == SPLIT_BRAIN and summaries:

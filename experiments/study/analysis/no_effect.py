@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from sengu.experiments.simulation.world.faults import targets_of
+from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.spec.json_schema import describe_key
 from sengu.experiments.spec.profile import ProfileSpec
@@ -47,7 +47,7 @@ def _describe_reason(path: str, summaries: Sequence[DesignSummary], point: Study
     if path.startswith(PROFILE_PREFIX):
         for cause, fault in point.profile.faults.items():
             is_varied = f"{path}.".startswith(f"{PROFILE_PREFIX}faults.{cause}.")
-            if is_varied and not targets_of(fault, point.design):
+            if is_varied and not resolve_targets(fault, point.design):
                 return f"The fault {cause} affects {fault.on}, and the design has none."
         role = describe_key(ProfileSpec, path.removeprefix(PROFILE_PREFIX))
     else:

@@ -57,7 +57,7 @@ def annual_heading(metric: str) -> str:
     return f"{metric}{f',{unit}' if unit else ''} a year"
 
 
-def end_points(ranges: Sequence[Range]) -> list[tuple[str, str | None]]:
+def build_tornado_points(ranges: Sequence[Range]) -> list[tuple[str, str | None]]:
     """Return the name and override of each point; the baseline's override is None."""
     ends = [
         (f"{span.path}={value}", f"{span.path}={value}")
@@ -116,7 +116,7 @@ def effects(result: StudyResult, ranges: Sequence[Range], metric: str) -> list[E
 def effects_from_runs(
     runs: pd.DataFrame, summaries: Sequence[DesignSummary], ranges: Sequence[Range], metric: str
 ) -> list[Effect]:
-    """Like `effects`, for runs and summaries whose designs are named as in `end_points`."""
+    """Like `effects`, for results whose designs are named as in `build_tornado_points`."""
     measure = MEASURES[metric]
     numbers = {summary.design: summary.numbers.get(measure.number) for summary in summaries}
     base = numbers[BASELINE]
@@ -137,7 +137,7 @@ def effects_from_runs(
     return sorted(results, key=lambda effect: -effect.width)
 
 
-def as_frame(results: Sequence[Effect]) -> pd.DataFrame:
+def effects_to_frame(results: Sequence[Effect]) -> pd.DataFrame:
     """Return a data frame with one row per effect, as ``plot_tornado`` expects.
 
     Columns: parameter, low and high (the two values), metric, base, at_low and at_high (annual

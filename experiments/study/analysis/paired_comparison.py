@@ -23,7 +23,7 @@ from sengu.experiments.results.statistics.compound_poisson import rare_mean
 from sengu.experiments.results.statistics.differences import difference_of_designs, subtract_paired
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.statistics.rates import proportion
-from sengu.experiments.results.statistics.unknown_rates import difference_with_unknown_rates
+from sengu.experiments.results.statistics.unknown_rates import add_rate_uncertainty_to_difference
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
@@ -202,7 +202,7 @@ def _difference(
         unknown if metric in (DOWNTIME, CLASS_DOWN) else replace(unknown, unmet=())
         for unknown in (first_summary.unknown, second_summary.unknown)
     )
-    return difference_with_unknown_rates(difference, parts, (first_unknown, second_unknown))
+    return add_rate_uncertainty_to_difference(difference, parts, (first_unknown, second_unknown))
 
 
 def _standings(

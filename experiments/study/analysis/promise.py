@@ -27,8 +27,8 @@ from sengu.experiments.results.statistics.rates import proportion
 from sengu.experiments.results.statistics.shares import estimate_runs_needed, share_of_periods
 from sengu.experiments.results.statistics.unknown_rates import (
     RateUncertainty,
+    add_rate_uncertainty,
     least_known,
-    with_unknown_rates,
 )
 from sengu.experiments.results.wording import CAUSES
 from sengu.experiments.spec.phrases import capital
@@ -41,7 +41,7 @@ from sengu.experiments.study.analysis.periods import (
     count_bad_periods,
     downtime_column,
 )
-from sengu.experiments.study.spec_json import study_from
+from sengu.experiments.study.spec_json import study_from_document
 from sengu.experiments.study.storage import read_document
 
 if TYPE_CHECKING:
@@ -237,7 +237,7 @@ def check_slo(result: StudyResult, share: float, at_most: float = AT_MOST) -> li
     """Return the verdicts on an SLO for a finished study; see `evaluate_slo`."""
     runs = result.only("runs", _NEEDED["runs"]).runs
     incidents = result.only("incidents", _NEEDED["incidents"]).incidents
-    points = study_from(read_document(result.directory), result.directory).points
+    points = study_from_document(read_document(result.directory), result.directory).points
     profiles = {point.profile_name: point.profile for point in points}
     for name, profile in profiles.items():
         excluded = [cause for cause, work in profile.planned.items() if not work.counts]
@@ -318,7 +318,7 @@ def _apply_rate_uncertainty(
     unmet = (replace(rare, most_per_year=rare.strikes / months) for rare in unknown.unmet)
     unknown = replace(unknown, unmet=tuple(unmet))
     printed, deciding = (
-        with_unknown_rates(share_of_periods(*bad, confidence), parts, unknown)
+        add_rate_uncertainty(share_of_periods(*bad, confidence), parts, unknown)
         for confidence in (0.95, VERDICT_CONFIDENCE)
     )
     answer, needed = _decide(bad, verdict.at_most, is_known=True)

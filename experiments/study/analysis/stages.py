@@ -65,7 +65,7 @@ def _stage_rows(
         return
 
 
-def stuck_clients(
+def describe_stuck_clients(
     directory: Path, summaries: Sequence[DesignSummary], points: Sequence[StudyPoint]
 ) -> list[str]:
     """Return a note on the design most affected by stuck clients, if their share is large."""

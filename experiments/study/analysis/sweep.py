@@ -112,7 +112,7 @@ def swept_values(name: str) -> dict[str, str]:
     return {key: value for key, equals, value in pairs} if all(p[1] for p in pairs) else {}
 
 
-def as_numbers(texts: Sequence[str]) -> Sequence[int] | Sequence[float] | None:
+def parse_numeric_values(texts: Sequence[str]) -> Sequence[int] | Sequence[float] | None:
     """Parse the values as integers, floats or seconds; return None if they are not numeric."""
     for read in (int, float, lambda text: parse_duration(text) / NS_PER_S):
         try:

@@ -115,7 +115,7 @@ def conclude(
     return capital(f"from {step.name}={first} to {last}{others}, {changes}.")
 
 
-def finding_title(
+def format_conclusion_title(
     runs: pd.DataFrame,
     summaries: Sequence[DesignSummary],
     metrics: Sequence[Metric],

@@ -53,7 +53,7 @@ SWEPT: Final = (
 """The metrics that ``--metric`` accepts by name."""
 
 
-def with_sweep_numbers(directory: Path, summaries: Sequence[DesignSummary]) -> list[DesignSummary]:
+def add_sweep_metrics(directory: Path, summaries: Sequence[DesignSummary]) -> list[DesignSummary]:
     """Return the summaries with detection time and load metrics added, where they exist.
 
     If several applications are called by others, each load metric is that of the worst.

@@ -12,8 +12,8 @@ from typing import Literal, NamedTuple, cast
 from sengu.models.application.connections.drivers import (
     DRIVERS,
     POOLS,
+    find_driver_name,
     find_driver_names,
-    reader_of,
 )
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
@@ -82,7 +82,9 @@ def assign_client(client: str, root: Directive) -> Directive:
 
     def assign(directive: Directive) -> Directive:
         _, url, current_client, form = directive.words
-        reader = None if current_client or not url.endswith("://") else reader_of(url, client)
+        reader = (
+            None if current_client or not url.endswith("://") else find_driver_name(url, client)
+        )
         return (
             directive
             if reader is None

@@ -323,11 +323,11 @@ POOLS: Final[Mapping[str, Mapping[str, Option]]] = {
 """The options of each pool, by the name of its simulated client."""
 
 
-def reader_of(url: str, client: str) -> str | None:
+def find_driver_name(url: str, client: str) -> str | None:
     """Return the driver that a client uses for a scheme such as ``postgresql://``, if any."""
     return CLIENTS[client].drivers.get(url.removesuffix("://"))
 
 
 def find_driver_names(url: str) -> set[str]:
     """Return all drivers that can read a URL scheme."""
-    return {driver for client in CLIENTS if (driver := reader_of(url, client))}
+    return {driver for client in CLIENTS if (driver := find_driver_name(url, client))}

@@ -83,7 +83,7 @@ def is_rendered(text: str) -> bool:
     return not is_source and ": null" in text and _RENDERED.match(text) is not None
 
 
-def default_overrides(file: str) -> list[str]:
+def find_default_overrides(file: str) -> list[str]:
     """Return the override file that Compose would apply automatically, if it exists."""
     path = Path(file)
     names = _OVERRIDE_NAMES if _DEFAULT_NAME.fullmatch(path.name) else ()
@@ -126,7 +126,7 @@ class ComposeFile:
         self.lines, self.files = lines, files
         self.directory = Path() if is_stream(source) else Path(source).parent
         self.is_rendered = is_rendered("\n".join(lines))
-        overrides = default_overrides(source) if overrides is None else overrides
+        overrides = find_default_overrides(source) if overrides is None else overrides
         self.inputs = [Path(file) for file in overrides]
         self.variables = {} if self.is_rendered else read_env_file(self.directory / ".env")
         if "COMPOSE_FILE" in self.variables:  # -f would override it

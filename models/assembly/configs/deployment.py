@@ -17,7 +17,7 @@ from sengu.models.assembly.configs.machines import Machines
 from sengu.models.assembly.configs.overlooked import OverlookedTimer
 from sengu.models.assembly.configs.placement import choose_platform, place_files
 from sengu.models.assembly.configs.programs import PROGRAMS, STORES, SYSTEMD
-from sengu.models.assembly.configs.units import apply_unit_options, started_program
+from sengu.models.assembly.configs.units import apply_unit_options, find_started_program
 from sengu.models.base.files.addresses import Address
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.gaps import Gap, is_within
@@ -127,7 +127,7 @@ class Deployment:
     def unit_of(self, program: str) -> Directive | None:
         """Return the systemd unit that starts a program, such as ``redis-server``."""
         units = (config.root for config in self.of(SYSTEMD))
-        return next((unit for unit in units if started_program(unit) == program), None)
+        return next((unit for unit in units if find_started_program(unit) == program), None)
 
     def site_of(self, host: str) -> str | None:
         """Return the site of a host, if the user gave one."""

@@ -25,7 +25,7 @@ Locator = Callable[[Sequence[str]], Mark]
 """Maps a path such as ``("redis", "shop", "master")`` to its position in the design file."""
 
 
-def deployments_of(design: DesignSpec, find: Locator) -> Iterator[Deployment]:
+def design_to_deployments(design: DesignSpec, find: Locator) -> Iterator[Deployment]:
     """Convert a design to one deployment per data store, plus one for all other programs."""
     files = DesignFileBuilder(design, find)
     sites = {name: host.site for name, host in design.hosts.items()}

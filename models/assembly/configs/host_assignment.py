@@ -59,7 +59,7 @@ def require_known_programs(inventory: Inventory) -> None:
         raise SpecError(f"{PLACED} {program}", 0, 0, message)
 
 
-def host_of_file(inventory: Inventory, config: Config) -> str:
+def find_host_for_file(inventory: Inventory, config: Config) -> str:
     """Return the host that a configuration belongs to, or an empty string if that is unknown.
 
     This is its declared host, the directory above ``etc``, or the innermost directory that is

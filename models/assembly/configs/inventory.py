@@ -17,7 +17,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final, Self
 
 from sengu.models.application.config import Connection, connections
-from sengu.models.assembly.configs.host_assignment import host_of_file, place_group, placed_hosts
+from sengu.models.assembly.configs.host_assignment import (
+    find_host_for_file,
+    place_group,
+    placed_hosts,
+)
 from sengu.models.assembly.configs.kubernetes.workloads import select_first_clusters
 from sengu.models.assembly.configs.machines import Machines, hosts_by_path
 from sengu.models.assembly.configs.programs import (
@@ -223,7 +227,7 @@ class Inventory:
 
     hosts_by_path = hosts_by_path
     placed_hosts = placed_hosts
-    host_of_file = host_of_file
+    find_host_for_file = find_host_for_file
 
     def locate_copies(
         self,

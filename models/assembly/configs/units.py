@@ -26,7 +26,7 @@ _WITH_COMMAND_LINE_OPTIONS: Final = ("mysqld", "redis-server", "redis-sentinel",
 """The programs whose command line can set the options of their configuration file."""
 
 
-def started_program(unit: Directive) -> str:
+def find_started_program(unit: Directive) -> str:
     """Return the program that a unit starts, such as ``redis-server``; empty if unknown.
 
     With ``--sentinel``, ``redis-server`` is a Sentinel (redis ``src/server.c``,
@@ -49,7 +49,7 @@ def restarts_itself(unit: Directive) -> bool:
     """
     flags = {*unit.text("service", "execstart").split()}
     without_parent = {"-f", "--foreground", "-e", "--exit-on-error"}
-    return started_program(unit) == "proxysql" and not flags & without_parent
+    return find_started_program(unit) == "proxysql" and not flags & without_parent
 
 
 def apply_unit_options(configs: Sequence[Config]) -> list[Config]:
@@ -59,7 +59,7 @@ def apply_unit_options(configs: Sequence[Config]) -> list[Config]:
     """
     result = [*configs]
     for unit in (config for config in configs if config.program is SYSTEMD):
-        name = started_program(unit.root)
+        name = find_started_program(unit.root)
         if name not in _WITH_COMMAND_LINE_OPTIONS or " -" not in unit.root.text(
             "service", "execstart"
         ):

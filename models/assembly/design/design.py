@@ -169,9 +169,9 @@ class DesignSpec(StrictModel):
         blocks = (
             block
             for _, block_name, block in self.blocks()
-            if block_name == name and hasattr(block, "in_shards")
+            if block_name == name and hasattr(block, "shard_specs")
         )
-        return next((tuple(block.in_shards(name)) for block in blocks), (name,))
+        return next((tuple(block.shard_specs(name)) for block in blocks), (name,))
 
     @property
     def used_stores(self) -> tuple[str, ...]:

@@ -141,7 +141,7 @@ def isolate_site(fault: FaultContext) -> Effect:
     return _site_effect(fault, isolate_host)
 
 
-def share_stream(kernel: Kernel, cause: str, site: str, host: str) -> Stream:
+def site_fault_stream(kernel: Kernel, cause: str, site: str, host: str) -> Stream:
     """Return the random stream that decides whether a partial site fault affects a host."""
     return kernel.stream(f"fault/{cause}/{site}", "share", host)
 
@@ -161,8 +161,8 @@ def _site_effect(fault: FaultContext, host_effect: Callable[[FaultContext], Effe
 
     def is_affected(name: str) -> bool:
         kernel = fault.targets.hosts[name].kernel
-        draws = share_stream(kernel, fault.cause, site, name)
-        return share is None or draws.put_or_uniform_at(kernel.now) < share
+        draws = site_fault_stream(kernel, fault.cause, site, name)
+        return share is None or draws.pop_inserted_or_uniform_at(kernel.now) < share
 
     def begin() -> None:
         nonlocal active

@@ -2,7 +2,7 @@
 
 ``FAULT_KINDS`` lists them, each with its effects from ``effects.py`` and ``operations.py``. It is
 the source of ``docs/reference/faults.md``, and scripts and profiles are validated against it.
-:func:`effect_of` builds an :class:`~sengu.sim.faults.Effect`.
+:func:`build_effect` builds an :class:`~sengu.sim.faults.Effect`.
 
 Three distinctions matter throughout:
 
@@ -184,7 +184,7 @@ def target_host(kind: str, text: str, targets: Targets) -> Host:
     raise ValueError(f"'{text}' is a {target.sort}; only hosts can boot")
 
 
-def effect_of(
+def build_effect(
     cause: str, kind: str, target: str, targets: Targets, options: FaultOptions | None = None
 ) -> Effect:
     """Build the effect of a fault of this kind on the named target.

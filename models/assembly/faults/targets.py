@@ -69,7 +69,7 @@ class TargetNames:
     members: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     leaders: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
-    def leader_alias_in(self, text: str) -> str | None:
+    def find_leader_alias(self, text: str) -> str | None:
         """Return the leader alias that a target uses, unless a host or process has that name."""
         names = (*self.ends, *self.also, *self.processes, *self.stores)
         aliases = (alias for alias in self.leaders if alias in text)
@@ -289,7 +289,7 @@ class Targets:
         """Return the unordered pairs of hosts whose traffic the target covers, sorted."""
         if target.sort == "host":
             (host,) = target.names
-            pairs = {(host, other) for other in self.network.peers_of(host)}
+            pairs = {(host, other) for other in self.network.find_peers(host)}
         else:
             pairs = set(self._pairs_between(*target.names))
         ordered = {(min(pair), max(pair)) for pair in pairs if pair[0] != pair[1]}
@@ -298,7 +298,7 @@ class Targets:
     def _pairs_across(self, group: Target) -> Iterable[tuple[str, str]]:
         """Yield the host pairs that cross a group's boundary. Users can still reach both sides."""
         for member in group.names:
-            for other in self.network.peers_of(member):
+            for other in self.network.find_peers(member):
                 if other not in group.names and other != PUBLIC:
                     yield member, other
 
@@ -307,5 +307,5 @@ class Targets:
         names = self.names
         destinations = set(names.hosts_of(target))
         for origin in names.hosts_of(source):
-            for other in destinations.intersection(self.network.peers_of(origin)) - {origin}:
+            for other in destinations.intersection(self.network.find_peers(origin)) - {origin}:
                 yield origin, other

@@ -19,7 +19,7 @@ class Address(NamedTuple):
     host: str
     port: str
 
-    def is_host_of(self, other: Address, machines: Machines) -> bool | None:
+    def has_same_host(self, other: Address, machines: Machines) -> bool | None:
         """Return whether both addresses belong to the same host, or None if that is unknown.
 
         Different IP addresses never match, even if they share a name: one may be out of date.
@@ -28,18 +28,18 @@ class Address(NamedTuple):
             return self.host == other.host
         return machines.same(self.host, other.host)
 
-    def may_be(self, other: Address, machines: Machines) -> bool:
+    def may_match(self, other: Address, machines: Machines) -> bool:
         """Return whether both addresses may be the same endpoint."""
-        return self.port == other.port and self.is_host_of(other, machines) is not False
+        return self.port == other.port and self.has_same_host(other, machines) is not False
 
-    def is_place_of(self, other: Address, machines: Machines) -> bool | None:
+    def is_same_endpoint(self, other: Address, machines: Machines) -> bool | None:
         """Return whether both addresses are the same endpoint, or None if that is unknown.
 
         Another port on the same host may reach the same server, for example through a pooler.
         """
         if not self.host and not other.host:
             return self.port == other.port
-        same = self.is_host_of(other, machines)
+        same = self.has_same_host(other, machines)
         return None if same and self.port != other.port else same
 
 

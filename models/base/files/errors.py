@@ -26,7 +26,7 @@ _SECRETS = re.compile(
 )
 
 
-def without_secrets(text: str) -> str:
+def redact_secrets(text: str) -> str:
     """Replace passwords and tokens with ``***``, in case a message quotes a configuration file."""
     return _SECRETS.sub(lambda match: f"{match['before'] or match['key']}***", text)
 
@@ -45,7 +45,7 @@ class SpecError(SenguError):
 
     def __init__(self, file: str, line: int, column: int, message: str) -> None:
         # Text of the file is quoted in messages, and may hold line breaks or terminal codes.
-        message = printable(without_secrets(message)[:500])
+        message = printable(redact_secrets(message)[:500])
         super().__init__(file, line, column, message)
         self.file = file
         self.line = line
@@ -54,7 +54,7 @@ class SpecError(SenguError):
 
     def __str__(self) -> str:
         # The "file" may be a URL with a password.
-        file = without_secrets(self.file)
+        file = redact_secrets(self.file)
         position = f"{file}:{self.line}:{self.column}" if self.line else file
         return f"{position}: {self.message}"
 

@@ -141,14 +141,14 @@ class Process(Entity):
         return not self.alive and self.host.running
 
     @property
-    def stays_dead(self) -> bool:
+    def is_unsupervised(self) -> bool:
         """Whether the process has no supervisor, so that it stays down until its host reboots."""
         return self.supervisor is None and self.boot is not None
 
     @property
     def needs_manual_start(self) -> bool:
         """Whether the process has crashed on a running host and must be restarted manually."""
-        unsupervised = self.given_up or self.stays_dead
+        unsupervised = self.given_up or self.is_unsupervised
         return unsupervised and self.enabled and not self.alive and self.host.running
 
     @property

@@ -50,7 +50,7 @@ class Resolution(NamedTuple):
         return not set(self.servers).isdisjoint(later.servers)
 
 
-def via_proxy(
+def make_proxy_resolver(
     proxy: Process, client: End, connect_timeout_ns: int, find: Callable[[], Resolution]
 ) -> Callable[[], Resolution]:
     """Return a lookup function for a client of a proxy; ``find`` resolves the proxy's backend."""
@@ -75,7 +75,7 @@ class NextAttempt(NamedTuple):
     closings: tuple[int, ...] = ()
 
     @property
-    def closed_since(self) -> bool:
+    def was_closed_by_proxy(self) -> bool:
         """Whether a proxy has closed the pending attempt."""
         if not any(server.sends_greeting for server in self.resolution.servers):
             return False

@@ -66,7 +66,7 @@ class Server(Entity):
         raise NotImplementedError
 
     @property
-    def holds_writes(self) -> bool:
+    def blocks_writes(self) -> bool:
         """Whether writes block without a reply. Most servers reject them instead."""
         return False
 
@@ -155,7 +155,7 @@ class Relay(Entity):
         """The number of times that the proxy has closed all its connections to the server."""
         return self.closed
 
-    def wait_if_silenced_ns(self, refused_ns: int) -> int:
+    def silent_connect_ns(self, refused_ns: int) -> int:
         """Return how long a new client waits, in ns, if the server stops responding.
 
         The server refuses connections for the first ``refused_ns``, and is silent afterwards.

@@ -20,7 +20,7 @@ from sengu.sim.clock import from_seconds
 from sengu.sim.engine import Kernel
 from sengu.sim.network import Route
 from sengu.sim.state import Entity, hidden, state
-from sengu.sim.tcp import resumes_at
+from sengu.sim.tcp import compute_resume_time
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
@@ -129,7 +129,7 @@ class TcpDirection(Entity):
         if self.unacked_since_ns + sending_ns >= now:
             return now
         since_ns = self.unacked_since_ns + max(0, sending_ns - first_wait_ns)
-        return resumes_at(now, since_ns, replaced_ns, first_wait_ns)
+        return compute_resume_time(now, since_ns, replaced_ns, first_wait_ns)
 
     def _send_duration_ns(self) -> int:
         """Return how long a busy sender kept sending new segments after the partition began."""

@@ -13,20 +13,20 @@ Place = tuple[str | int, ...]
 """The path of keys to a value in a design file."""
 
 
-def blocks_in(
+def iter_blocks(
     node: object, path: tuple[str, ...] = ()
 ) -> Iterator[tuple[tuple[str, ...], StrictModel]]:
     """Yield every block of a design with its path of keys."""
     if isinstance(node, StrictModel):
         yield path, node
         for field in type(node).model_fields:
-            yield from blocks_in(getattr(node, field), (*path, file_key(field)))
+            yield from iter_blocks(getattr(node, field), (*path, file_key(field)))
     elif isinstance(node, dict):
         for name, child in node.items():
-            yield from blocks_in(child, (*path, name))
+            yield from iter_blocks(child, (*path, name))
     elif isinstance(node, tuple):
         for number, child in enumerate(node):
-            yield from blocks_in(child, (*path, str(number)))
+            yield from iter_blocks(child, (*path, str(number)))
 
 
 @cache_per_design
@@ -42,7 +42,7 @@ def design_timeouts_ns(design: StrictModel) -> list[int]:
     """
     values = (
         getattr(block, field)
-        for _, block in blocks_in(design)
+        for _, block in iter_blocks(design)
         for field in type(block).model_fields
         if "timeout" in field.split("_") or not block.tunable.get(field, ("0",))[0].isdecimal()
     )
@@ -72,13 +72,15 @@ def require_one_per_host(program: str, blocks: Mapping[str, Any], place: Place) 
     """Raise FieldError if a host of the block at ``place`` already runs such a program."""
     name, hosts = str(place[-1]), {key: block.hosts for key, block in blocks.items()}
     for number, host in enumerate(hosts[name]):
-        if other := earlier_block_on(host, number, name, hosts):
+        if other := find_earlier_block(host, number, name, hosts):
             raise FieldError(
                 (*place, "hosts", number), f"'{host}' already runs the {program} '{other}'"
             )
 
 
-def earlier_block_on(host: str, number: int, name: str, blocks: Mapping[str, Sequence[str]]) -> str:
+def find_earlier_block(
+    host: str, number: int, name: str, blocks: Mapping[str, Sequence[str]]
+) -> str:
     """Return the name of an earlier block that already uses ``host``, or an empty string.
 
     ``blocks`` maps each block to its hosts. ``host`` is at index ``number`` in the block ``name``,

@@ -39,7 +39,7 @@ def child_shape(shape: Shape, key: str | int) -> Shape:
     return tuple(part for type_ in shape for part in _child_shape_of_type(type_, key))
 
 
-def models_of(shape: Shape) -> tuple[type[StrictModel], ...]:
+def spec_classes(shape: Shape) -> tuple[type[StrictModel], ...]:
     """Return the spec classes in a shape."""
     return tuple(
         type_ for type_ in shape if isinstance(type_, type) and issubclass(type_, StrictModel)
@@ -50,7 +50,7 @@ def known_keys(shape: Shape) -> list[str]:
     """Return the file keys of all spec classes in a shape."""
     keys = {
         field.alias or name: None
-        for model in models_of(shape)
+        for model in spec_classes(shape)
         for name, field in model.model_fields.items()
     }
     return list(keys)
@@ -64,7 +64,7 @@ def known_key(key: str, shape: Shape) -> str:
     """
     known = known_keys(shape)
     dashed = key.replace("_", "-")
-    aliases = (model.other_names.get(dashed, "") for model in models_of(shape))
+    aliases = (model.other_names.get(dashed, "") for model in spec_classes(shape))
     return next((candidate for candidate in (key, dashed, *aliases) if candidate in known), key)
 
 
@@ -105,7 +105,7 @@ def _parse_number(text: str) -> float | None:
         return None
 
 
-def with_unit(key: str, value: object, shape: Shape) -> object:
+def append_unit(key: str, value: object, shape: Shape) -> object:
     """Append the implied unit to a bare number, such as `down-after-milliseconds: 5000`.
 
     ``shape`` is that of the enclosing mapping.
@@ -122,7 +122,7 @@ def unit_of(key: str, shape: Shape) -> str:
     """Return the real program's unit for an option, or an empty string if it is unknown."""
     if key.endswith("-milliseconds"):
         return "ms"
-    return next((model.units[key] for model in models_of(shape) if key in model.units), "")
+    return next((model.units[key] for model in spec_classes(shape) if key in model.units), "")
 
 
 def is_table(shape: Shape) -> bool:
@@ -141,7 +141,7 @@ def narrow(shape: Shape, label: str | int) -> Shape:
 
     Pydantic puts such labels into error locations, although they do not appear in the file.
     """
-    models = models_of(shape)
+    models = spec_classes(shape)
     if len(models) < 2 or not isinstance(label, str):
         return ()
     return tuple(model for model in models if model.__name__ == label or label in _tags(model))
@@ -168,7 +168,7 @@ def _child_shape_of_type(type_: Any, key: str | int) -> Shape:
         return get_shape(arguments[0])
     if _is_mapping(type_):
         return get_shape(arguments[1])
-    return next((_fields(model).get(key, ()) for model in models_of((type_,))), ())
+    return next((_fields(model).get(key, ()) for model in spec_classes((type_,))), ())
 
 
 @cache

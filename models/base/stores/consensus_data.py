@@ -52,14 +52,14 @@ class ConsensusData(ReplicatedData):
         self.snapshot_position()
         self.source, self.follows = source, source is not None
         if source is not None:
-            self.head, self.head_since_ns = source.head_now(), self.kernel.now
+            self.head, self.head_since_ns = source.current_head(), self.kernel.now
 
     def copy(self, donor: ReplicatedData, others: Iterable[ReplicatedData] = ()) -> None:
         """Replace the data with the donor's. Writes that ``others`` also lack are lost."""
-        own_head, donor_head = self.head_now(), donor.head_now()
+        own_head, donor_head = self.current_head(), donor.current_head()
         self.source, self.follows = None, False
         self.head, self.head_since_ns = donor_head, self.kernel.now
-        surviving: list[Head] = [donor_head, *(server.head_now() for server in others)]
+        surviving: list[Head] = [donor_head, *(server.current_head() for server in others)]
         if self.branches.missing(own_head, surviving) >= 0.5:
             self.record("writes-lost", count=round(self.branches.discard(own_head, surviving)))
 

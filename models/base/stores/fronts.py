@@ -73,7 +73,7 @@ class VirtualAddress:
         for entry in self.entries.values():
             entry.on_gratuitous_arp(holder)
 
-    def arp_entry_of(self, host: str) -> ArpEntry:
+    def get_arp_entry(self, host: str) -> ArpEntry:
         """Return the ARP entry of a client host. Call this only while the world is being built."""
         if host not in self.entries:
             client, network = self.ground.hosts[host], self.ground.network

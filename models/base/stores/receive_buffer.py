@@ -52,11 +52,11 @@ class ReceiveBuffer(Entity):
     @property
     def head(self) -> Head:
         """The position that the replica would reach by reading the buffer now."""
-        own_head = self.replica.head_now()
-        if self.source is None or (sent := self.source.head_now()).branch != own_head.branch:
+        own_head = self.replica.current_head()
+        if self.source is None or (sent := self.source.current_head()).branch != own_head.branch:
             return self.unread or own_head
         lag_s = to_seconds(self.replica.lag_ns(self.source))
-        arrived = sent.offset - self.source.accepted_since_per_s(self.kernel.now) * lag_s
+        arrived = sent.offset - self.source.peak_accepted_per_s(self.kernel.now) * lag_s
         full = own_head.offset + CAPACITY_BYTES / self.write_bytes
         if arrived > full:
             return own_head._replace(offset=full)

@@ -37,9 +37,9 @@ class ReplicatedData(Server):
 
     def recoverable_head(self) -> Head:
         """Return the position up to which its data could still be recovered."""
-        return self.head_now()
+        return self.current_head()
 
-    def head_now(self) -> Head:
+    def current_head(self) -> Head:
         """Return the server's current replication position."""
         source, behind = self, 0.0
         visited: list[ReplicatedData] = []
@@ -76,14 +76,14 @@ class ReplicatedData(Server):
         self.rate_before_per_s, self.rate_since_ns = self.write_rate_per_s, self.kernel.now
         self.write_rate_per_s = rate_per_s
 
-    def accepted_since_per_s(self, at_ns: int) -> float:
+    def peak_accepted_per_s(self, at_ns: int) -> float:
         """Return the highest write rate that the server has accepted since ``at_ns``."""
         before_per_s = self.rate_before_per_s if self.rate_since_ns >= at_ns else 0.0
         return max(self.write_rate_per_s, before_per_s)
 
     def snapshot_position(self) -> None:
         """Store the current position in ``head``, as the base for later positions."""
-        self.head, self.head_since_ns = self.head_now(), self.kernel.now
+        self.head, self.head_since_ns = self.current_head(), self.kernel.now
 
 
 class WriteMeter:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, TypeVar
 from sengu.models.base.hosts.ground import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.connection import End
-from sengu.models.base.network.resolution import Resolution, via_proxy
+from sengu.models.base.network.resolution import Resolution, make_proxy_resolver
 from sengu.models.base.network.server import Relay
 from sengu.models.base.stores.fronts import BuildContext
 from sengu.models.base.stores.store import Store
@@ -74,7 +74,7 @@ class RoutingProxy(Entity):
             relays = tuple(self.lines[address] for address in self.routes_to)
             return Resolution(servers, relays=relays, proxy=self.process)
 
-        return via_proxy(self.process, client, use.connect_timeout, find)
+        return make_proxy_resolver(self.process, client, use.connect_timeout, find)
 
     def record_route(self) -> None:
         """Trace a change of routing."""

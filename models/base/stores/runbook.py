@@ -41,11 +41,11 @@ class RunbookOf(Entity, Generic[D_co]):
 
     def execute(self, effect: Callable[[], object], *commands: str, undo: str = "") -> None:
         """Record the ``commands`` and apply their ``effect``; ``undo`` is the rollback command."""
-        self.typed = (*self.typed, *map(self.for_version, commands))
-        self.undoes = self.for_version(undo) or self.undoes
+        self.typed = (*self.typed, *map(self.translate_command, commands))
+        self.undoes = self.translate_command(undo) or self.undoes
         effect()
 
-    def for_version(self, command: str) -> str:
+    def translate_command(self, command: str) -> str:
         """Translate a command into the syntax of the store's version."""
         return command
 
@@ -88,7 +88,7 @@ class RunbookOf(Entity, Generic[D_co]):
 
     # Promotion ---------------------------------------------------------------------------------
 
-    def ready_to_swap(self) -> bool:
+    def is_ready_to_swap(self) -> bool:
         """Return whether exactly one master accepts writes and a replica is in sync with it."""
         return len(self.store.accepting) == 1 and bool(self.in_sync())
 

@@ -105,7 +105,7 @@ class StoreOf(Entity, Generic[S_co]):
         """The number of acknowledged writes lost so far."""
         raise NotImplementedError
 
-    def writes_only_on(self, server: Server, others: Collection[Server]) -> float:
+    def count_exclusive_writes(self, server: Server, others: Collection[Server]) -> float:
         """Return the number of acknowledged writes that ``server`` has and the ``others`` lack."""
         raise NotImplementedError
 
@@ -118,8 +118,10 @@ class StoreOf(Entity, Generic[S_co]):
         others: list[Server] = [
             server for server in self.servers.values() if server not in survivors
         ]
-        for server in sorted(others, key=lambda server: -self.writes_only_on(server, survivors)):
-            stranded[server.address] = self.writes_only_on(server, counted)
+        for server in sorted(
+            others, key=lambda server: -self.count_exclusive_writes(server, survivors)
+        ):
+            stranded[server.address] = self.count_exclusive_writes(server, counted)
             counted.append(server)
         return stranded
 
@@ -142,7 +144,7 @@ class StoreOf(Entity, Generic[S_co]):
         """Return the server on a host, if there is one."""
         return self.on_hosts.get(host)
 
-    def role_on(self, host: str) -> Role:
+    def get_role_on(self, host: str) -> Role:
         """Return the role that a Consul check script sees on a host, if the store has one."""
         raise NotImplementedError
 
@@ -193,7 +195,7 @@ class BranchingStore(StoreOf[R_co]):
         """The number of acknowledged writes lost so far."""
         return self.branches.lost
 
-    def writes_only_on(self, server: Server, others: Collection[Server]) -> float:
+    def count_exclusive_writes(self, server: Server, others: Collection[Server]) -> float:
         """Return the number of acknowledged writes that ``server`` has and the ``others`` lack."""
         heads = [self.servers[other.address].recoverable_head() for other in others]
         return self.branches.missing(self.servers[server.address].recoverable_head(), heads)

@@ -10,7 +10,7 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
-from sengu.experiments.results.metrics import metric_of
+from sengu.experiments.results.metrics import parse_metric
 
 PROGRAM = """
 import sengu
@@ -43,7 +43,7 @@ def test_warning_is_raised_once_at_the_calling_line(tmp_path: Path) -> None:
 
 def test_a_metric_has_the_same_name_everywhere(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, a metric name that one command accepts would be an error in another."""
-    assert metric_of("false-failovers") == metric_of("failovers-false")
+    assert parse_metric("false-failovers") == parse_metric("failovers-false")
     words = ["sensitivity", "sentinel-2-hosts", "--profile", "no-faults", "--workers", "1"]
     words += ["--vary", "sentinel.foo.quorum=1,2", "--years", "1", "--horizon", "1d"]
     assert main([*words, "--metric", "failovers-false"]) == 0

@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.api.configs import deployment_of
+from sengu.experiments.api.configs import read_deployment
 from sengu.experiments.cli import main
-from sengu.experiments.commands.look.files import written_design
+from sengu.experiments.commands.look.files import write_draft
 
 FAULT = "kill redis@a at 60s"
 QUICK = "--years 1 --horizon 1d --workers 1"
@@ -127,7 +127,7 @@ def test_draft_is_never_written_to_an_input_directory(
     """If this fails, Patroni would read the draft as a part of its configuration."""
     monkeypatch.chdir(start)
     monkeypatch.setattr(tempfile, "tempdir", str(workdir / "logs"))
-    path, _ = written_design(deployment_of([workdir / "conf/timers.conf"]), None, [argument])
+    path, _ = write_draft(read_deployment([workdir / "conf/timers.conf"]), None, [argument])
     assert Path(path).is_file()
     assert not [*(workdir / "conf").rglob("*.yaml")]
     assert (path == "my-design.yaml") == (start == ".")

@@ -12,7 +12,7 @@ from functools import cached_property
 import pytest
 
 import sengu
-from sengu.sim.process_lock import PROCESS_LOCK, Exclusive, lock_released
+from sengu.sim.process_lock import PROCESS_LOCK, Exclusive, suspend_lock
 
 
 @pytest.fixture
@@ -90,7 +90,7 @@ def test_every_kind_of_member_holds_the_lock() -> None:
             yield _is_locked()
 
         def wait(self) -> tuple[bool, bool]:
-            with PROCESS_LOCK, lock_released():
+            with PROCESS_LOCK, suspend_lock():
                 during = _is_locked()
             return during, _is_locked()
 

@@ -122,7 +122,7 @@ def test_included_files_are_read(capsys: pytest.CaptureFixture[str]) -> None:
     )
     code, out, err = run_check(capsys, "sentinel.conf")
     assert (code, out.startswith("shop.conf:2: error: No failover")) == (1, True)
-    assert "sengu: sentinel.conf:3: not read: /nowhere/other.conf, which is not here\n" in err
+    assert "sengu: sentinel.conf:3: not read: /nowhere/other.conf, which was not found\n" in err
 
 
 @pytest.mark.filterwarnings("default")
@@ -182,7 +182,7 @@ def test_an_invalid_file_hides_no_other_findings(capsys: pytest.CaptureFixture[s
     Path("other.conf").write_text("sentinel monitor shop\n")
     code, out, err = run_check(capsys, "redis.conf", "other.conf", "sentinel.conf")
     assert (code, FOUND in out) == (2, True)
-    assert "other.conf:1: error: Redis refuses this line" in out
+    assert "other.conf:1: error: Redis rejects this line" in out
     assert err.startswith("redis.conf:1:1: a quote is never closed")
 
 

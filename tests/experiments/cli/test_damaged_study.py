@@ -95,7 +95,7 @@ def test_mixed_files_of_two_studies_are_reported(
     # Without checksums, as sengu 0.1.0 wrote it.
     older = {"runs": 3, "failed": 0, "spec": completion["spec"]}
     (study / "complete.json").write_text(json.dumps(older))
-    assert "runs.parquet has 2 runs, and complete.json says 3" in read_error_output()
+    assert "runs.parquet has 2 runs, but complete.json lists 3" in read_error_output()
     (study / "complete.json").write_text("{}")
     assert "complete.json: is damaged" in read_error_output()
     (study / "complete.json").write_text(json.dumps(completion))

@@ -82,7 +82,7 @@ def test_files_are_checked_drafted_and_simulated(capsys: pytest.CaptureFixture[s
     capsys.readouterr()
     assert main(["sentinel.conf", "--workers", "1"]) == 0
     err = capsys.readouterr().err
-    assert "my-design.yaml is kept as it was; the new one has boot 2min in place of 9min" in err
+    assert "my-design.yaml was not overwritten; the new one has boot 2min in place of 9min" in err
     assert "--out my-design.yaml" in err
 
 

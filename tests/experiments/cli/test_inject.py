@@ -13,7 +13,7 @@ from sengu.experiments.api.designs import design as design_of
 from sengu.experiments.cli import main
 from sengu.experiments.commands.inject.answer import plan_trials
 from sengu.experiments.commands.inject.question import inject
-from sengu.experiments.simulation.timeline.timeline import trial_timeline
+from sengu.experiments.simulation.timeline.timeline import record_timeline
 from sengu.experiments.study import worker_map
 
 KILL = ("inject", "sentinel-3-hosts", "--fault", "kill redis@a at 60s", "--until", "80s")
@@ -39,7 +39,7 @@ def test_downtime_includes_outages_during_a_split_brain() -> None:
     trials = inject("deck-redis", "cut east-west at 60s for 10min", until="12min")
     (row,) = trials.rows
     config = plan_trials("deck-redis", "cut east-west at 60s for 10min", until="12min")[1][0]
-    trial, timeline = trial_timeline(config)
+    trial, timeline = record_timeline(config)
     users = timeline.intervals.query("kind == 'class' and state == 'down'")
     assert row["down_s"] == pytest.approx(trial.class_seconds()["down"])
     assert float(row["unserved_s"]) > float(row["down_s"])

@@ -11,7 +11,7 @@ import pytest
 import sengu
 from sengu.experiments.cli import main
 from sengu.experiments.commands.review import appendix
-from sengu.experiments.simulation.world.faults import targets_of
+from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.catalogue import load_design, load_profile
 
 SECTIONS = ("numbers", "caveats", "findings", "faults", "appendix")
@@ -149,7 +149,7 @@ def test_every_source_is_quoted(text: str) -> None:
     """If this fails, an assumption that the page omits would be mistaken for a fact."""
     shown = re.sub(r"\s+", " ", read(text).words("td"))
     (_, profile), (_, design) = load_profile("cloud-2015"), load_design("deck-redis")
-    names = {name for name, fault in profile.faults.items() if targets_of(fault, design)}
+    names = {name for name, fault in profile.faults.items() if resolve_targets(fault, design)}
     assert {name for name in profile.faults if f'<th scope="row">{name}<' in text} == names
     for name in names:
         assert re.sub(r"\s+", " ", profile.faults[name].source) in shown

@@ -72,12 +72,14 @@ WRONG_DOCUMENTS = [
     (
         "wrong indentation",
         HEAD + " note: x\n",
-        "4:2: not valid here; check the indentation, and quote text that holds special characters",
+        "4:2: not valid here; check the indentation, "
+        "and quote text that contains special characters",
     ),
     (
         "indentation less than the first line's",
         "  name: two\nhosts: []\n",
-        "2:1: not valid here; check the indentation, and quote text that holds special characters",
+        "2:1: not valid here; check the indentation, "
+        "and quote text that contains special characters",
     ),
     ("unclosed quote", 'name: "two\nhosts: []\n', "1:7: this quote is never closed"),
     (
@@ -93,7 +95,8 @@ WRONG_DOCUMENTS = [
     (
         "stray bracket",
         "name: ]\n",
-        "1:7: not valid here; check the indentation, and quote text that holds special characters",
+        "1:7: not valid here; check the indentation, "
+        "and quote text that contains special characters",
     ),
     (
         "value beginning with @",
@@ -108,7 +111,8 @@ WRONG_DOCUMENTS = [
     (
         "text after a quote",
         "name: 'two' three\n",
-        "1:13: not valid here; check the indentation, and quote text that holds special characters",
+        "1:13: not valid here; check the indentation, "
+        "and quote text that contains special characters",
     ),
     ("bad escape", 'name: "\\q"\n', "1:9: not valid YAML: found unknown escape character 'q'"),
     (

@@ -8,7 +8,7 @@ from sengu.experiments.api.designs import parse_design
 from sengu.experiments.figures.drawings.drawing import build_arrows, build_initial_scene, draw
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.figures.drawings.layout import Box
-from sengu.experiments.figures.drawings.scene import Scene, key_scenes, record_scenes
+from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.experiments.spec.catalogue import load_design
 from sengu.experiments.spec.shipped import shipped
@@ -82,7 +82,7 @@ def test_every_remote_monitor_is_drawn() -> None:
 def test_a_split_brain_shows_two_masters_and_the_broken_link() -> None:
     """If this fails, the link looks intact and the new master looks like a replica."""
     scenes = play("cut east-west")
-    before, during, after = key_scenes(scenes, 390)
+    before, during, after = pick_key_scenes(scenes, 390)
     assert before.at_s < 0 and before.replication == {("redis@a", "redis@b")}
     assert during.masters == {"shop": ("redis@a", "redis@b")}
     assert during.broken_links == {("east", "west")}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.figures.drawings.topology import build_topology
-from sengu.experiments.simulation.timeline.timeline import trial_timeline
+from sengu.experiments.simulation.timeline.timeline import record_timeline
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.models.base.spec.host_ranges import compress_names, expand_range, format_host_range
 from sengu.sim.clock import from_seconds
@@ -19,7 +19,7 @@ SHOP = parse_design(
 def test_instances_with_the_same_history_share_one_row() -> None:
     """Twenty rows of one application would leave no room for the database that failed."""
     script = parse_script(SHOP, ("down db1 at 60s", "kill shop7@app07 at 61s"))
-    _, timeline = trial_timeline(TrialConfig(SHOP, script, from_seconds(180)))
+    _, timeline = record_timeline(TrialConfig(SHOP, script, from_seconds(180)))
     lanes = list(dict.fromkeys(timeline.intervals["lane"]))
     assert [lane for lane in lanes if lane.startswith("shop")] == [
         "shop on app[01-06,08-12]",

@@ -49,7 +49,7 @@ def test_a_part_has_the_consequences_of_the_whole(design: DesignSpec) -> None:
     parts, sizes = DesignParts(design), set()
     faults = possible_faults(design, REPAIRED_NS)
     for fault in (*faults, *possible_pairs(design, REPAIRED_NS)[::200]):
-        part = parts.struck_by(fault)
+        part = parts.part_affected_by(fault)
         sizes.add(len(part.hosts))
         if part is not design:
             whole = TrialBatch(design, range(7, 8), fault)
@@ -63,8 +63,8 @@ def test_shared_clusters_keep_a_design_whole(name: str) -> None:
     whole = design_of(name)
     parts = DesignParts(whole)
     for fault in possible_faults(whole, REPAIRED_NS):
-        assert parts.struck_by(fault).consul == whole.consul
-        assert parts.struck_by(fault).etcd == whole.etcd
+        assert parts.part_affected_by(fault).consul == whole.consul
+        assert parts.part_affected_by(fault).etcd == whole.etcd
 
 
 def test_a_design_that_starts_unprotected_is_not_split(design: DesignSpec) -> None:
@@ -73,5 +73,6 @@ def test_a_design_that_starts_unprotected_is_not_split(design: DesignSpec) -> No
     unprotected = design.model_copy(update={"redis": {**design.redis, "stock": stock}})
     parts = DesignParts(unprotected)
     assert {
-        parts.struck_by(fault) is unprotected for fault in possible_faults(unprotected, REPAIRED_NS)
+        parts.part_affected_by(fault) is unprotected
+        for fault in possible_faults(unprotected, REPAIRED_NS)
     } == {True}

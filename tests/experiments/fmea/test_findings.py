@@ -9,7 +9,7 @@ from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.fmea.candidates import candidate_fixes, guessed_fixes
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.findings import SHOWN, finding_of, rank_findings
+from sengu.experiments.fmea.findings import SHOWN, build_finding, rank_findings
 from sengu.experiments.fmea.remedies import survey_placements, verify_cause, with_remedies
 from sengu.experiments.fmea.survey import survey_faults
 from sengu.experiments.fmea.verdict import design_verdict
@@ -76,7 +76,7 @@ applications: {web: {instances: [app1, app2], stores: [db]}}
 """)
 TIED_GROUP = parse_design("""
 hosts: {a: north, b: north, c: south, d: south, app1: north, app2: south}
-group-replication: {db: [a, b, c, d]}
+group-replication: {db: {members: [a, b, c, d], super-read-only: yes}}
 mysql-router: {db: [app1, app2]}
 applications: {web: {instances: [app1, app2], stores: [db]}}
 """)
@@ -122,7 +122,7 @@ def test_the_cause_comes_from_the_trial(design, fault, cause):
     design = Design.of(design)
     (outcome,) = survey(design, fault)
     harm = "split brain" if "resumes" in cause else "outage" if "detect" in cause else None
-    finding = finding_of(outcome, design.spec, harm)
+    finding = build_finding(outcome, design.spec, harm)
     assert "(" not in finding.cause
     assert cause in verify_cause(finding, FixEvaluator(design, map, [outcome])).cause
 
@@ -172,7 +172,7 @@ def test_a_split_brain_without_writers_is_not_called_a_loss():
     """An idle old master would be described as diverging data."""
     design = Design.of(REDIS, ["applications.web.instances=[b]"])
     (outcome,) = survey(design, "isolate a")
-    effect = finding_of(outcome, design.spec, "split brain").effect
+    effect = build_finding(outcome, design.spec, "split brain").effect
     assert effect == "two masters are writable until it is repaired, but only one is used"
 
 
@@ -299,4 +299,4 @@ def test_a_cause_does_not_deny_a_second_backend():
         "hosts: [a, b, c]\napplications: {web: {instances: [c], calls: [api]}, api: [a, b]}"
     )
     (outcome,) = survey(design, "down a")
-    assert "api1 on a is down, and still gets requests" in finding_of(outcome, design.spec).cause
+    assert "api1 on a is down, and still gets requests" in build_finding(outcome, design.spec).cause

@@ -12,7 +12,7 @@ import pytest
 from scipy import stats
 
 import sengu
-from sengu.experiments.commands.run.data_frames import with_numpy_types, with_varied
+from sengu.experiments.commands.run.data_frames import add_swept_columns, convert_to_numpy_types
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.statistics.shares import share_of_periods
 from sengu.experiments.study.analysis.periods import HARMS, by_period, count_periods
@@ -49,7 +49,7 @@ def test_numpy_and_scipy_accept_the_tables(results: sengu.Results) -> None:
 def test_a_failed_run_is_nan_not_zero() -> None:
     """If this fails, means would count a failed run as one without downtime."""
     table = pd.DataFrame({"pages": pd.array([1, None], dtype="Int64"), "n": [1, 2]})
-    converted = with_numpy_types(table)
+    converted = convert_to_numpy_types(table)
     assert converted["pages"].dtype == "float64" and converted["pages"].isna().tolist() == [
         False,
         True,
@@ -75,10 +75,10 @@ def test_non_numeric_parameters_stay_text() -> None:
     nanoseconds.
     """
     designs = ["wait=5s, reset=yes", "wait=1min, reset=no"]
-    table = with_varied(pd.DataFrame({"design": designs}), designs)
+    table = add_swept_columns(pd.DataFrame({"design": designs}), designs)
     assert table["wait"].tolist() == [5.0, 60.0] and table["reset"].tolist() == ["yes", "no"]
     own = pd.DataFrame({"design": ["deck-redis", "wait=5s"]})
-    assert with_varied(own, list(own["design"])).columns.tolist() == ["design"]
+    assert add_swept_columns(own, list(own["design"])).columns.tolist() == ["design"]
 
 
 def test_months_add_up_to_the_year(results: sengu.Results) -> None:

@@ -15,9 +15,9 @@ from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.unknown_rates import (
     RateUncertainty,
     UndersampledCause,
-    difference_with_unknown_rates,
+    add_rate_uncertainty,
+    add_rate_uncertainty_to_difference,
     rate_bounds,
-    with_unknown_rates,
 )
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.summary_table import render_summary
@@ -45,7 +45,7 @@ def test_rate_bounds_follow_from_their_counts() -> None:
 def test_with_exact_rates_only_the_sampling_error_remains() -> None:
     """If this fails, well-measured rates would still widen the interval."""
     mean = minutes(4)
-    interval = with_unknown_rates(mean, {"cut": mean}, RateUncertainty({"cut": MANY}))
+    interval = add_rate_uncertainty(mean, {"cut": mean}, RateUncertainty({"cut": MANY}))
     assert (interval.low, interval.high) == pytest.approx((mean.low, mean.high), rel=0.02)
 
 
@@ -55,7 +55,7 @@ def test_the_interval_allows_for_undersampled_causes() -> None:
     """
     mean = minutes(4)
     unmet = UndersampledCause("zone", 20.0, 1)
-    high = with_unknown_rates(mean, {"cut": mean}, RateUncertainty({"cut": MANY}, (unmet,))).high
+    high = add_rate_uncertainty(mean, {"cut": mean}, RateUncertainty({"cut": MANY}, (unmet,))).high
     assert high is not None and 15 < high < 25
 
 
@@ -63,10 +63,10 @@ def test_designs_are_compared_under_the_same_rates() -> None:
     """If this fails, shared rate uncertainty would hide that one design is always better."""
     worse, better = minutes(8), minutes(4)
     unknown = RateUncertainty({"cut": FEW})
-    apart = difference_with_unknown_rates(
+    apart = add_rate_uncertainty_to_difference(
         minutes(4), ({"cut": worse}, {"cut": better}), (unknown, unknown)
     )
-    range_of_worse = with_unknown_rates(worse, {"cut": worse}, unknown)
+    range_of_worse = add_rate_uncertainty(worse, {"cut": worse}, unknown)
     assert apart.is_significant
     assert range_of_worse.low is not None and range_of_worse.low < better.estimate
 

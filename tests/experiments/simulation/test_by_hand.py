@@ -8,7 +8,7 @@ from sengu.experiments.simulation.recording.recorder import RecoveryDebt
 from sengu.experiments.simulation.world.service_state import SecondClass
 from sengu.models.mysql.runbook import MySqlRunbook
 from sengu.sim.engine import Kernel
-from tests.support.people_worlds import ACKNOWLEDGE_S, FAILOVER_S, PeopleWorld
+from tests.support.people_worlds import ACKNOWLEDGE_S, FAILOVER_S, OperatorWorld
 
 ALERT_S = 120.0
 CALLED_S = ALERT_S + ACKNOWLEDGE_S + FAILOVER_S
@@ -17,12 +17,12 @@ RESTORE_S = 3600.0
 NO_RECOVERY = "mysql.foo-db.crash-recovery=1s"
 
 
-def masters(world: PeopleWorld, store: str) -> list[str]:
+def masters(world: OperatorWorld, store: str) -> list[str]:
     return [server.address for server in world.world.stores[store].accepting]
 
 
-def run_manual_design(*faults: str, until_s: float, sets: tuple[str, ...] = ()) -> PeopleWorld:
-    world = PeopleWorld("deck-full-manual", RESTORE, *sets, faults=faults)
+def run_manual_design(*faults: str, until_s: float, sets: tuple[str, ...] = ()) -> OperatorWorld:
+    world = OperatorWorld("deck-full-manual", RESTORE, *sets, faults=faults)
     world.run_until(until_s)
     return world
 
@@ -83,7 +83,7 @@ def test_a_broken_replica_is_not_promoted_twice() -> None:
 
 def test_with_automation_nobody_promotes_by_hand() -> None:
     """If this fails, operators and Sentinels both replace a master."""
-    world = PeopleWorld("deck-full", faults=("down redis@a01 at 100s",))
+    world = OperatorWorld("deck-full", faults=("down redis@a01 at 100s",))
     world.run_until(900.0)
     assert not world.log("promotes")
     assert masters(world, "foo") == ["redis@a02"]
@@ -94,7 +94,7 @@ def test_with_automation_nobody_promotes_by_hand() -> None:
 
 def test_operators_keep_the_serving_master() -> None:
     """If this fails, operators wipe the working master and make it follow a broken server."""
-    world = PeopleWorld(
+    world = OperatorWorld(
         "deck-mysql",
         RESTORE,
         NO_RECOVERY,
@@ -112,7 +112,7 @@ def test_operators_keep_the_serving_master() -> None:
 
 def test_the_old_mysql_master_is_restored_as_a_replica() -> None:
     """If this fails, a design permanently loses its redundancy at its first database failover."""
-    world = PeopleWorld(
+    world = OperatorWorld(
         "deck-mysql",
         RESTORE,
         NO_RECOVERY,
@@ -139,7 +139,7 @@ def test_the_old_mysql_master_is_restored_as_a_replica() -> None:
 
 def test_after_restoring_the_next_failure_is_survived() -> None:
     """If this fails, a restored design fails with "No candidate found" at its second failure."""
-    world = PeopleWorld(
+    world = OperatorWorld(
         "deck-mysql",
         RESTORE,
         NO_RECOVERY,
@@ -156,7 +156,7 @@ def test_after_restoring_the_next_failure_is_survived() -> None:
 
 def test_without_restoring_the_second_failure_is_not_survived() -> None:
     """If this fails, redundancy is restored in a design that does not provide for it."""
-    world = PeopleWorld(
+    world = OperatorWorld(
         "deck-mysql",
         "operator.restore-redundancy=null",
         NO_RECOVERY,
@@ -169,7 +169,7 @@ def test_without_restoring_the_second_failure_is_not_survived() -> None:
 
 def test_a_dead_monitor_is_restarted() -> None:
     """If this fails, the loss of a monitor without a supervisor is never noticed."""
-    world = PeopleWorld("deck-mysql", RESTORE, faults=("kill monitor@admin01 at 100s",))
+    world = OperatorWorld("deck-mysql", RESTORE, faults=("kill monitor@admin01 at 100s",))
     world.run_until(99.0 + RESTORE_S)
     assert not world.world.processes["monitor@admin01"].alive
     world.run_until(110.0 + RESTORE_S)
@@ -179,7 +179,7 @@ def test_a_dead_monitor_is_restarted() -> None:
 
 def test_a_second_problem_does_not_restart_the_wait() -> None:
     """If this fails, a second problem postpones the repair of the first."""
-    world = PeopleWorld(
+    world = OperatorWorld(
         "deck-mysql",
         RESTORE,
         NO_RECOVERY,
@@ -194,7 +194,7 @@ def test_a_second_problem_does_not_restart_the_wait() -> None:
 
 def test_a_partitioned_server_is_restored_after_the_partition() -> None:
     """If this fails, a server is cloned across a partition."""
-    world = PeopleWorld(
+    world = OperatorWorld(
         "deck-mysql",
         RESTORE,
         NO_RECOVERY,
@@ -219,7 +219,7 @@ def test_a_returned_redis_master_without_sentinels_is_made_a_replica() -> None:
 
 def test_operators_keep_the_mysql_master_that_has_the_clients() -> None:
     """If this fails, operators wipe the server that clients write to, or are never paged."""
-    world = PeopleWorld(
+    world = OperatorWorld(
         "deck-mysql", RESTORE, NO_RECOVERY, faults=("cut admin01-db01 at 100s for 45s refuse",)
     )
     world.run_until(300.0)
@@ -250,7 +250,7 @@ def test_the_last_master_is_never_made_to_follow_a_dead_server() -> None:
 
 def test_a_replica_with_stopped_threads_is_restored() -> None:
     """If this fails, a replica with a broken thread leaves the design unprotected forever."""
-    world = PeopleWorld("deck-mysql", RESTORE)
+    world = OperatorWorld("deck-mysql", RESTORE)
     world.run_until(100.0)
     slave = world.world.stores["foo-db"].servers["mysql@db02"]
     slave.stop_sql_thread()
@@ -267,7 +267,7 @@ def test_operators_correct_a_name_that_consul_missed() -> None:
     """If this fails, a hook that runs without a Consul leader loses the name forever."""
     servers = ("admin01", "consul01", "consul02")
     lost = tuple(f"down consul@{host} at 90s for 600s" for host in servers)
-    world = PeopleWorld(
+    world = OperatorWorld(
         "deck-mysql", RESTORE, NO_RECOVERY, faults=("down mysql@db01 at 100s", *lost)
     )
     world.run_until(680.0)
@@ -283,11 +283,11 @@ def test_operators_correct_a_name_that_consul_missed() -> None:
 
 def test_runbook_queries_draw_no_random_numbers() -> None:
     """If this fails, a watch draws random numbers each time it is read, and the engines differ."""
-    world = PeopleWorld("deck-mysql")
+    world = OperatorWorld("deck-mysql")
     manager = world.world.managers["foo-db"]
     hands = MySqlRunbook(manager.store, manager, world.world.clusters)
     world.run_until(100.0)
-    looks = {(hands.candidate(), hands.ready_to_swap(), hands.misconfigured()) for _ in range(5)}
+    looks = {(hands.candidate(), hands.is_ready_to_swap(), hands.misconfigured()) for _ in range(5)}
     assert len(looks) == 1
 
 
@@ -296,7 +296,7 @@ def test_runbook_queries_draw_no_random_numbers() -> None:
 
 def test_sentinels_are_moved_per_group() -> None:
     """If this fails, the Sentinels of one group are moved for the failover of another."""
-    world = PeopleWorld(
+    world = OperatorWorld(
         "deck-full",
         "operator.move-sentinels.after=10min",
         faults=("down redis@a01 at 100s for 60s", "down redis@b01 at 200s for 60s"),
@@ -321,7 +321,7 @@ def test_sentinels_are_moved_per_group() -> None:
 
 def test_sentinels_that_are_down_count_for_their_host() -> None:
     """If this fails, every Sentinel is moved to a host whose Sentinels are only restarting."""
-    world = PeopleWorld(
+    world = OperatorWorld(
         "deck-redis",
         "operator.move-sentinels.after=10min",
         faults=("down s2@a02 at 100s for 1h", "down s3@a02 at 100s for 1h"),
@@ -355,7 +355,7 @@ def test_debt_runs_from_the_end_of_an_outage_to_full_redundancy() -> None:
 
 def test_recovery_debt_lasts_until_the_replica_is_back() -> None:
     """If this fails, the reported recovery debt is not the time until operators restore it."""
-    world = PeopleWorld(
+    world = OperatorWorld(
         "deck-mysql",
         RESTORE,
         NO_RECOVERY,
@@ -384,7 +384,7 @@ def test_a_mysql_failover_is_false_if_the_old_master_could_serve(
     faults: tuple[str, ...], true: int, false: int
 ) -> None:
     """If this fails, false failovers of MySQL are counted as true, or the reverse."""
-    world = PeopleWorld("deck-mysql", faults=faults)
+    world = OperatorWorld("deck-mysql", faults=faults)
     world.run_until(1000.0)
     counted = world.close().failovers
     assert (counted.true, counted.false) == (true, false)
@@ -396,7 +396,7 @@ def test_operators_stop_once_the_split_brain_is_over() -> None:
     The sites are partitioned. Sentinels demote the old master about 10 s after the partition heals,
     long before a manual failover would finish.
     """
-    world = PeopleWorld("deck-redis", faults=("cut east-west at 100s for 250s",))
+    world = OperatorWorld("deck-redis", faults=("cut east-west at 100s for 250s",))
     world.run_until(600.0)
     ((left_s, _),) = [entry for entry in world.log("found-well") if entry[1]["job"] == "rejoin/foo"]
     (demoted_s, _), *_ = [entry for entry in world.log("role") if entry[1]["role"] == "slave"]
@@ -412,7 +412,7 @@ UNATTENDED = ("redis.foo.restart=null", "sentinel.foo.restart=null")
 def test_operators_are_on_call_by_default() -> None:
     """If this fails, a dead program stays dead for months while users are down."""
     dead = ("kill s2@b at 60s", "kill s3@c at 61s", "kill redis@a at 100s")
-    world = PeopleWorld("sentinel-3-hosts", *UNATTENDED, faults=dead)
+    world = OperatorWorld("sentinel-3-hosts", *UNATTENDED, faults=dead)
     world.run_until(2000.0)
     started = {fields["program"] for _, fields in world.log("starts")}
     assert started == {"s2@b", "s3@c", "redis@a"}
@@ -421,14 +421,14 @@ def test_operators_are_on_call_by_default() -> None:
 
 def test_an_unneeded_program_stays_dead_until_users_are_down() -> None:
     """If this fails, operators are paged for a replica whose loss affects no user."""
-    world = PeopleWorld("sentinel-3-hosts", *UNATTENDED, faults=("kill s2@b at 60s",))
+    world = OperatorWorld("sentinel-3-hosts", *UNATTENDED, faults=("kill s2@b at 60s",))
     world.run_until(20_000.0)
     assert not world.log("page")
 
 
 def test_on_call_can_be_disabled() -> None:
     """If this fails, an unattended system cannot be simulated."""
-    world = PeopleWorld(
+    world = OperatorWorld(
         "sentinel-3-hosts",
         *UNATTENDED,
         "operator.on-call=no",
@@ -442,7 +442,7 @@ def test_on_call_can_be_disabled() -> None:
 
 def test_operators_configure_the_new_master() -> None:
     """If this fails, an application with a fixed address is down for the rest of the year."""
-    world = PeopleWorld("sentinel-3-hosts", faults=("down redis@a at 60s for 300s",))
+    world = OperatorWorld("sentinel-3-hosts", faults=("down redis@a at 60s for 300s",))
     world.run_until(2000.0)
     ((_, fields),) = world.log("corrects-settings")
     assert fields["server"] == masters(world, "foo")[0] != "redis@a"
@@ -451,7 +451,7 @@ def test_operators_configure_the_new_master() -> None:
 
 def test_operators_resolve_a_split_brain_without_patroni() -> None:
     """If this fails, a Patroni without a supervisor leaves a split brain for months."""
-    world = PeopleWorld(
+    world = OperatorWorld(
         "patroni-3-hosts", "patroni.pg.restart=null", faults=("kill patroni@a at 60s",)
     )
     world.run_until(3000.0)
@@ -461,7 +461,7 @@ def test_operators_resolve_a_split_brain_without_patroni() -> None:
 
 def test_operators_fail_over_a_paused_cluster() -> None:
     """If this fails, a primary that dies in maintenance mode is not replaced for months."""
-    world = PeopleWorld("patroni-3-hosts", "patroni.pg.pause=yes", faults=("down a at 60s",))
+    world = OperatorWorld("patroni-3-hosts", "patroni.pg.pause=yes", faults=("down a at 60s",))
     world.run_until(3000.0)
     assert len(masters(world, "pg")) == 1
     # No cycle of a paused cluster changes anything, so none is simulated.
@@ -473,7 +473,7 @@ def test_operators_fail_over_a_paused_cluster() -> None:
 def test_operators_start_the_only_server_of_a_paused_cluster() -> None:
     """If this fails, a short power cut takes a database in maintenance mode down for months."""
     alone = ("patroni.pg.pause=yes", "postgresql.pg.replicas=[]")
-    world = PeopleWorld("patroni-3-hosts", *alone, faults=("down a at 60s for 1min",))
+    world = OperatorWorld("patroni-3-hosts", *alone, faults=("down a at 60s for 1min",))
     world.run_until(1000.0)
     assert masters(world, "pg") == ["postgresql@a"]
 
@@ -481,7 +481,7 @@ def test_operators_start_the_only_server_of_a_paused_cluster() -> None:
 def test_operators_start_a_program_that_hit_its_start_limit() -> None:
     """If this fails, a crash loop causes a year of restarts, or the program stays dead."""
     kills = tuple(f"kill haproxy@web1 at {60 + number}s" for number in range(6))
-    world = PeopleWorld("patroni-haproxy", "haproxy.local.restart=100ms", faults=kills)
+    world = OperatorWorld("patroni-haproxy", "haproxy.local.restart=100ms", faults=kills)
     world.run_until(70.0)
     ((given_up_s, _),) = world.log("start-limit-hit", "haproxy@web1")
     assert given_up_s == pytest.approx(65.1)
@@ -494,7 +494,7 @@ def test_operators_rebuild_a_required_synchronous_replica() -> None:
     """If this fails, strict synchronous mode is down for months after one failover."""
     strict = "patroni.pg={synchronous-mode: yes, synchronous-mode-strict: yes}"
     two = "postgresql.pg.replicas=[b]"
-    world = PeopleWorld("patroni-3-hosts", strict, two, faults=("isolate a at 60s for 3min",))
+    world = OperatorWorld("patroni-3-hosts", strict, two, faults=("isolate a at 60s for 3min",))
     world.run_until(300.0)
     assert masters(world, "pg") == []
     world.run_until(1500.0)
@@ -504,7 +504,7 @@ def test_operators_rebuild_a_required_synchronous_replica() -> None:
 def test_operators_are_paged_once_per_problem() -> None:
     """If this fails, one night without etcd causes 40 pages and 40 repairs."""
     faults = "down etcd@b at 60s for 6h", "down etcd@c at 60s for 6h"
-    world = PeopleWorld("patroni-3-hosts", faults=faults)
+    world = OperatorWorld("patroni-3-hosts", faults=faults)
     world.run_until(8 * 3600.0)
     assert [fields["job"] for _, fields in world.log("page", "on-call")] == ["stuck/pg"]
     assert world.world.crews[1].pages == 1
@@ -515,7 +515,7 @@ def test_operators_are_paged_once_per_problem() -> None:
 
 def test_operators_restart_a_stale_vip_manager() -> None:
     """If this fails, users are down for months while operators repair something else."""
-    world = PeopleWorld(
+    world = OperatorWorld(
         "patroni-vip-manager",
         "vip-manager.pg-address.dcs-endpoints=[c]",
         "etcd.members=[c]",

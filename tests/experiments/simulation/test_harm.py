@@ -9,13 +9,13 @@ import pytest
 
 import sengu
 from sengu.experiments.commands.inject.answer import plan_trials
-from sengu.experiments.commands.inject.remarks import remarks_on
+from sengu.experiments.commands.inject.remarks import list_remarks
 from sengu.experiments.commands.inject.report import TrialReport
 from sengu.experiments.fmea.failure_modes import possible_faults
-from sengu.experiments.fmea.findings import finding_of
+from sengu.experiments.fmea.findings import build_finding
 from sengu.experiments.fmea.survey import survey_faults
 from sengu.experiments.fmea.table import row_of
-from sengu.experiments.simulation.timeline.timeline import trial_timeline
+from sengu.experiments.simulation.timeline.timeline import record_timeline
 from sengu.experiments.simulation.trials.harm import (
     AffectedApplications,
     Harm,
@@ -101,9 +101,9 @@ def test_a_split_brain_without_an_end_is_told_to_its_end(tmp_path: Path) -> None
     )
     away = "isolate a at 60s for 60s"
     trial, harm = _tried(design, tmp_path, away, until="20min", scripts=[str(script)])
-    assert "redis@a, redis@b: both accept writes" in " ".join(remarks_on(trial))
+    assert "redis@a, redis@b: both accept writes" in " ".join(list_remarks(trial))
     assert "only one master can stay" in describe_lost_writes(harm)
-    _, timeline = trial_timeline(trial.config)
+    _, timeline = record_timeline(trial.config)
     assert timeline.intervals["end_s"].max() - timeline.origin_s == pytest.approx(1200)
 
 
@@ -155,7 +155,7 @@ def test_a_fault_that_strikes_what_is_gone_is_told_why(tmp_path: Path) -> None:
     design = f"hosts: [a, b, c, web]\n{STORES['redis']}{CLIENT}"
     faults = "down redis@a at 60s", "restart redis@a at 8min after 1s"
     trial, _ = _tried(design, tmp_path, *faults, until="10min")
-    assert "To end it at this time: down redis@a at 60s for 7min" in " ".join(remarks_on(trial))
+    assert "To end it at this time: down redis@a at 60s for 7min" in " ".join(list_remarks(trial))
 
 
 def test_some_users_are_not_all_users(tmp_path: Path) -> None:
@@ -170,7 +170,7 @@ def test_some_users_are_not_all_users(tmp_path: Path) -> None:
     design, wanted = sengu.design(str(file)).spec, {"cut a-b", "hang patroni@db1"}
     tried = [fault for fault in possible_faults(design, 1800 * NS_PER_S) if fault.name in wanted]
     outcomes = survey_faults(design, tried, trials=1, seed=0, workers=1)
-    titles = " ".join(finding_of(outcome, design).title for outcome in outcomes)
+    titles = " ".join(build_finding(outcome, design).title for outcome in outcomes)
     assert "a and b are partitioned, half of the users are down until" in titles
     assert "two masters of orders accept writes until" in titles
     rows = {str(row["fault"]): row for row in map(row_of, outcomes)}

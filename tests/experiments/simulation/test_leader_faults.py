@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.commands.inject.remarks import remarks_on
+from sengu.experiments.commands.inject.remarks import list_remarks
 from sengu.experiments.simulation.trials.trial import parse_script
 from tests.support.short_trials import parse_design, run_faults
 
@@ -44,7 +44,7 @@ def test_a_fault_waits_for_the_election() -> None:
     assert first.target != second.target
     assert second.at_ns > 11e9
     assert third.target == "consul-leader"
-    assert any("at 100s: not injected" in remark for remark in remarks_on(trial))
+    assert any("at 100s: not injected" in remark for remark in list_remarks(trial))
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,7 @@ from sengu.experiments.simulation.trials.trial import parse_script
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.base.files.errors import SpecError
-from tests.support.people_worlds import PeopleWorld
+from tests.support.people_worlds import OperatorWorld
 from tests.support.shipped_specs import design_of
 
 HANDED_OVER = [
@@ -27,7 +27,7 @@ HANDED_OVER = [
 ]
 
 
-def no_master_s(world: PeopleWorld, store: str, until_s: int) -> float:
+def no_master_s(world: OperatorWorld, store: str, until_s: int) -> float:
     """Return the time for which no server of the store accepts writes, to 0.1 s."""
     gap = 0
     for tenth in range(600, until_s * 10):
@@ -41,7 +41,7 @@ def test_a_switchover_moves_the_master(
     design: str, store: str, sets: tuple[str, ...], low_s: float, high_s: float, lost: int
 ) -> None:
     """If this fails, a planned switchover counts as a failure, does nothing, or seems free."""
-    world = PeopleWorld(design, *sets, faults=(f"switchover {store} at 60s",), on_call=False)
+    world = OperatorWorld(design, *sets, faults=(f"switchover {store} at 60s",), on_call=False)
     (old,) = world.world.stores[store].accepting
     assert low_s <= no_master_s(world, store, 150) <= high_s
     (new,) = world.world.stores[store].accepting
@@ -57,7 +57,9 @@ def test_a_reboot_costs_less_than_a_power_failure() -> None:
     """If this fails, a planned reboot is charged the cost of a crash."""
     down_s = {}
     for word in ("reboot", "shutdown", "down"):
-        world = PeopleWorld("patroni-3-hosts", faults=(f"{word} a at 60s for 30s",), on_call=False)
+        world = OperatorWorld(
+            "patroni-3-hosts", faults=(f"{word} a at 60s for 30s",), on_call=False
+        )
         world.run_until(200.0)
         down_s[word] = world.close().seconds("down")
     assert down_s["reboot"] == pytest.approx(down_s["shutdown"], abs=0.5)
@@ -86,7 +88,7 @@ def test_a_shutdown_during_a_shutdown_lasts_until_its_own_end(first: str) -> Non
 
 def test_a_reboot_lasts_as_long_as_the_host_boots() -> None:
     """If this fails, a rebooting host never returns, or responds while it boots."""
-    world = PeopleWorld("patroni-3-hosts", "hosts.c.boot=50s", faults=("reboot c at 60s",))
+    world = OperatorWorld("patroni-3-hosts", "hosts.c.boot=50s", faults=("reboot c at 60s",))
     host, patroni = world.world.hosts["c"], world.world.processes["patroni@c"]
     world.run_until(109.0)
     assert not host.running

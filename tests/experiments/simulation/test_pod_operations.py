@@ -6,7 +6,7 @@ import pytest
 
 import sengu
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.findings import finding_of
+from sengu.experiments.fmea.findings import build_finding
 from sengu.experiments.fmea.survey import survey_faults
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.sim.clock import from_seconds
@@ -81,7 +81,7 @@ def test_a_clean_stop_of_all_nodes_is_in_the_table_of_faults() -> None:
     spec = sengu.Design.of("galera-haproxy").spec
     stops = [mode for mode in possible_faults(spec, REPAIRED_NS) if mode.name == "stop-all db"]
     (outcome,) = survey_faults(spec, stops, trials=1, seed=0, workers=1)
-    assert finding_of(outcome, spec).effect == "nobody can write until an operator acts"
+    assert build_finding(outcome, spec).effect == "nobody can write until an operator acts"
 
 
 def test_all_pods_start_only_when_the_last_has_stopped() -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.commands.inject.remarks import remarks_on
+from sengu.experiments.commands.inject.remarks import list_remarks
 from sengu.experiments.fmea.failure_modes import possible_faults
 from sengu.experiments.fmea.symmetry import DesignParts
 from tests.support.short_trials import PROXIED_REDIS, downtime_s, parse_design, run_faults
@@ -40,12 +40,12 @@ def test_a_caller_is_never_simulated_without_its_backends() -> None:
     design = parse_design(BALANCED)
     parts = DesignParts(design)
     for fault in possible_faults(design, 60 * 10**9):
-        assert parts.struck_by(fault).hosts.keys() >= design.hosts.keys() - {"spare"}
+        assert parts.part_affected_by(fault).hosts.keys() >= design.hosts.keys() - {"spare"}
 
 
 def test_a_cut_that_no_traffic_crosses_is_reported() -> None:
     """If this fails, a cut between unrelated hosts is reported as one that the design survives."""
-    (remark,) = remarks_on(run_faults(BALANCED, "cut spare-lb1 at 10s for 10s", until_s=30))
+    (remark,) = list_remarks(run_faults(BALANCED, "cut spare-lb1 at 10s for 10s", until_s=30))
     assert remark.endswith("no programs of the design communicate across it")
 
 

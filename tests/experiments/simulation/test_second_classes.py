@@ -5,13 +5,13 @@ from __future__ import annotations
 import pytest
 
 from sengu.experiments.simulation.recording.rows import Point, run_row
-from tests.support.people_worlds import PeopleWorld
+from tests.support.people_worlds import OperatorWorld
 
 NO_PEOPLE = "operator.restore-redundancy=null"
 
 
 def second(design: str, *faults: str, at_s: float = 100.0, sets: tuple[str, ...] = ()) -> str:
-    world = PeopleWorld(design, *sets, faults=faults)
+    world = OperatorWorld(design, *sets, faults=faults)
     world.run_until(at_s)
     return world.world.service.second
 
@@ -51,7 +51,7 @@ def test_operators_protect_a_store_without_automation() -> None:
 
 def test_two_mysql_masters_are_a_split_brain_and_harmful_only_if_written() -> None:
     """If this fails, a split brain with writes is not distinguished from one without."""
-    world = PeopleWorld(
+    world = OperatorWorld(
         "deck-mysql", NO_PEOPLE, "mysql.foo-db.crash-recovery=1s",
         faults=("down mysql@db01 at 100s for 10min",),
     )  # fmt: skip
@@ -68,7 +68,7 @@ def test_unserved_time_during_a_split_brain_is_counted_separately() -> None:
 
     There are two masters from the old one's return at 700 s, and no instance answers for 20 s.
     """
-    world = PeopleWorld(
+    world = OperatorWorld(
         *("deck-mysql", NO_PEOPLE, "mysql.foo-db.crash-recovery=1s"),
         faults=(
             "down mysql@db01 at 100s for 10min",
@@ -87,7 +87,7 @@ def test_unserved_time_during_a_split_brain_is_counted_separately() -> None:
 
 def test_both_masters_get_writes_after_a_false_mysql_failover() -> None:
     """If this fails, pools that stay on an unfenced old master lose nothing."""
-    world = PeopleWorld("deck-mysql", NO_PEOPLE, faults=("cut admin01-db01 at 100s refuse",))
+    world = OperatorWorld("deck-mysql", NO_PEOPLE, faults=("cut admin01-db01 at 100s refuse",))
     world.run_until(400.0)
     assert world.world.service.second == "split-brain"
     # Nothing has closed their connections: all write to the old master, and lose those writes.
@@ -97,7 +97,7 @@ def test_both_masters_get_writes_after_a_false_mysql_failover() -> None:
 
 def test_any_of_several_names_can_set_the_state() -> None:
     """If this fails, only the name of one store is considered."""
-    world = PeopleWorld("deck-full", faults=("hang mysql@db01 at 10s",))
+    world = OperatorWorld("deck-full", faults=("hang mysql@db01 at 10s",))
     world.run_until(20.0)
     assert world.world.service.names == {"right", "wrong"}
     assert len(world.world.service.published) == 3
@@ -108,7 +108,7 @@ def test_half_of_the_instances_without_their_store_is_down_below_95_percent() ->
     faults = ("cut a02-db01 at 50s",)
     for below, expected in (("0.95", "down"), ("0.4", "degraded")):
         sets = tuple(f"applications.{name}.down-below={below}" for name in ("foo-app", "bar-app"))
-        world = PeopleWorld("deck-full", *sets, faults=faults)
+        world = OperatorWorld("deck-full", *sets, faults=faults)
         world.run_until(100.0)
         shares = [instance.success_share for instance in world.world.applications["foo-app"]]
         assert sorted(shares) == [0.0, 1.0], shares

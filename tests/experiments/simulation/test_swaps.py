@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from sengu.sim.engine import Engine
-from tests.support.people_worlds import ACKNOWLEDGE_S, RESTART_S, PeopleWorld
+from tests.support.people_worlds import ACKNOWLEDGE_S, RESTART_S, OperatorWorld
 
 TAKES_S, EVERY_S = 60.0, 3600.0
 STORES = [
@@ -28,11 +28,13 @@ def swaps(store: str, *, p_wrong: float = 0.0, every_s: float = EVERY_S) -> str:
     )
 
 
-def make_world(design: str, store: str, *faults: str, p_wrong: float = 0.0) -> PeopleWorld:
-    return PeopleWorld(design, swaps(store, p_wrong=p_wrong), *PAIR.get(design, ()), faults=faults)
+def make_world(design: str, store: str, *faults: str, p_wrong: float = 0.0) -> OperatorWorld:
+    return OperatorWorld(
+        design, swaps(store, p_wrong=p_wrong), *PAIR.get(design, ()), faults=faults
+    )
 
 
-def masters(world: PeopleWorld, store: str) -> list[str]:
+def masters(world: OperatorWorld, store: str) -> list[str]:
     return [server.address for server in world.world.stores[store].accepting]
 
 
@@ -74,7 +76,7 @@ def test_the_next_swap_swaps_back(design: str, store: str, old: str, new: str) -
 def test_a_database_without_patroni_is_swapped_by_hand() -> None:
     """If this fails, two primaries write after a swap, or the old one never follows."""
     alone = ("patroni={}", "etcd=null", "operator.promote-by-hand=[pg]")
-    world = PeopleWorld("patroni-3-hosts", swaps("pg"), *alone)
+    world = OperatorWorld("patroni-3-hosts", swaps("pg"), *alone)
     world.run_until(EVERY_S + 300.0)
     assert masters(world, "pg") == ["postgresql@b"]
     in_step = world.world.stores["pg"].servers["postgresql@b"].streaming
@@ -89,7 +91,7 @@ def test_a_lagging_replica_is_not_promoted() -> None:
     lag = "mysql.foo-db.io-thread-lag={law: uniform, low: 0s, high: 75s}"
     now = "mysql.foo-db.sql-thread-lag=0s"
     turns = 200
-    world = PeopleWorld("deck-mysql", swaps("foo-db", every_s=600.0), lag, now)
+    world = OperatorWorld("deck-mysql", swaps("foo-db", every_s=600.0), lag, now)
     world.run_until(600.0 * turns + 300.0)
     done, given_up = len(world.log("swap-done")), len(world.log("swap-given-up"))
     assert done + given_up == turns
@@ -156,7 +158,7 @@ def test_the_on_call_operator_repairs_a_failed_swap(
 
 def test_swaps_go_wrong_at_the_configured_rate() -> None:
     """If this fails, the rate of human error is not the configured one."""
-    world = PeopleWorld("deck-mysql", swaps("foo-db", p_wrong=0.25, every_s=1200.0))
+    world = OperatorWorld("deck-mysql", swaps("foo-db", p_wrong=0.25, every_s=1200.0))
     world.run_until(1200.0 * 200)
     wrong, done = len(world.log("swap-goes-wrong")), len(world.log("swap-begins"))
     assert done >= 199
@@ -211,7 +213,7 @@ def test_writes_resume_on_a_master_that_starts_read_only() -> None:
 def test_a_planned_swap_causes_no_page(design: str, p_wrong: float) -> None:
     """If this fails, a swap longer than alert-after pages the operators."""
     options = f"stores: [foo, foo-db], takes: 10min, p-goes-wrong: {p_wrong}"
-    world = PeopleWorld(design, f"operator.swaps={{every: 2h, {options}}}")
+    world = OperatorWorld(design, f"operator.swaps={{every: 2h, {options}}}")
     world.run_until(4 * EVERY_S - 10.0)
     jobs = [page["job"] for _, page in world.log("page")]
     assert sorted(map(str, jobs)) == (["swaps/foo-db/1", "swaps/foo/1"] if p_wrong else [])
@@ -222,7 +224,7 @@ def test_operators_are_still_paged_after_a_swap() -> None:
     later_s = 1.5 * EVERY_S + 600
     faults = (f"down redis@a02 at {later_s:g}s", f"down mysql@db02 at {later_s:g}s")
     text = swaps("foo").replace("[foo]", "[foo, foo-db]")
-    world = PeopleWorld("deck-full-manual", text, faults=faults)
+    world = OperatorWorld("deck-full-manual", text, faults=faults)
     world.run_until(later_s + 1200.0)
     assert sorted(str(fields["server"]) for _, fields in world.log("promotes")) == [
         "mysql@db01",
@@ -242,7 +244,7 @@ def test_automation_still_works_after_a_swap() -> None:
 
 def test_sentinels_are_rebalanced_after_a_swap() -> None:
     """If this fails, a swap leaves two Sentinels on the master's host (slide 39)."""
-    world = PeopleWorld(
+    world = OperatorWorld(
         "deck-redis", swaps("foo"), "operator.move-sentinels={after: 5min, reset: yes}"
     )
     for turn, host in ((1, "a02"), (2, "a01"), (3, "a02")):
@@ -264,7 +266,7 @@ def test_all_stores_of_the_whole_system_can_be_swapped() -> None:
     """If this fails, simultaneous swaps of several stores interfere with each other."""
     every = "operator.swaps={every: 1h, stores: [foo, bar, foo-db], takes: 30s}"
     for design in ("deck-full", "deck-full-manual"):
-        world = PeopleWorld(design, every)
+        world = OperatorWorld(design, every)
         world.run_until(3 * EVERY_S + 3000.0)
         recorder = world.close()
         assert len(world.log("swap-done")) == 9
@@ -285,7 +287,7 @@ def test_engines_agree_about_swaps(engine: Engine) -> None:
     def story(engine_name: Engine) -> list[str]:
         text = "operator.swaps={every: 5min, stores: [foo-db], takes: 20s, p-goes-wrong: 0.3}"
         faults = ("latent mysql@db02 at 10s for 20min", "kill mysql@db01 at 1000s")
-        world = PeopleWorld("deck-mysql", text, faults=faults, engine=engine_name)
+        world = OperatorWorld("deck-mysql", text, faults=faults, engine=engine_name)
         world.run_until(2400.0)
         return world.story()
 

@@ -15,7 +15,7 @@ from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE, SPLIT_BRAIN_LANE
 from sengu.experiments.simulation.timeline.marks import LaneMap, collect_marks
 from sengu.experiments.simulation.timeline.selection import MAX_LANES
-from sengu.experiments.simulation.timeline.timeline import Timeline, build_timeline, trial_timeline
+from sengu.experiments.simulation.timeline.timeline import Timeline, build_timeline, record_timeline
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.spec.catalogue import load_design, load_profile
@@ -33,7 +33,7 @@ def order(design: str, *faults: str, until_s: int = 240) -> TrialConfig:
 
 
 def picture(design: str, *faults: str, until_s: int = 240) -> Timeline:
-    return trial_timeline(order(design, *faults, until_s=until_s))[1]
+    return record_timeline(order(design, *faults, until_s=until_s))[1]
 
 
 def states(timeline: Timeline, lane: str) -> list[str]:
@@ -63,7 +63,7 @@ def test_an_event_has_the_same_label_in_every_system() -> None:
             labels.setdefault(event, set()).add(label)
     assert [event for event, variants in labels.items() if len(variants) > 1] == []
     marks = picture("innodb-cluster", "down a at 60s for 1min").marks
-    assert {"expels a", "elects b", "leads to b"} <= set(marks["label"])
+    assert {"expels a", "elects b", "routes to b"} <= set(marks["label"])
 
 
 def test_every_state_has_a_style(cut: Timeline) -> None:
@@ -258,7 +258,7 @@ def test_a_lasting_outage_is_shown_to_the_end_with_its_reason(
     design: str, fault: str, second: str, instance: str, reason: str
 ) -> None:
     """If this fails, a reader mistakes the last event for the end of the outage."""
-    trial, timeline = trial_timeline(order(design, fault))
+    trial, timeline = record_timeline(order(design, fault))
     users = timeline.intervals.query("kind == 'class' and state == 'down'")
     assert users["end_s"].max() == pytest.approx(trial.end_ns / NS_PER_S)
     assert (users["end_s"] - users["start_s"]).sum() == pytest.approx(trial.unserved_s)

@@ -158,7 +158,7 @@ def test_mysqlfailover_is_read_from_its_unit() -> None:
     unit = f"[Unit]\nAfter=network.target\n{MONITOR}[Install]\nWantedBy=multi-user.target\n"
     text = draft(server=f"{OPTIONS}read_only = 1\n", monitor=unit)
     assert sengu.parse_design(text).spec.mysqlfailover
-    assert "server.conf: read-only (after a failover, writes really fail until" in text
+    assert "server.conf: read-only (in reality, writes fail after a failover until" in text
 
 
 def test_without_a_monitor_an_operator_promotes() -> None:

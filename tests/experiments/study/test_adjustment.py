@@ -10,7 +10,7 @@ import numpy as np
 import pytest
 from rich.console import Console
 
-from sengu.experiments.commands.run.adjusted import adjusted_row, adjusted_table
+from sengu.experiments.commands.run.adjusted import build_adjusted_row, build_adjusted_table
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.tables import Tables, table_from_rows
 from sengu.experiments.study.analysis.adjusted_means import AdjustedMean, adjusted_means
@@ -103,9 +103,9 @@ def test_a_fully_explained_mean_is_exact(estimates: list[AdjustedMean]) -> None:
     errors.
     """
     assert {mean.factor for mean in downtime(estimates).values()} == {math.inf, None}
-    assert [adjusted_row(mean)["variance_factor"] for mean in estimates] == [None] * 3
+    assert [build_adjusted_row(mean)["variance_factor"] for mean in estimates] == [None] * 3
     console = Console(width=100, file=StringIO())
-    console.print(adjusted_table(estimates[:1]))
+    console.print(build_adjusted_table(estimates[:1]))
     assert "exact" in console.file.getvalue()  # type: ignore[attr-defined]
 
 

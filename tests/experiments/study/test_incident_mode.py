@@ -53,10 +53,10 @@ from tests.support.incident_toy import (
     RATES_PER_S,
     REPAIR_S,
     TOY,
-    incidents_a_year,
+    compute_incident_rate,
+    compute_toy_mean,
     toy_stream,
     toy_study,
-    toy_truth,
 )
 from tests.support.shipped_specs import AS_MEASURED, design_of, profile_of
 
@@ -68,7 +68,7 @@ def test_the_toy_mean_is_unbiased_and_its_interval_covers() -> None:
 
     Measured over 600 studies, the bias is 0.03 +- 0.17 %.
     """
-    truth, trials = toy_truth(), 150
+    truth, trials = compute_toy_mean(), 150
     estimates = [toy_study(number) for number in range(trials)]
     means = np.array([estimate.interval.estimate for estimate in estimates])
     error = float(means.std(ddof=1))
@@ -86,13 +86,13 @@ def test_the_toy_mean_is_unbiased_and_its_interval_covers() -> None:
 def test_the_repair_control_reduces_variance_without_bias() -> None:
     """If this fails, one long repair would dominate a study."""
     per_s, trials = 2.0, 100
-    truth = toy_truth() + per_s * FIX_S * incidents_a_year()
+    truth = compute_toy_mean() + per_s * FIX_S * compute_incident_rate()
     estimates = [toy_study(number, per_s) for number in range(trials)]
     assert all(estimate.interval.method.endswith("control variates") for estimate in estimates)
     means = np.array([estimate.interval.estimate for estimate in estimates])
     error = float(means.std(ddof=1))
     # The sampling error of 1,024 equally important repairs alone.
-    repairs_error = incidents_a_year() * per_s * FIX_S / math.sqrt(32 * STREAM_SIZE)
+    repairs_error = compute_incident_rate() * per_s * FIX_S / math.sqrt(32 * STREAM_SIZE)
     assert error < repairs_error / 2
     assert abs(float(means.mean()) - truth) < 3.5 * error / math.sqrt(trials)
     assert 0.75 < float(np.mean([estimate.standard_error for estimate in estimates])) / error < 1.3
@@ -106,7 +106,7 @@ def test_the_repair_control_reduces_variance_without_bias() -> None:
 def test_the_start_control_removes_the_variance_of_weights() -> None:
     """If this fails, identical incidents would add variance because their weights differ."""
     mixture, values = build_initial_mixture(TOY), np.array([3.0, 5.0, 400.0])
-    truth = incidents_a_year() * float(RATES_PER_S / RATE_PER_S @ values)
+    truth = compute_incident_rate() * float(RATES_PER_S / RATE_PER_S @ values)
     errors = []
     for trial in range(10):
         streams = [toy_stream(32 * trial + number, mixture) for number in range(32)]

@@ -20,7 +20,7 @@ from sengu.experiments.study.interruption import (
     Terminated,
     defer_interruptions,
     interruptible,
-    terminations_raised,
+    raise_on_termination,
 )
 from sengu.experiments.study.workers import map_in_order
 
@@ -45,7 +45,7 @@ def default_handlers() -> Iterator[None]:
 def test_a_signal_is_deferred_to_a_safe_point() -> None:
     """If this fails, a pool's lock would stay acquired."""
     passed = []
-    with terminations_raised(), pytest.raises(Terminated), defer_interruptions():
+    with raise_on_termination(), pytest.raises(Terminated), defer_interruptions():
         signal.raise_signal(signal.SIGTERM)
         passed.append("held")
         interruptible(passed.append, "never")
@@ -65,7 +65,7 @@ def test_a_signal_in_an_interruptible_call_is_raised_at_once(
         signal.raise_signal(number)
         passed.append("never")
 
-    with terminations_raised(), pytest.raises(raised), defer_interruptions():
+    with raise_on_termination(), pytest.raises(raised), defer_interruptions():
         interruptible(long_work)
     assert passed == []
 
@@ -73,7 +73,7 @@ def test_a_signal_in_an_interruptible_call_is_raised_at_once(
 def test_a_deferred_signal_is_raised_at_the_end_of_the_block() -> None:
     """If this fails, the signal would be lost, and the study would continue."""
     passed = []
-    with terminations_raised(), pytest.raises(Terminated):
+    with raise_on_termination(), pytest.raises(Terminated):
         with defer_interruptions():
             with defer_interruptions():
                 signal.raise_signal(signal.SIGTERM)
@@ -94,7 +94,7 @@ def test_the_handlers_are_restored() -> None:
 
 def test_several_deferred_signals_count_as_one() -> None:
     """If this fails, the second signal would be treated as a request to stop without saving."""
-    with terminations_raised(), defer_interruptions():
+    with raise_on_termination(), defer_interruptions():
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGINT):
             signal.raise_signal(number)
         with pytest.raises(Terminated):
@@ -116,7 +116,7 @@ def test_a_signal_during_restoration_still_restores_the_handlers() -> None:
                 signal.raise_signal(signal.SIGINT)
             return super().items()
 
-    with pytest.raises(KeyboardInterrupt), terminations_raised(), defer_interruptions():
+    with pytest.raises(KeyboardInterrupt), raise_on_termination(), defer_interruptions():
         deferral: Any = signal.getsignal(signal.SIGINT)
         deferral._handlers = InterruptingDict(deferral._handlers)
     assert signal.getsignal(signal.SIGINT) is signal.default_int_handler
@@ -140,7 +140,7 @@ def survives_termination(
         return at_line
 
     # As in a process pool, another thread sets the results while this one waits.
-    with ThreadPoolExecutor(1) as pool, terminations_raised():
+    with ThreadPoolExecutor(1) as pool, raise_on_termination():
         before = sys.gettrace()
         sys.settrace(at_line)
         try:
@@ -180,7 +180,7 @@ def test_a_pool_can_be_interrupted_at_every_line() -> None:
 
 def test_a_termination_is_recognised_behind_another_error() -> None:
     """If this fails, a termination during an import would be reported as a bug in sengu."""
-    with pytest.raises(Terminated), terminations_raised():
+    with pytest.raises(Terminated), raise_on_termination():
         try:
             signal.raise_signal(signal.SIGTERM)
         except Terminated:

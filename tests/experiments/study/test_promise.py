@@ -8,7 +8,7 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
-from sengu.experiments.commands.run.promises import slo_exit_code
+from sengu.experiments.commands.run.promises import derive_slo_exit_code
 from sengu.experiments.study.analysis.promise import Promise, evaluate_slo
 from sengu.sim.clock import YEAR_S
 
@@ -142,8 +142,8 @@ def test_the_exit_code_distinguishes_yes_no_and_undecided(
     assert "under cloud-2026: not sure yet whether" in capsys.readouterr().out
     open_answer, worse = promise(0.12, 50), promise(0.9, 50)
     assert (open_answer.answer, worse.answer) == ("not sure yet", "no")
-    assert slo_exit_code([open_answer]) == 3
-    assert slo_exit_code([open_answer, worse]) == 1
+    assert derive_slo_exit_code([open_answer]) == 3
+    assert derive_slo_exit_code([open_answer, worse]) == 1
     for invalid in ("150%", "0", "100%", "lots"):
         assert main([*few, "--promise", invalid]) == 2
         expected = "percentage" if invalid == "lots" else "share"

@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 from scipy.stats import kstest
 
-from sengu.experiments.results.metrics import metric_of
+from sengu.experiments.results.metrics import parse_metric
 from sengu.experiments.simulation.recording.driven_world import RunOrder
 from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.experiments.study.estimators.splitting.restart import Splits, Tree, WorldTrajectory, grow
@@ -170,7 +170,7 @@ def test_a_mean_of_few_trees_is_rough() -> None:
         profile_of("no-faults"),
         roots=40,
         horizon_ns=YEAR_NS // 12,
-        metric=metric_of("split-brain"),
+        metric=parse_metric("split-brain"),
     )
     uneventful = run_splitting_study(order)
     assert uneventful.interval.estimate == uneventful.effective == uneventful.z == 0

@@ -20,7 +20,7 @@ from sengu.experiments.results.statistics.stopping import (
     GROWTH,
     MIN_EVENTS,
     allowed_half_width,
-    look_sizes,
+    interim_sample_sizes,
     relative_half_width,
 )
 from sengu.experiments.spec.load import parse_spec
@@ -30,7 +30,11 @@ from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.execution import Execution, resume_study, run_study
 from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.precision import Precision, Reach
-from sengu.experiments.study.spec_json import encode_document, study_from, study_to_document
+from sengu.experiments.study.spec_json import (
+    encode_document,
+    study_from_document,
+    study_to_document,
+)
 from sengu.experiments.study.stopping import Look, Stopping
 from sengu.experiments.study.storage import begin, read_stopping, reopen
 from sengu.models.assembly.design.design import DesignSpec
@@ -101,10 +105,10 @@ def test_check_sizes_are_predetermined() -> None:
     """If this fails, the stopping point would depend on the execution, or every year would be
     checked.
     """
-    sizes = list(look_sizes(100, 1000))
+    sizes = list(interim_sample_sizes(100, 1000))
     assert sizes == [100, 142, 200, 283, 400, 566, 800, 1000]
     assert all(b <= math.ceil(a * GROWTH) for a, b in pairwise(sizes))
-    assert list(look_sizes(100, 100)) == [100]
+    assert list(interim_sample_sizes(100, 100)) == [100]
     assert list(Precision(0.1).looks(30)) == [30]
 
 
@@ -256,14 +260,14 @@ def test_the_precision_is_stored_with_the_study(tmp_path: Path) -> None:
     """If this fails, a resumed study would stop by a different rule."""
     requested = study(metrics=("split-brain", "downtime"), first_look=150)
     document = json.loads(encode_document(study_to_document(requested)))
-    assert study_from(document, tmp_path) == requested
+    assert study_from_document(document, tmp_path) == requested
     begin(tmp_path, requested)
     assert reopen(tmp_path)[0] == requested
     plain = Study(requested.points, 400)
     assert "precision" not in study_to_document(plain)
     document["precision"]["error"] = 5
     with pytest.raises(StudyRefused, match="cannot be read back: must lie between"):
-        study_from(document, tmp_path)
+        study_from_document(document, tmp_path)
 
 
 @pytest.mark.parametrize(

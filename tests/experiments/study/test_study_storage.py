@@ -29,7 +29,11 @@ from sengu.experiments.study.execution import Execution, resume_study, run_study
 from sengu.experiments.study.plan import Chunk, ChunkQueue, Study, StudyPoint
 from sengu.experiments.study.rare_causes import account_for_rare_causes
 from sengu.experiments.study.serialization import from_json, to_json
-from sengu.experiments.study.spec_json import encode_document, study_from, study_to_document
+from sengu.experiments.study.spec_json import (
+    encode_document,
+    study_from_document,
+    study_to_document,
+)
 from sengu.experiments.study.storage import begin, lock_directory, read_document, reopen
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.base import StrictModel
@@ -291,8 +295,8 @@ def test_every_distribution_round_trips_exactly(law: Distribution) -> None:
 
 def test_an_unknown_distribution_is_refused() -> None:
     """If this fails, an unknown distribution would be misread, or executed as code."""
-    with pytest.raises(ValueError, match="the distribution Hastened cannot be read back"):
-        from_json({"people": {"=law": "Hastened", "text": "x"}}, ProfileSpec)
+    with pytest.raises(ValueError, match="the distribution Accelerated cannot be read back"):
+        from_json({"people": {"=law": "Accelerated", "text": "x"}}, ProfileSpec)
 
 
 def test_different_specs_of_one_name_are_stored_separately(tmp_path: Path) -> None:
@@ -304,7 +308,7 @@ def test_different_specs_of_one_name_are_stored_separately(tmp_path: Path) -> No
     other = StudyPoint("x=2", first.design, first.profile_name, changed)
     swept = Study((first, other), 2, 0, DAY_NS)
     document = json.loads(encode_document(study_to_document(swept)))
-    assert study_from(document, tmp_path) == swept
+    assert study_from_document(document, tmp_path) == swept
     with pytest.raises(StudyRefused, match="two points are called deck-redis under cloud-2015"):
         study_to_document(Study((first, first), 2))
 

@@ -30,7 +30,7 @@ from sengu.experiments.study.result import load_if_complete
 from sengu.experiments.study.spec_json import (
     encode_document,
     migrate,
-    study_from,
+    study_from_document,
     study_to_document,
 )
 from sengu.experiments.study.storage import read_document, reopen
@@ -53,7 +53,7 @@ def test_show_prints_a_stored_design_as_an_equivalent_file(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """A design could not be recovered from a study whose input files are lost."""
-    study = study_from(read_document(COMPLETE), COMPLETE)
+    study = study_from_document(read_document(COMPLETE), COMPLETE)
     assert main(["show", str(COMPLETE)]) == 0
     shown = capsys.readouterr().out
     assert "# profile cloud-2015: " in shown
@@ -67,7 +67,7 @@ def test_show_prints_a_stored_design_as_an_equivalent_file(
 def test_an_old_study_opens_from_python() -> None:
     """If this fails, a notebook that reads a stored study would fail."""
     results = sengu.open_study(COMPLETE)
-    study = study_from(read_document(results.directory), results.directory)
+    study = study_from_document(read_document(results.directory), results.directory)
     assert len(results.summary().designs) == len(study.points)
     assert len(results.tables.runs) == study.runs
 
@@ -280,7 +280,7 @@ def test_an_option_added_later_has_its_default(tmp_path: Path) -> None:
     """
     document = stored()
     del document["designs"]["deck-redis"]["sentinel"]["foo"]["failover-timeout"]
-    read = study_from(document, tmp_path)
+    read = study_from_document(document, tmp_path)
     assert read.points[0].design == study().points[0].design
 
 
@@ -297,14 +297,14 @@ def test_a_file_of_an_earlier_format_is_migrated(
 
     monkeypatch.setattr(spec_json, "FORMAT", 2)
     monkeypatch.setattr(spec_json, "MIGRATIONS", {1: renamed})
-    assert study_from(migrate(document, tmp_path), tmp_path) == study()
+    assert study_from_document(migrate(document, tmp_path), tmp_path) == study()
 
 
 def test_format_3_has_no_provenance(tmp_path: Path) -> None:
     """If this fails, studies that were stored before designs had a provenance would not open."""
     document = stored(format=3)
     del document["designs"]["deck-redis"]["provenance"]
-    assert study_from(migrate(document, tmp_path), tmp_path) == study()
+    assert study_from_document(migrate(document, tmp_path), tmp_path) == study()
 
 
 def test_a_newer_format_names_the_required_version(tmp_path: Path) -> None:

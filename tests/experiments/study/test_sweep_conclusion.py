@@ -15,7 +15,11 @@ from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.study.analysis.sweep_conclusion import PAIRED_BY, conclude, finding_title
+from sengu.experiments.study.analysis.sweep_conclusion import (
+    PAIRED_BY,
+    conclude,
+    format_conclusion_title,
+)
 from sengu.sim.clock import YEAR_S
 
 PINGS = "mysqlfailover.monitor.pings"
@@ -101,7 +105,7 @@ def test_an_effect_in_every_year_outweighs_the_allowance_for_unseen_outages() ->
     ]
     runs = pd.DataFrame(rows, columns=[*PAIRED_BY, DOWNTIME.column])
     assert conclude(runs, summaries, [DOWNTIME]).endswith("a year (in 20 of 20 paired years).")
-    title = finding_title(runs, summaries, [DOWNTIME])
+    title = format_conclusion_title(runs, summaries, [DOWNTIME])
     assert title == "Downtime rises 3-fold as x goes from 1s to 30s"
 
 

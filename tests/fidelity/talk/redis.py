@@ -92,7 +92,7 @@ def _run_with_dns_meter(
     def attach(new_trial: Trial) -> None:
         consul, designed = new_trial.world.consul, new_trial.config.design.consul
         assert consul is not None and designed is not None
-        name = designed.dns_name_of("foo-redis")
+        name = designed.format_dns_name("foo-redis")
 
         def read() -> tuple[str, ...]:
             return consul.dns.answer(name, "admin01").addresses

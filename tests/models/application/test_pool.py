@@ -62,7 +62,7 @@ def test_an_unanswered_write_drops_the_connection() -> None:
     world.leads_to(world.servers[1])
 
     def hold() -> None:
-        world.servers[0].accepts, world.servers[0].holds_writes = False, True
+        world.servers[0].accepts, world.servers[0].blocks_writes = False, True
 
     world.at(1.0, hold)
     world.run_until(20.0)

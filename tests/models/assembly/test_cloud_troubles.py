@@ -8,7 +8,7 @@ import pytest
 
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.models.assembly.faults.kinds import effect_of, target_host
+from sengu.models.assembly.faults.kinds import build_effect, target_host
 from sengu.models.assembly.faults.options import FaultOptions
 from sengu.models.assembly.faults.targets import Targets
 from sengu.models.base.files.errors import SpecError
@@ -58,7 +58,7 @@ class World:
         return self.processes[STANDBY]
 
     def effect(self, kind: str, target: str, **options: object) -> Effect:
-        return effect_of("drift", kind, target, self.targets, FaultOptions(**options))  # type: ignore[arg-type]
+        return build_effect("drift", kind, target, self.targets, FaultOptions(**options))  # type: ignore[arg-type]
 
     def order(self, kind: str, target: str, at_s: float, lasts_s: float, **options: object) -> None:
         order = ScriptedFault(kind, target, from_seconds(at_s), from_seconds(lasts_s))
@@ -149,7 +149,7 @@ def test_a_starved_host_is_slow_in_both_ways_and_recovers_exactly() -> None:
 def _starve(world: ConsulWorld, host: str, factor: float) -> Effect:
     targets = Targets(world.hosts, {}, world.network)
     options = FaultOptions(factor=factor, added_fsync_ns=3 * S)
-    return effect_of("io", "starve", host, targets, options)
+    return build_effect("io", "starve", host, targets, options)
 
 
 def test_a_starved_consul_leader_loses_its_leadership() -> None:
@@ -332,13 +332,13 @@ def _simulate_boots(
             source_path("dhcp", host),
             "dhcp",
             "resolv-conf",
-            (host, effect_of("dhcp", "resolv-conf", host, world.targets)),
+            (host, build_effect("dhcp", "resolv-conf", host, world.targets)),
             p_trigger,
             lasts,
             None if lasts else world.crew,
         )
         target_host("resolv-conf", host, world.targets).at_boot(source.on_trigger)
-        down = [(host, effect_of("power", "down", host, world.targets))]
+        down = [(host, build_effect("power", "down", host, world.targets))]
         path = source_path("power", host)
         args = (world.kernel, world.board, path, "power", "down", down)
         FaultSource(*args, Fixed(900.0), Fixed(100.0))

@@ -10,7 +10,7 @@ import pytest
 import sengu
 from sengu.experiments.api.configs import check_configs, check_design
 from sengu.experiments.commands.inject.answer import plan_trials
-from sengu.experiments.commands.tune.waits import master_hosts
+from sengu.experiments.commands.tune.waits import find_master_hosts
 from sengu.experiments.simulation.trials.trial import run_trial
 from sengu.experiments.spec.configs.drafts.build import draft_yaml
 from sengu.models.assembly.configs.deployment import Deployment
@@ -201,7 +201,7 @@ def test_advice_on_pods_prevents_the_harm(rule: str) -> None:
     harms_s = []
     for text in texts:  # without --site, which would override the zones
         result = sengu.parse_design(draft_yaml(Deployment(read({"db.yaml": text}))))
-        (host,) = master_hosts(result.spec)
+        (host,) = find_master_hosts(result.spec)
         struck = fault.format(host=host, site=result.spec.hosts[host].site)
         harms_s.append(harm_s(f"{struck} at 60s for 10min", result))
     assert harms_s[0] - harms_s[1] > 60

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.api.configs import check_configs, deployment_of
+from sengu.experiments.api.configs import check_configs, read_deployment
 from sengu.models.assembly.configs.programs import program_of
 from sengu.models.assembly.design.design import DesignSpec
 
@@ -51,7 +51,7 @@ def structure(design: DesignSpec, client: str) -> dict[str, object]:
         "clients": [*app.instances.values()],
         "resolvers": [use.resolver for use in (*app.stores.values(), *app.calls.values())],
         "lookups": [
-            use.lookup or consul.dns_name_of(design.service_of(store))
+            use.lookup or consul.format_dns_name(design.service_of(store))
             for store, use in app.stores.items()
         ],
     }
@@ -143,7 +143,7 @@ def test_options_in_a_unit_reach_the_server(tmp_path: Path) -> None:
     cluster = "[mysqld]\nwsrep_on=ON\nwsrep_cluster_address=gcomm://n1,n2,n3\nwsrep_node_address="
     files = {f"{node}/my.cnf": cluster + node for node in ("n1", "n2", "n3")}
     files["n2/mariadb.service"] = "[Service]\nExecStart=/usr/sbin/mariadbd --wsrep-new-cluster\n"
-    findings = check_configs(deployment_of([write(tmp_path, files)]).configs)
+    findings = check_configs(read_deployment([write(tmp_path, files)]).configs)
     assert [Path(f.place).name for f in findings if f.rule.name == "begins-a-new-cluster"] == [
         "mariadb.service:2"
     ]

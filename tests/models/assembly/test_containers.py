@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.api.configs import deployment_of
+from sengu.experiments.api.configs import read_deployment
 from sengu.experiments.cli import main
 from sengu.experiments.spec.configs.drafts.build import summarise
 from sengu.models.assembly.configs.dockerfile import read_dockerfile
@@ -97,7 +97,7 @@ SENTINELS = {
 @pytest.mark.parametrize("kind", SENTINELS)
 def test_a_sentinel_has_the_settings_that_its_container_gives_it(kind, tmp_path):
     """A timer would silently keep its default of 30 s."""
-    deployment = deployment_of([write(tmp_path, SENTINELS[kind])])
+    deployment = read_deployment([write(tmp_path, SENTINELS[kind])])
     assert programs(deployment) == {"Redis": "main copy", "Sentinel": "watch-1 watch-2 watch-3"}
     sentinel = design_of(tmp_path).sentinel["shop"]
     assert (sentinel.quorum, to_seconds(sentinel.down_after_milliseconds)) == (2, 4)
@@ -134,7 +134,7 @@ def test_redis_cluster_shards_come_from_the_create_command(files, shards, is_gue
     """It would be rejected for lack of CLUSTER NODES, or its shards would be guessed silently."""
     write(tmp_path, {"compose.yaml": NODES} | files)
     assert [[*shard] for shard in design_of(tmp_path).redis_cluster["cache"].shards] == shards
-    assert ("3 masters and 3 replicas" in str(summarise(deployment_of([tmp_path])))) == is_guess
+    assert ("3 masters and 3 replicas" in str(summarise(read_deployment([tmp_path])))) == is_guess
 
 
 def test_a_replica_is_not_on_the_host_of_its_master():
@@ -149,7 +149,7 @@ def test_unread_parts_of_a_container_are_reported(tmp_path):
     compose += "  front: {image: nginx, volumes: ['./nginx.conf:/etc/nginx/nginx.conf']}\n"
     compose += "  web: {image: nginx}\n"
     write(tmp_path, {"compose.yaml": compose, "nginx.conf": "upstream r { server main:6379; }\n"})
-    deployment = deployment_of([tmp_path])
+    deployment = read_deployment([tmp_path])
     services = [guess for guess in summarise(deployment).guesses if "service" in guess]
     assert services == ["that the service front (nginx) is irrelevant"]
     assert deployment.notes == [f"{tmp_path}/compose.yaml: ignored variables: SYNC_MODE"]
@@ -175,7 +175,7 @@ VERSION_1 = {
 @pytest.mark.parametrize("files", [SUPERVISED, VERSION_1])
 def test_each_declared_server_is_counted(files, tmp_path):
     """With supervisord, or with version 1 of the Compose format, only the seed would be found."""
-    assert programs(deployment_of([write(tmp_path, files)])) == {"Galera": "a b c"}
+    assert programs(read_deployment([write(tmp_path, files)])) == {"Galera": "a b c"}
 
 
 def test_a_variant_of_the_compose_file_is_left_out(tmp_path):
@@ -183,7 +183,7 @@ def test_a_variant_of_the_compose_file_is_left_out(tmp_path):
     variant = "services:\n  copy: {image: redis, command: redis-server --port 1}\n"
     variant += "  front: {image: haproxy}\n"
     files = {"compose.yaml": SERVERS, "compose-dev.yaml": variant, "a.conf": "appendonly yes\n"}
-    deployment = deployment_of([write(tmp_path, files)])
+    deployment = read_deployment([write(tmp_path, files)])
     assert programs(deployment) == {"Redis": "main copy"}
     assert any("compose-dev.yaml (another deployment" in note for note in deployment.notes)
 
@@ -192,14 +192,16 @@ def test_numbered_servers_without_settings_count(tmp_path):
     """Servers that only a script outside the Compose file joins would be dropped."""
     compose = "services:\n" + "".join(f"  db{n}: {{image: 'mysql:8.4'}}\n" for n in (1, 2, 3))
     files = {"compose.yaml": compose, "up.js": "dba.createCluster('shop')\n"}
-    assert programs(deployment_of([write(tmp_path, files)])) == {"Group Replication": "db1 db2 db3"}
+    assert programs(read_deployment([write(tmp_path, files)])) == {
+        "Group Replication": "db1 db2 db3"
+    }
 
 
 def test_a_single_cache_is_not_a_cluster(tmp_path):
     """It would get an invented replica, and make the reading of the database inconclusive."""
     compose = "services:\n  cache: {image: redis, command: redis-server --appendonly yes}\n"
     compose += "".join(f"  db{n}: {{image: mysql, command: --server-id={n}}}\n" for n in (1, 2))
-    deployment = deployment_of([write(tmp_path, {"compose.yaml": compose})])
+    deployment = read_deployment([write(tmp_path, {"compose.yaml": compose})])
     assert programs(deployment) == {"MySQL replication": "db1 db2"}
     assert deployment.notes == ["left out: cache (a single Redis)"]
 
@@ -231,14 +233,14 @@ def test_a_refused_deployment_is_inconclusive(tmp_path, capsys):
 )
 def test_evidence_against_a_reading_is_reported(files, guess, tmp_path):
     """A timer in an unread file, or an extra server, would go unreported."""
-    assert guess in str(summarise(deployment_of([write(tmp_path, files)])))
+    assert guess in str(summarise(read_deployment([write(tmp_path, files)])))
 
 
 def test_each_directory_with_the_same_service_is_a_host(tmp_path):
     """The proxies of two hosts would be merged into a single point of failure."""
     proxy = "services: {front: {image: haproxy}}\n"
     files = {"compose.yaml": SERVERS, "lb1/compose.yaml": proxy, "lb2/compose.yaml": proxy}
-    assert programs(deployment_of([write(tmp_path, files)]))["HAProxy"] == "lb1 lb2"
+    assert programs(read_deployment([write(tmp_path, files)]))["HAProxy"] == "lb1 lb2"
 
 
 def test_argo_cd_takes_values_from_the_repository(tmp_path):
@@ -249,7 +251,7 @@ def test_argo_cd_takes_values_from_the_repository(tmp_path):
     )
     values = "sentinel: {enabled: true}\nreplica: {replicaCount: 2}\n"
     files = {"apps/redis.yaml": application, "redis/own.yaml": values}
-    assert programs(deployment_of([write(tmp_path, files)]))["Sentinel"].count("redis-node") == 2
+    assert programs(read_deployment([write(tmp_path, files)]))["Sentinel"].count("redis-node") == 2
 
 
 @pytest.mark.parametrize(("other", "is_found"), [("mysqld", False), ("mysqld {0}", True)])
@@ -269,7 +271,9 @@ def test_the_etcd_of_another_cluster_has_no_vote(tmp_path):
     )
     for name, members in lists.items():
         compose += f"  {name}: {{image: etcd, command: 'etcd --initial-cluster {members}'}}\n"
-    assert programs(deployment_of([write(tmp_path, {"compose.yaml": compose})]))["etcd"] == "a b c"
+    assert (
+        programs(read_deployment([write(tmp_path, {"compose.yaml": compose})]))["etcd"] == "a b c"
+    )
 
 
 def test_a_control_character_in_yaml_is_a_syntax_error():
@@ -321,7 +325,7 @@ SPRING = "spring:\n  redis:\n    cluster:\n      nodes: ['localhost:7000']\n"
 )
 def test_only_real_servers_are_counted(files, hosts, tmp_path):
     """A wildcard address, spare container, client setting or sample would count as a server."""
-    assert programs(deployment_of([write(tmp_path, files)])) == hosts
+    assert programs(read_deployment([write(tmp_path, files)])) == hosts
 
 
 def test_scripts_inside_a_vagrantfile_are_read(tmp_path):
@@ -336,14 +340,14 @@ SCRIPT
 Vagrant.configure("2") { |config| config.vm.provision "shell", inline: $setup }
 """
     folder = write(tmp_path, {"Vagrantfile": vagrantfile})
-    assert programs(deployment_of([folder])) == {"Galera": "ga gb gc"}
+    assert programs(read_deployment([folder])) == {"Galera": "ga gb gc"}
 
 
 def test_a_longer_member_list_makes_the_reading_inconclusive(tmp_path):
     """Two of three nodes would be treated as the whole cluster if the third file is missing."""
     command = "--wsrep-cluster-address=gcomm://a,b,c"
     nodes = "".join(f"  {name}: {{image: mariadb, command: '{command}'}}\n" for name in "ab")
-    summary = summarise(deployment_of([write(tmp_path, {"compose.yaml": f"services:\n{nodes}"})]))
+    summary = summarise(read_deployment([write(tmp_path, {"compose.yaml": f"services:\n{nodes}"})]))
     assert summary.uncertain == ("that c (compose.yaml:2) is not an additional server",)
 
 
@@ -384,5 +388,5 @@ def test_a_shell_script_is_not_reported_as_invalid_python(tmp_path):
     """A variable with the name of Django's setting would give "not valid Python here"."""
     script = "DATABASES=$(psql -Atc 'select 1')\nfor name in $DATABASES; do echo; done\n"
     folder = write(tmp_path, {"compose.yaml": SERVERS, "backup.sh": script})
-    (note,) = deployment_of([folder]).unread
+    (note,) = read_deployment([folder]).unread
     assert "backup.sh" in note and "Python" not in note

@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.api.configs import deployment_of
+from sengu.experiments.api.configs import read_deployment
 from sengu.experiments.cli import main
-from sengu.experiments.commands.tune.patch import edits_of, patch_of
+from sengu.experiments.commands.tune.patch import build_patch, find_timeout_edits
 from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.results.assumed_parts import assumed_targets
 from sengu.experiments.spec.configs.drafts.build import draft_yaml, list_not_simulated, summarise
@@ -55,7 +55,7 @@ def test_inventory_rules_and_design_agree(
     name: str, hosts: dict[str, str], expected: set[str]
 ) -> None:
     """Servers would be miscounted, or the rules would check a different system from the design."""
-    deployment = deployment_of([DATA / name])
+    deployment = read_deployment([DATA / name])
     assert (programs(deployment), summarise(deployment).uncertain) == (hosts, ())
     assert rules(DATA / name) == expected
     design = design_of(DATA / name)
@@ -69,7 +69,7 @@ def test_inventory_rules_and_design_agree(
     [
         ("proxy-alone", "ga, gb, gc are a single server"),
         ("three-on-one-host", "several on box"),
-        ("multi-primary", "multi-primary mode fails (simulated with one primary, ma.cnf:8)"),
+        ("multi-primary", "multi-primary mode fails (simulated with a single primary, ma.cnf:8)"),
         ("spare-slots", "1 in the files, 2 simulated"),
     ],
 )
@@ -96,7 +96,7 @@ def test_a_guessed_store_is_inconclusive(
 )
 def test_guesses_are_named(name: str, guess: str) -> None:
     """A guess that determines the result would go unreported."""
-    assert guess in str(summarise(deployment_of([DATA / name]))).partition("Guessed: ")[2]
+    assert guess in str(summarise(read_deployment([DATA / name]))).partition("Guessed: ")[2]
 
 
 def test_a_saved_design_records_its_guesses(
@@ -136,7 +136,7 @@ def test_compose_gives_options_and_versions() -> None:
     group = design_of(DATA / "options-in-command").group_replication["mysql"]
     assert (group.version, group.group_replication_member_expel_timeout) == ("8.0", 12 * 10**9)
     assert design_of(DATA / "new-cluster-at-each-start").galera["mysql"].begins_alone == ("ga",)
-    alone = deployment_of([DATA / "one-proxy" / "compose.yaml"])
+    alone = read_deployment([DATA / "one-proxy" / "compose.yaml"])
     assert programs(alone) == GALERA | {"HAProxy": "front"}
 
 
@@ -166,10 +166,14 @@ def test_sites_come_from_own_files_and_networks() -> None:
 def test_a_shared_file_is_patched_once_and_compose_never() -> None:
     """`tune` would write a line of my.cnf into compose.yaml, or three times into one file."""
     path = ("mysql", "mysql", "slave-net-timeout")
-    shared = patch_of(edits_of(deployment_of([DATA / "one-file-for-three"]), path, "8s"))
+    shared = build_patch(
+        find_timeout_edits(read_deployment([DATA / "one-file-for-three"]), path, "8s")
+    )
     assert (shared.text.count(b"+replica_net_timeout = 8"), shared.by_hand) == (1, ())
     path = ("group-replication", "mysql", "group-replication-member-expel-timeout")
-    composed = patch_of(edits_of(deployment_of([DATA / "options-in-command"]), path, "8s"))
+    composed = build_patch(
+        find_timeout_edits(read_deployment([DATA / "options-in-command"]), path, "8s")
+    )
     assert (composed.text, len(composed.by_hand)) == (b"", 3)
 
 
@@ -230,7 +234,7 @@ COMPOSED = {
 def test_containers_are_counted_by_what_they_run(kind: str, tmp_path: Path) -> None:
     """A set-up job or an unrelated cache would be a server, or a real one would be missed."""
     files, hosts = COMPOSED[kind]
-    deployment = deployment_of([write(tmp_path, files)])
+    deployment = read_deployment([write(tmp_path, files)])
     assert (programs(deployment), summarise(deployment).uncertain) == (hosts, ())
     assert not sengu.check(tmp_path).at_least("error")
     sengu.parse_design(draft_yaml(deployment)).require_service()
@@ -249,7 +253,7 @@ def test_a_development_database_is_not_a_cluster(tmp_path: Path) -> None:
         "services:\n  db: {image: mysql, command: --max-connections=9}\n  test: {image: mysql}\n"
         "  web: {image: shop, environment: ['URL=mysql://db/shop']}\n"
     )
-    assert programs(deployment_of([write(tmp_path, {"compose.yaml": text})])) == {}
+    assert programs(read_deployment([write(tmp_path, {"compose.yaml": text})])) == {}
 
 
 ANSIBLE = {
@@ -284,7 +288,7 @@ postgresql:
 
 def test_ansible_renders_templates_for_the_hosts_of_their_play(tmp_path: Path) -> None:
     """One etcd and two PostgreSQL would become three of each, which hides the weak point."""
-    deployment = deployment_of([write(tmp_path, ANSIBLE)])
+    deployment = read_deployment([write(tmp_path, ANSIBLE)])
     assert programs(deployment) == {"Patroni": "pg1 pg2", "etcd": "192.0.2.9"}
     assert "ttl: 40s" in (text := draft_yaml(deployment)) and "patroni.yml.j2:14" in text
     (single,) = (entry for entry in sengu.check(tmp_path) if entry.rule.name == "single-member")
@@ -297,7 +301,7 @@ def test_a_template_that_cannot_be_rendered_keeps_its_hosts(tmp_path: Path) -> N
     """A template that fails in the sandbox would stop the command, or lose the inventory."""
     template = "[mysqld]\nwsrep_on = ON\nport = {{ 1 // 0 }}\n"
     files = {"hosts": "[galera]\nga\ngb\ngc\n", "templates/my.cnf.j2": template}
-    assert programs(deployment_of([write(tmp_path, files)])) == GALERA
+    assert programs(read_deployment([write(tmp_path, files)])) == GALERA
 
 
 CLUSTER = "apiVersion: postgresql.cnpg.io/v1\nkind: Cluster\nmetadata: {name: shop}\nspec:\n"
@@ -320,8 +324,8 @@ def test_the_production_overlay_is_applied(patch: str, tmp_path: Path) -> None:
         "prod/kustomization.yaml": f"resources: [../base]\n{patch}",
         **({"prod/more.yaml": f"{CLUSTER}  instances: 3\n"} if "more" in patch else {}),
     }
-    text = deployment_of([write(tmp_path, files)])
-    assert programs(text) == programs(deployment_of([tmp_path / "prod"])) == PODS
+    text = read_deployment([write(tmp_path, files)])
+    assert programs(text) == programs(read_deployment([tmp_path / "prod"])) == PODS
     assert "failover-delay: 7s" in draft_yaml(text)
     assert "dev/kustomization.yaml (another overlay" in text.unread[0]
 
@@ -333,9 +337,9 @@ def test_helm_conditions_follow_the_values(tmp_path: Path) -> None:
         "  {{- else }}\n  instances: 1\n  {{- end }}\n"
     )
     write(tmp_path, {"values.yaml": "ha: true\n", "templates/cluster.yaml": template})
-    assert programs(deployment_of([tmp_path])) == PODS
+    assert programs(read_deployment([tmp_path])) == PODS
     write(tmp_path, {"templates/cluster.yaml": f"{CLUSTER}  instances: {{{{ include 'n' . }}}}\n"})
-    gap, count = summarise(deployment_of([tmp_path])).uncertain
+    gap, count = summarise(read_deployment([tmp_path])).uncertain
     assert "helm template" in gap and "the number of pods of shop" in count
 
 
@@ -364,9 +368,9 @@ def test_an_option_is_reported_unless_it_is_used_or_harmless(
     name: str, line: str, reported: str, tmp_path: Path
 ) -> None:
     """An unforeseen option would be dropped silently, or buried among harmless ones."""
-    assert list_not_simulated(deployment_of([write(tmp_path, {name: ORDINARY[name]})])) == []
+    assert list_not_simulated(read_deployment([write(tmp_path, {name: ORDINARY[name]})])) == []
     write(tmp_path, {name: f"{ORDINARY[name]}{line}\n"})
-    assert list_not_simulated(deployment_of([tmp_path])) == [f"{name}: {reported}"]
+    assert list_not_simulated(read_deployment([tmp_path])) == [f"{name}: {reported}"]
 
 
 @pytest.mark.parametrize(
@@ -378,7 +382,7 @@ def test_an_option_is_reported_unless_it_is_used_or_harmless(
 )
 def test_settings_behind_reported_outages_are_named(name: str, reported: str) -> None:
     """The result would look as certain as one that takes the setting into account."""
-    assert reported in "\n".join(list_not_simulated(deployment_of([DATA / name])))
+    assert reported in "\n".join(list_not_simulated(read_deployment([DATA / name])))
 
 
 def test_a_decimal_number_is_read() -> None:
@@ -393,7 +397,7 @@ def test_a_single_declared_sentinel_stays_single(tmp_path: Path) -> None:
     files["compose.yaml"] = files["compose.yaml"].replace("s: 3", "s: 1")
     files["watch/Dockerfile"] = files["watch/Dockerfile"].replace("QUORUM 2", "QUORUM 1")
     files["watch/sentinel.conf"] = SENTINEL.replace("4000", "1000")
-    deployment = deployment_of([write(tmp_path, files)])
+    deployment = read_deployment([write(tmp_path, files)])
     (sentinel,) = deployment.inventory.groups_of("sentinel")
     assert (sentinel.hosts, deployment.unread) == (["watch"], [])
     assert {"too-few-sentinels-left", "sentinel-forgets-to-ping"} <= rules(tmp_path)
@@ -403,7 +407,7 @@ def test_sentinels_below_their_quorum(tmp_path: Path) -> None:
     """A chart's three Sentinels would become seven; a lone file would lose its failover."""
     chart = write(tmp_path / "chart", {"values.yaml": "sentinel: {enabled: true, quorum: 4}\n"})
     assert "too-few-sentinels-left" in rules(chart) and not design_of(chart).sentinel
-    assert len(programs(deployment_of([chart]))["Sentinel"].split()) == 3
+    assert len(programs(read_deployment([chart]))["Sentinel"].split()) == 3
     text = "sentinel monitor shop 192.0.2.11 6379 2\nsentinel myid 0a\n"
     design = design_of(write(tmp_path / "lone", {"sentinel.conf": text}))
     assert len(design.sentinel["shop"].processes) == 3
@@ -445,8 +449,8 @@ _STRANGERS = {
 def test_other_files_of_a_repository_change_nothing(tmp_path: Path) -> None:
     """A translation file would be read as Patroni's, and an old example add servers."""
     folder = write(Path(shutil.copytree(DATA / "one-proxy", tmp_path / "repo")), _STRANGERS)
-    assert str(summarise(deployment_of([folder]))) == str(
-        summarise(deployment_of([DATA / "one-proxy"]))
+    assert str(summarise(read_deployment([folder]))) == str(
+        summarise(read_deployment([DATA / "one-proxy"]))
     )
 
 
@@ -472,14 +476,14 @@ def test_hints_in_a_repository_are_reported_as_guesses(
     files: dict[str, str], guess: str, tmp_path: Path
 ) -> None:
     """A program without a readable file, or templates counted as servers, would go unreported."""
-    assert summarise(deployment_of([write(tmp_path, files)])).uncertain == (guess,)
+    assert summarise(read_deployment([write(tmp_path, files)])).uncertain == (guess,)
 
 
 def test_compose_files_of_single_hosts_add_no_nodes(tmp_path: Path) -> None:
     """Each host's Compose file and its bootstrap variant would count as two nodes."""
     service = "services: {db: {image: mariadb, command: '--wsrep-cluster-address=gcomm://a,b,c'}}\n"
     names = [f"compose-{host}{variant}.yml" for host in "abc" for variant in ("", "-first")]
-    deployment = deployment_of([write(tmp_path, dict.fromkeys(names, service))])
+    deployment = read_deployment([write(tmp_path, dict.fromkeys(names, service))])
     assert programs(deployment) == {"Galera": "a b c"}
 
 
@@ -559,7 +563,7 @@ def test_programs_run_where_they_are_deployed(
     files: dict[str, str], hosts: dict[str, str], tmp_path: Path
 ) -> None:
     """A single proxy would run on all hosts, or declared servers be missed."""
-    summary = summarise(deployment_of([write(tmp_path, files)]))
+    summary = summarise(read_deployment([write(tmp_path, files)]))
     assert {name: " ".join(group.hosts) for name, group in summary.programs} == hosts
 
 
@@ -580,5 +584,5 @@ def test_assumed_hosts_are_marked_in_the_design() -> None:
 def test_different_image_tags_are_a_guess(tmp_path: Path) -> None:
     """One container's version would silently apply to all."""
     folder = write(tmp_path, COMPOSED["Dockerfile and replicas"][0])
-    guesses = summarise(deployment_of([folder])).guesses
+    guesses = summarise(read_deployment([folder])).guesses
     assert "that all servers run Redis 7.2.4 (compose.yaml:2)" in guesses

@@ -89,10 +89,10 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ),
     # MySQL and its monitor.
     ("slaves: a host is listed twice", ("mysql.shop-db.slaves=[db02, db02]",)),
-    ("published needs Consul", ("consul=null", "names=null")),
+    ("'published' needs a consul block", ("consul=null", "names=null")),
     ("unknown mysql 'x'", ("mysqlfailover.monitor.of=x",)),
     ("'db09' is not a server of the group", ("mysqlfailover.monitor.master=db09",)),
-    ("the scripts require the key published", ("mysql.shop-db.published=null",)),
+    ("the scripts require the key 'published'", ("mysql.shop-db.published=null",)),
     (
         "does not work with MySQL 5.7",
         (
@@ -167,7 +167,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     # Virtual IPs.
     ("'web01' already runs the keepalived", ("keepalived.b={priority: [web01, db01]}",)),
     ("nothing called 'x' runs on", ("keepalived.shop-address.track-script={a: {of: x}}",)),
-    ("vip-manager needs a patroni block", ("patroni={}",)),
+    ("vip-manager follows Patroni's leader; add a patroni block", ("patroni={}",)),
     ("'api01' already has a vip-manager", ("vip-manager.b=[api01]",)),
     (
         "'api02' can become the leader, but has no vip-manager",

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.api.configs import check_configs, deployment_of
+from sengu.experiments.api.configs import check_configs, read_deployment
 from sengu.models.base.files.findings import Breach
 
 HOSTS = ("10.0.0.1", "10.0.0.2", "10.0.0.3")
@@ -37,7 +37,7 @@ def three_hosts(root: Path, **lines: str) -> Path:
 
 
 def breaches(root: Path, version: str = "7.0.15") -> dict[str, Breach]:
-    findings = check_configs(deployment_of([root]).configs, versions={"redis": version})
+    findings = check_configs(read_deployment([root]).configs, versions={"redis": version})
     return {finding.rule.name: finding.breach for finding in findings}
 
 

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 import pytest
 
-from sengu.models.assembly.faults.kinds import FAULT_KINDS, POD_KINDS, effect_of
+from sengu.models.assembly.faults.kinds import FAULT_KINDS, POD_KINDS, build_effect
 from sengu.models.assembly.faults.options import FaultOptions
 from sengu.models.assembly.faults.targets import PodOperations, Targets
 from sengu.models.base.hosts.host import Host
@@ -85,7 +85,7 @@ class World:
         self, kind: str, target: str, at_s: float, lasts_s: float | None, **options: object
     ) -> None:
         """Schedule a fault."""
-        effect = effect_of("script", kind, target, self.targets, FaultOptions(**options))  # type: ignore[arg-type]
+        effect = build_effect("script", kind, target, self.targets, FaultOptions(**options))  # type: ignore[arg-type]
         lasts_ns = None if lasts_s is None else from_seconds(lasts_s)
         self.board.script(ScriptedFault(kind, target, from_seconds(at_s), lasts_ns), effect)
 
@@ -482,7 +482,7 @@ def test_an_invalid_effect_is_rejected(
     """If this fails, a profile accepts an option that has no effect."""
     world = World()
     with pytest.raises(ValueError, match=message):
-        effect_of("c", kind, target, world.targets, FaultOptions(**options))  # type: ignore[arg-type]
+        build_effect("c", kind, target, world.targets, FaultOptions(**options))  # type: ignore[arg-type]
 
 
 @pytest.mark.parametrize(

@@ -268,13 +268,13 @@ def test_a_client_replaces_assumed_timeouts(tmp_path: Path) -> None:
 )
 def test_a_draft_is_found_at_its_old_path(given, old, tmp_path, monkeypatch, capsys) -> None:
     """A script for 0.4.0, which expects the draft beside the files, would fail."""
-    from sengu.experiments.commands.look.files import read_all, written_design
+    from sengu.experiments.commands.look.files import read_all, write_draft
 
     monkeypatch.chdir(
         write(tmp_path / "work", {"conf/compose.yaml": compose_file(), "other/a": ""})
     )
     monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
-    place, _ = written_design(read_all([given]).deployment(), None, [given])
+    place, _ = write_draft(read_all([given]).deployment(), None, [given])
     assert main(["check", old]) == 0
     assert f"{old} does not exist; using its draft {place}" in capsys.readouterr().err
     assert main(["check", "other/my-design.yaml"]) == 2

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.api.configs import deployment_of
+from sengu.experiments.api.configs import read_deployment
 from sengu.experiments.spec.configs.drafts.build import list_not_simulated, summarise
 from sengu.models.assembly.configs.programs import program_of
 from sengu.models.assembly.design.design import DesignSpec
@@ -25,7 +25,7 @@ def draft_design(folder: Path) -> DesignSpec:
 
 
 def programs(folder: Path) -> dict[str, str]:
-    summary = summarise(deployment_of([folder])).programs
+    summary = summarise(read_deployment([folder])).programs
     return {name: " ".join(group.known) for name, group in summary}
 
 
@@ -47,7 +47,7 @@ def follow(replica: str, source: str) -> str:
 
 
 def guesses(folder: Path) -> str:
-    summary = summarise(deployment_of([folder]))
+    summary = summarise(read_deployment([folder]))
     assert not summary.uncertain
     return "; ".join(summary.guesses)
 
@@ -63,14 +63,14 @@ def test_a_failover_script_does_not_change_the_source(tmp_path: Path) -> None:
 def test_two_sources_are_reported(tmp_path: Path) -> None:
     """A source-source pair would be mistaken for a source with its replica."""
     write(tmp_path, {"compose.yaml": compose(), "up.sh": follow("a", "b") + follow("b", "a")})
-    assert "with a as the only source" in summarise(deployment_of([tmp_path])).inconclusive_reason
+    assert "with a as the only source" in summarise(read_deployment([tmp_path])).inconclusive_reason
 
 
 def test_interleaved_keys_imply_two_sources(tmp_path: Path) -> None:
     """A pair that is joined manually would be mistaken for a source with its replica."""
     options = "[mysqld]\nserver-id={0}\nauto_increment_increment=2\nauto_increment_offset={0}\n"
     write(tmp_path, {f"db{number}.cnf": options.format(number) for number in (1, 2)})
-    assert "several MySQL sources" in summarise(deployment_of([tmp_path])).inconclusive_reason
+    assert "several MySQL sources" in summarise(read_deployment([tmp_path])).inconclusive_reason
 
 
 def test_options_that_a_script_sets_count_on_their_host(tmp_path: Path) -> None:
@@ -88,7 +88,7 @@ done"""
     assert spec.read_only == "replicas"
     assert not rules(tmp_path)
     assert "survives a restart" in guesses(tmp_path)
-    assert "up.sh: master-delay" in list_not_simulated(deployment_of([tmp_path]))
+    assert "up.sh: master-delay" in list_not_simulated(read_deployment([tmp_path]))
 
 
 @pytest.mark.parametrize(
@@ -134,7 +134,7 @@ INSERT INTO scheduler (id, filename) VALUES (1, 'check');
     spec = draft_design(tmp_path).proxysql["mysql"]
     assert (spec.hosts, spec.max_writers, spec.weights["b"]) == (("p",), 2, 9)
     assert spec.monitor_galera_healthcheck_max_timeout_count == 7
-    assert f"{name}: scheduler" in list_not_simulated(deployment_of([tmp_path]))
+    assert f"{name}: scheduler" in list_not_simulated(read_deployment([tmp_path]))
 
 
 def test_proxysql_without_settings_is_simulated_with_guesses(tmp_path: Path) -> None:
@@ -173,7 +173,7 @@ def test_php_ini_is_not_an_option_file() -> None:
 
 def test_fixed_hostgroups_are_reported() -> None:
     """Without a hostgroup table, the real ProxySQL never moves its writer."""
-    summary = summarise(deployment_of([DATA / "sql-of-proxysql"]))
+    summary = summarise(read_deployment([DATA / "sql-of-proxysql"]))
     assert "mysql_galera_hostgroups" in "; ".join(summary.guesses)
 
 
@@ -188,7 +188,7 @@ def test_two_shards_are_inconclusive(tmp_path: Path) -> None:
     """Two pairs would be mistaken for one source with three replicas."""
     servers = compose("d: {image: mysql, command: --server-id=4}")
     write(tmp_path, {"compose.yaml": servers, "up.sh": follow("b", "a") + follow("d", "c")})
-    assert summarise(deployment_of([tmp_path])).uncertain
+    assert summarise(read_deployment([tmp_path])).uncertain
 
 
 @pytest.mark.parametrize("connect", ["shell.connect('u:p@a:3306')", "shell.connect(uri)"])
@@ -197,7 +197,7 @@ def test_a_script_alone_shows_the_members(tmp_path: Path, connect: str) -> None:
     script = "c = dba.createCluster('x')\nc.addInstance('u@b')\nc.addInstance('u@c')"
     write(tmp_path, {"up.js": f"{connect}\n{script}"})
     is_right = programs(tmp_path) == {"Group Replication": "a b c"}
-    assert is_right == ("@a" in connect) != bool(summarise(deployment_of([tmp_path])).uncertain)
+    assert is_right == ("@a" in connect) != bool(summarise(read_deployment([tmp_path])).uncertain)
 
 
 @pytest.mark.parametrize(
@@ -208,7 +208,7 @@ def test_a_member_is_found_or_reported(tmp_path: Path, member: str) -> None:
     script = "shell.connect('u@a')\nc = dba.create_cluster('x')\nc.add_instance('u@b')"
     write(tmp_path, {"up.py": f"{script}\nc.add_instance({member})"})
     assert programs(tmp_path)["Group Replication"] == ("a b" if "name" in member else "a b c")
-    assert bool(summarise(deployment_of([tmp_path])).uncertain) == ("name" in member)
+    assert bool(summarise(read_deployment([tmp_path])).uncertain) == ("name" in member)
 
 
 def test_a_copied_node_name_merges_no_containers(tmp_path: Path) -> None:

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.api.configs import deployment_of
+from sengu.experiments.api.configs import read_deployment
 from sengu.experiments.spec.configs.drafts.build import summarise
 from sengu.models.assembly.design.design import DesignSpec
 from tests.support import deployments
@@ -60,7 +60,7 @@ class Reading:
         for name, text in files.items():
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
             (folder / name).write_text(text)
-        self.summary = summarise(deployment_of([folder]))
+        self.summary = summarise(read_deployment([folder]))
         self.hosts = {
             name: " ".join(group.known) for name, group in self.summary.programs if group.known
         }
@@ -239,14 +239,16 @@ def test_writes_go_only_to_the_servers_that_a_section_lists(tmp_path: Path) -> N
     design = deployments.design_of(deployments.write(tmp_path, REPLICATION | proxy))
     assert design.applications["app"].stores["mysql"].haproxy == "write"
     assert design.haproxy["proxy"].listen["write"].backup == ("db2",)
-    assert "write fails over to db2" in str(summarise(deployment_of([tmp_path])))
+    assert "write fails over to db2" in str(summarise(read_deployment([tmp_path])))
 
 
 def test_proxies_with_different_checks_are_reported(tmp_path: Path) -> None:
     """One file would silently replace the other."""
     files = servers() | {"a.cfg": HAPROXY, "b.cfg": HAPROXY.replace("/primary", "/health")}
     folder = deployments.write(tmp_path, files)
-    assert "checks as in a.cfg:3 (b.cfg:3 differs)" in str(summarise(deployment_of([folder])))
+    assert "has the checks of a.cfg:3 (b.cfg:3 differs)" in str(
+        summarise(read_deployment([folder]))
+    )
     assert deployments.design_of(folder).haproxy["proxy"].listen["primary"].uri == "/primary"
 
 
@@ -265,7 +267,7 @@ def test_master_master_clients_bypass_the_proxy(front: dict[str, str], tmp_path:
         for host, source in (("db1", "db2"), ("db2", "db1"))
     )
     folder = deployments.write(tmp_path, front | {"setup.sh": script})
-    summary = summarise(deployment_of([folder]))
+    summary = summarise(read_deployment([folder]))
     assert "several MySQL sources" in summary.inconclusive_reason and "that clients bypass" in str(
         summary
     )

@@ -10,7 +10,7 @@ from sengu.models.mysql.spec import MySqlSpec
 from sengu.models.redis.spec import RedisSpec
 from sengu.sim.engine import Engine
 from tests.support.consul_worlds import ConsulWorld
-from tests.support.mysql_worlds import MySqlWorld, a_spec
+from tests.support.mysql_worlds import MySqlWorld, make_mysql_spec
 from tests.support.redis_worlds import RATE_PER_S, RedisWorld
 from tests.support.sentinel_worlds import log_of, only, trial
 from tests.support.shipped_specs import design_of
@@ -39,7 +39,7 @@ def test_appendfsync_bounds_the_loss_at_a_power_failure() -> None:
 @pytest.mark.parametrize("engine", ENGINES)
 def test_skip_slave_start_needs_an_operator(engine: Engine) -> None:
     """A replica that is not replicating would count as protection."""
-    world = MySqlWorld(2, a_spec(skip_slave_start=True), engine=engine)
+    world = MySqlWorld(2, make_mysql_spec(skip_slave_start=True), engine=engine)
     world.run(10.0)
     slave = world["db02"]
     assert slave.io_thread.flows
@@ -54,7 +54,7 @@ def test_skip_slave_start_needs_an_operator(engine: Engine) -> None:
 
 def test_super_read_only_switches_read_only_on() -> None:
     """A promoted replica would accept writes that the real one rejects."""
-    slave = a_spec(version="5.7", super_read_only=True)
+    slave = make_mysql_spec(version="5.7", super_read_only=True)
     world = MySqlWorld(2, specs={"db02": slave})
     assert (world["db01"].read_only, world["db02"].read_only) == (False, True)
 

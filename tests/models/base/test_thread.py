@@ -7,7 +7,7 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.base.hosts.thread import Thread, Wait, Work
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.distributions import Fixed
-from sengu.sim.engine import Kernel, rank_of
+from sengu.sim.engine import Kernel, compute_rank
 from sengu.sim.state import Entity, state
 from sengu.sim.trace import Trace
 from sengu.sim.watch import Watch
@@ -19,7 +19,7 @@ class Door(Entity):
 
 def path_before(other: str) -> str:
     """Return a path whose reactions run before those of ``other``."""
-    return next(path for path in map(str, range(1000)) if rank_of(path) < rank_of(other))
+    return next(path for path in map(str, range(1000)) if compute_rank(path) < compute_rank(other))
 
 
 def test_an_abandoned_condition_does_not_end_a_sleep() -> None:

@@ -8,8 +8,8 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from sengu.sim.distributions import Uniform
-from tests.support.mysql_worlds import MySqlWorld, a_spec, semi_sync
-from tests.support.server_worlds import COMMON, Story, common_acts, stories
+from tests.support.mysql_worlds import MySqlWorld, make_mysql_spec, semi_sync
+from tests.support.server_worlds import COMMON, Story, make_common_actions, stories
 
 NAMES = ("db01", "db02", "db03")
 ACTS = (
@@ -34,7 +34,7 @@ def act(world: MySqlWorld, name: str, target: int) -> None:
         server.start_slave()
 
     calls = {
-        **common_acts(world, NAMES[target], server.process),
+        **make_common_actions(world, NAMES[target], server.process),
         "promote": (server.listening, server.reset_slave_all),
         "fetch": (up and not server.is_master, lambda: server.fetch_from(other)),
         "rebuild": (up, lambda: server.rebuild_from(other)),
@@ -68,7 +68,7 @@ def test_every_acknowledged_write_survives_or_is_lost(
 
     They do reappear if clients return to the server that has them.
     """
-    make = semi_sync if semi else a_spec
+    make = semi_sync if semi else make_mysql_spec
     spec = make(
         version=version,
         innodb_flush_log_at_trx_commit=fsync,

@@ -6,7 +6,7 @@ import pytest
 
 from sengu.models.mysql.spec import MySqlSpec
 from sengu.sim.distributions import Fixed
-from tests.support.mysql_worlds import IO_LAG_S, RATE_PER_S, MySqlWorld, a_spec
+from tests.support.mysql_worlds import IO_LAG_S, RATE_PER_S, MySqlWorld, make_mysql_spec
 
 
 def test_the_port_refuses_during_crash_recovery() -> None:
@@ -87,7 +87,7 @@ def power_loss(spec: MySqlSpec, *, off_s: float = 5.0) -> MySqlWorld:
 
 def test_an_unsynced_binlog_leaves_the_slaves_ahead() -> None:
     """sync_binlog = 0 would have no effect on a power loss."""
-    spec = a_spec(version="5.6")
+    spec = make_mysql_spec(version="5.6")
     world = MySqlWorld(2, spec, boot_s=10.0)
     world.run(100.0)
     world.do(world.hosts["db01"].power_off, lambda: world.write("db01", 0.0))
@@ -109,7 +109,7 @@ def test_an_unsynced_binlog_leaves_the_slaves_ahead() -> None:
 
 def test_reused_gtid_numbers_are_skipped_silently() -> None:
     """A replica that reconnects late would receive the writes whose numbers were reused."""
-    world = power_loss(a_spec(version="5.6"), off_s=5.0)
+    world = power_loss(make_mysql_spec(version="5.6"), off_s=5.0)
     world.run(60.0)
     # The replica considers itself connected until slave_net_timeout, when the numbers are reused.
     assert world["db02"].io_thread.running == "Yes"
@@ -126,7 +126,7 @@ def test_reused_gtid_numbers_are_skipped_silently() -> None:
 
 def test_a_synced_binlog_loses_nothing() -> None:
     """The defaults of 5.7 would lose writes on a power loss."""
-    world = power_loss(a_spec(version="5.7"))
+    world = power_loss(make_mysql_spec(version="5.7"))
     assert world.events("log-ends-lost") == []
     world.run(60.0)
     assert world.group.in_sync(world["db02"])
@@ -135,13 +135,13 @@ def test_a_synced_binlog_loses_nothing() -> None:
 
 def test_unflushed_innodb_logs_lose_the_last_second() -> None:
     """innodb_flush_log_at_trx_commit would have no effect."""
-    world = power_loss(a_spec(version="5.7", innodb_flush_log_at_trx_commit=2))
+    world = power_loss(make_mysql_spec(version="5.7", innodb_flush_log_at_trx_commit=2))
     assert 0.0 < world.acked_writes.lost < RATE_PER_S
-    os_buffered = MySqlWorld(2, a_spec(innodb_flush_log_at_trx_commit=2))
+    os_buffered = MySqlWorld(2, make_mysql_spec(innodb_flush_log_at_trx_commit=2))
     os_buffered.run(10.0)
     os_buffered.do(os_buffered["db01"].process.kill)
     assert os_buffered.acked_writes.lost == 0.0
-    unflushed = MySqlWorld(2, a_spec(innodb_flush_log_at_trx_commit=0))
+    unflushed = MySqlWorld(2, make_mysql_spec(innodb_flush_log_at_trx_commit=0))
     unflushed.run(10.0)
     unflushed.do(unflushed["db01"].process.kill)
     assert 0.0 < unflushed.acked_writes.lost < RATE_PER_S
@@ -156,7 +156,7 @@ def test_the_default_recovery_time_is_as_documented() -> None:
 
 def test_a_slow_host_recovers_slowly() -> None:
     """Recovery would ignore the slowdown of its host."""
-    world = MySqlWorld(2, a_spec(crash_recovery=Fixed(10.0)), supervisor_s=0.0)
+    world = MySqlWorld(2, make_mysql_spec(crash_recovery=Fixed(10.0)), supervisor_s=0.0)
     world.run(10.0)
     world.hosts["db01"].slow_factor = 3.0
     world.do(world["db01"].process.kill)

@@ -10,7 +10,7 @@ from sengu.sim.distributions import Mixture, Uniform
 from sengu.sim.engine import Engine
 from sengu.sim.streams import Stream, Streams
 from sengu.sim.trace import Record
-from tests.support.mysql_worlds import MySqlWorld, a_spec
+from tests.support.mysql_worlds import MySqlWorld, make_mysql_spec
 
 FAULTS_PER_RUN = 60
 RUN_S = 3000.0
@@ -22,7 +22,7 @@ KINDS = (*FAULTS, *ACTS)
 def make_random_spec(seed: int) -> MySqlSpec:
     """Return a spec with random lags; the seed selects the version and semi-sync."""
     semi = seed % 2 == 0
-    return a_spec(
+    return make_mysql_spec(
         version="5.7" if seed % 3 else "5.6",
         slave_net_timeout=from_seconds(20.0 + seed),
         master_connect_retry=from_seconds(7.0),

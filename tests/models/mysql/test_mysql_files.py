@@ -11,7 +11,7 @@ import pytest
 import sengu
 from sengu.experiments.api.configs import check_configs
 from sengu.experiments.cli import main
-from sengu.experiments.commands.tune.patch import edited, edits_of
+from sengu.experiments.commands.tune.patch import apply_edits, find_timeout_edits
 from sengu.experiments.fmea.candidates import proposed_changes
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.configs.drafts.build import draft_yaml, list_not_simulated
@@ -174,11 +174,11 @@ def test_tune_does_not_edit_persisted_options() -> None:
     """A my.cnf line would be added to mysqld-auto.cnf, and MySQL would not start."""
     files = make_shell_group_files()
     path = ("group-replication", "mysql", "group-replication-member-expel-timeout")
-    edits = edits_of(Deployment(read(files)), path, "0s")
+    edits = find_timeout_edits(Deployment(read(files)), path, "0s")
     assert len(edits) == len(HOSTS)
     for edit in edits:
         before = files[edit.mark.source].encode()
-        assert edited(before, [edit]) == (before, [edit])
+        assert apply_edits(before, [edit]) == (before, [edit])
         assert edit.wanted == "SET PERSIST group_replication_member_expel_timeout = 0"
 
 
@@ -285,7 +285,7 @@ def test_a_rule_follows_the_source_of_its_program(
 @pytest.mark.parametrize("url", ["mysql:loadbalance://one,two,three/db", FAILS_OVER])
 def test_unmodelled_connector_j_behaviour_is_reported(url: str) -> None:
     """The simulated 10 s would appear to be the driver's whole delay."""
-    assert "that the driver" in " ".join(list_not_simulated(Deployment(read(GALERA | jdbc(url)))))
+    assert ": the driver " in " ".join(list_not_simulated(Deployment(read(GALERA | jdbc(url)))))
 
 
 @pytest.mark.parametrize(

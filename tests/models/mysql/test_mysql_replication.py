@@ -8,7 +8,7 @@ from sengu.models.mysql.spec import MySqlSpec
 from sengu.models.mysql.versions import Version
 from sengu.sim.clock import from_seconds
 from sengu.sim.distributions import Fixed
-from tests.support.mysql_worlds import IO_LAG_S, RATE_PER_S, SQL_LAG_S, MySqlWorld, a_spec
+from tests.support.mysql_worlds import IO_LAG_S, RATE_PER_S, SQL_LAG_S, MySqlWorld, make_mysql_spec
 
 
 def test_an_asynchronous_crash_loses_rate_times_lag() -> None:
@@ -24,7 +24,7 @@ def test_an_asynchronous_crash_loses_rate_times_lag() -> None:
 
 def test_catching_up_from_the_freshest_replica_saves_its_writes() -> None:
     """Catching up from another replica would not save the writes that only it has."""
-    slow = a_spec(io_thread_lag=Fixed(2.0))
+    slow = make_mysql_spec(io_thread_lag=Fixed(2.0))
     world = MySqlWorld(3, specs={"db02": slow})
     world.run(100.0)
     world.do(world["db01"].process.kill)
@@ -53,7 +53,7 @@ def test_promotion_before_the_relay_log_is_applied_loses_it() -> None:
 
 def test_fetched_but_unapplied_transactions_are_lost() -> None:
     """A catch-up that times out would lose nothing."""
-    slow = a_spec(io_thread_lag=Fixed(2.0))
+    slow = make_mysql_spec(io_thread_lag=Fixed(2.0))
     world = MySqlWorld(3, specs={"db02": slow})
     world.run(100.0)
     world.do(world["db01"].process.kill)
@@ -80,7 +80,7 @@ def test_a_stopped_sql_thread_is_not_waited_for() -> None:
 
 def detection_time_s(version: Version, fault: str) -> float | None:
     """Return how long a replica takes to notice a fault, or None if over two hours."""
-    world = MySqlWorld(2, a_spec(version=version), supervisor_s=None)
+    world = MySqlWorld(2, make_mysql_spec(version=version), supervisor_s=None)
     world.run(10.0)
     master = world["db01"]
     acts = {
@@ -121,7 +121,7 @@ def test_a_slave_notices_silence_by_its_timeout_only(
 
 def test_a_rebooted_master_is_silent_too() -> None:
     """A 5.6 replica would notice a power loss although it never sends anything."""
-    world = MySqlWorld(2, a_spec(version="5.6"), boot_s=60.0)
+    world = MySqlWorld(2, make_mysql_spec(version="5.6"), boot_s=60.0)
     world.run(10.0)
     world.do(world.hosts["db01"].power_off)
     world.run(30.0)
@@ -151,7 +151,7 @@ def test_tcp_resumes_after_a_short_partition() -> None:
 @pytest.mark.parametrize(("cut_s", "back_s"), [(60, 102.2), (210, 324.6), (420, 444.6)])
 def test_tcp_tries_again_every_two_minutes(cut_s: float, back_s: float) -> None:
     """Replication would resume at a time at which Linux does not retransmit."""
-    world = MySqlWorld(2, a_spec(version="5.6"))
+    world = MySqlWorld(2, make_mysql_spec(version="5.6"))
     world.run(10.0)
     world.do(lambda: world.isolate("db01"))
     world.run(cut_s)
@@ -164,7 +164,7 @@ def test_tcp_tries_again_every_two_minutes(cut_s: float, back_s: float) -> None:
 
 def test_tcp_gives_up_after_a_long_partition() -> None:
     """A connection would outlive the limit of tcp_retries2."""
-    world = MySqlWorld(2, a_spec(version="5.6"))
+    world = MySqlWorld(2, make_mysql_spec(version="5.6"))
     world.run(10.0)
     world.do(lambda: world.isolate("db01"))
     world.run(1000.0)
@@ -204,7 +204,7 @@ def test_a_rejecting_path_also_rejects_for_a_dead_host() -> None:
 
 def test_a_silent_attempt_succeeds_with_its_next_syn() -> None:
     """A replica would reconnect at a time at which it sends no SYN."""
-    world = MySqlWorld(2, a_spec(version="5.7"))
+    world = MySqlWorld(2, make_mysql_spec(version="5.7"))
     world.run(10.0)
     world.do(lambda: world.isolate("db01"))
     # Noticed after 60 s; the attempt begun then sends SYNs 0, 1, 3, 7, 15, 31 s later.
@@ -229,7 +229,7 @@ def test_restarted_slave_threads_receive_at_once() -> None:
 
 def test_the_retry_count_limits_the_attempts() -> None:
     """A replica would retry forever, or give up too early."""
-    world = MySqlWorld(2, a_spec(master_retry_count=3), supervisor_s=None)
+    world = MySqlWorld(2, make_mysql_spec(master_retry_count=3), supervisor_s=None)
     world.run(10.0)
     world.do(world["db01"].process.kill)
     world.run(200.0)

@@ -7,7 +7,7 @@ import pytest
 from sengu.models.mysql.acked_writes import AckedWrites
 from sengu.models.mysql.server import NEVER_NS, MySqlServer
 from sengu.models.mysql.store import MySqlGroup
-from tests.support.mysql_worlds import IO_LAG_S, RATE_PER_S, SQL_LAG_S, MySqlWorld, a_spec
+from tests.support.mysql_worlds import IO_LAG_S, RATE_PER_S, SQL_LAG_S, MySqlWorld, make_mysql_spec
 
 
 def run_failover(world: MySqlWorld, *, new: str = "db02") -> MySqlWorld:
@@ -74,7 +74,7 @@ def test_the_old_master_returns_writable_and_unattached() -> None:
 
 def test_read_only_survives_only_in_the_configuration() -> None:
     """SET GLOBAL read_only would survive a restart, or the configured value would not."""
-    world = MySqlWorld(2, specs={"db02": a_spec(read_only=True)}, supervisor_s=1.0)
+    world = MySqlWorld(2, specs={"db02": make_mysql_spec(read_only=True)}, supervisor_s=1.0)
     world["db01"].set_read_only(True)
     assert not world.accepts("db01")
     run_failover(world)
@@ -97,7 +97,7 @@ def test_a_writable_slave_takes_the_writes_of_its_clients() -> None:
     assert world.accepts("db02")
     assert slave.errant_sources((world["db01"],)) == 1
     assert world.acked_writes.lost == pytest.approx(50.0)
-    closed = MySqlWorld(2, specs={"db02": a_spec(read_only=True)})
+    closed = MySqlWorld(2, specs={"db02": make_mysql_spec(read_only=True)})
     closed.write("db02", 5.0)
     closed.run(10.0)
     assert not closed.accepts("db02")
@@ -207,9 +207,9 @@ def test_changing_the_master_drops_what_is_not_applied() -> None:
 
 def test_eligibility_and_registration() -> None:
     """A server without GTIDs would be promotable, or a restart would lose the registration."""
-    plain = MySqlWorld(2, a_spec(gtid_mode=False))
+    plain = MySqlWorld(2, make_mysql_spec(gtid_mode=False))
     assert not plain["db02"].is_eligible
-    assert not MySqlWorld(2, a_spec(rpl_user=False))["db02"].is_eligible
+    assert not MySqlWorld(2, make_mysql_spec(rpl_user=False))["db02"].is_eligible
     world = MySqlWorld(2)
     assert world["db02"].is_eligible
     world["db01"].failover_console = "mysqlfailover@admin"

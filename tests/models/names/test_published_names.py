@@ -15,7 +15,7 @@ from sengu.sim.clock import to_seconds
 from sengu.sim.engine import Kernel
 from sengu.sim.metering import StateMeter
 from sengu.sim.state import Entity, state
-from tests.support.people_worlds import PeopleWorld
+from tests.support.people_worlds import OperatorWorld
 
 # ------------------------------------------------------------------ the four states
 
@@ -92,9 +92,9 @@ TEMPLATE_S = 0.1
 
 
 @pytest.fixture(scope="module")
-def failover() -> tuple[PeopleWorld, dict[str, list[tuple[tuple[str, ...], float, float]]]]:
+def failover() -> tuple[OperatorWorld, dict[str, list[tuple[tuple[str, ...], float, float]]]]:
     """The whole system after one failover, and each host's answers for the master's name."""
-    world = PeopleWorld("deck-full", faults=("down mysql@db01 at 100s for 20min",))
+    world = OperatorWorld("deck-full", faults=("down mysql@db01 at 100s for 20min",))
     names = world.world.names
     assert names is not None
     views: dict[str, list[tuple[tuple[str, ...], float, float]]] = {}
@@ -122,7 +122,7 @@ def failover() -> tuple[PeopleWorld, dict[str, list[tuple[tuple[str, ...], float
 
 
 def test_the_db_name_is_absent_from_before_exec_to_after_exec_on_every_host(
-    failover: tuple[PeopleWorld, dict[str, list[tuple[tuple[str, ...], float, float]]]],
+    failover: tuple[OperatorWorld, dict[str, list[tuple[tuple[str, ...], float, float]]]],
 ) -> None:
     """If this fails, the database's name is missing for longer or shorter than its failover."""
     world, views = failover
@@ -154,7 +154,7 @@ def test_the_db_name_is_absent_from_before_exec_to_after_exec_on_every_host(
 
 
 def test_every_db_failover_restarts_each_dnsmasq_twice_or_more(
-    failover: tuple[PeopleWorld, dict[str, list[tuple[tuple[str, ...], float, float]]]],
+    failover: tuple[OperatorWorld, dict[str, list[tuple[tuple[str, ...], float, float]]]],
 ) -> None:
     """If this fails, a failover does not rewrite the hosts file on every host."""
     world, views = failover
@@ -168,7 +168,7 @@ def test_every_db_failover_restarts_each_dnsmasq_twice_or_more(
 
 
 def test_the_name_is_wrong_then_empty_then_right(
-    failover: tuple[PeopleWorld, dict[str, list[tuple[tuple[str, ...], float, float]]]],
+    failover: tuple[OperatorWorld, dict[str, list[tuple[tuple[str, ...], float, float]]]],
 ) -> None:
     """If this fails, the columns name_wrong_s and name_empty_s are confused."""
     world, _ = failover
@@ -192,7 +192,7 @@ def test_a_typo_in_the_script_leaves_the_name_empty_until_an_operator_acts() -> 
     typo = (
         "mysql.foo-db.published={master-name: foo-db-master, slave-name: foo-db-slave, typo: yes}"
     )
-    world = PeopleWorld("deck-full", typo, faults=("down mysql@db01 at 100s",))
+    world = OperatorWorld("deck-full", typo, faults=("down mysql@db01 at 100s",))
     world.run_until(240.0)
     ((after_s, _),) = world.log("exec-after")
     names = {name.name: name.state for name in world.world.service.published}
@@ -204,7 +204,7 @@ def test_a_typo_in_the_script_leaves_the_name_empty_until_an_operator_acts() -> 
 
 def test_two_redis_masters_make_the_name_double() -> None:
     """If this fails, an answer with two masters counts as a wrong one."""
-    world = PeopleWorld("deck-redis", faults=("cut a01-a02 at 100s for 30min",))
+    world = OperatorWorld("deck-redis", faults=("cut a01-a02 at 100s for 30min",))
     world.run_until(1600.0)
     recorder = world.close()
     assert recorder.name_seconds("double") > 300.0

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import sengu
-from sengu.experiments.commands.inject.remarks import remarks_on
+from sengu.experiments.commands.inject.remarks import list_remarks
 from sengu.experiments.fmea.consequences import simulate_consequences
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.sim.clock import NS_PER_S
 from tests.support.patroni_trials import PatroniTrial
-from tests.support.people_worlds import PeopleWorld
+from tests.support.people_worlds import OperatorWorld
 
 ISOLATE_PRIMARY = "isolate a at 0s for 2min"
 NO_REWIND = "postgresql.use-pg-rewind=no"
@@ -54,11 +54,11 @@ def test_two_servers_do_not_survive_a_second_failure_without_a_rewind() -> None:
 def test_diverged_standby_is_reported() -> None:
     """A trial would look healthy although one of three servers is permanently out."""
     remarks = " ".join(
-        remarks_on(PatroniTrial(ISOLATE_PRIMARY, sets=(NO_REWIND,), until_s=300).trial)
+        list_remarks(PatroniTrial(ISOLATE_PRIMARY, sets=(NO_REWIND,), until_s=300).trial)
     )
     assert "postgresql@a no longer replicates" in remarks and "patronictl reinit" in remarks
     assert "no longer replicates" not in " ".join(
-        remarks_on(PatroniTrial(ISOLATE_PRIMARY, until_s=300).trial)
+        list_remarks(PatroniTrial(ISOLATE_PRIMARY, until_s=300).trial)
     )
 
 
@@ -84,14 +84,14 @@ def test_advice_without_patroni_does_not_mention_it() -> None:
     trial.world.kernel.run_until(trial.end_ns + 120 * NS_PER_S)
     old.start(standby=True, primary=new)
     trial.world.kernel.run_until(trial.end_ns + 180 * NS_PER_S)
-    remarks = " ".join(remarks_on(trial))
+    remarks = " ".join(list_remarks(trial))
     assert "postgresql@a no longer replicates" in remarks and "pg_basebackup" in remarks
     assert "patroni" not in remarks.lower()
 
 
 def test_operator_rebuilds_a_diverged_server() -> None:
     """An old primary would stay out forever, although an operator is there to repair it."""
-    world = PeopleWorld(
+    world = OperatorWorld(
         "patroni-3-hosts",
         f"patroni.pg.{NO_REWIND}",
         "operator.restore-redundancy={after: 10min}",

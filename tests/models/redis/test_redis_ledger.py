@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 
 from sengu.models.redis.spec import RedisSpec
 from tests.support.redis_worlds import RedisWorld
-from tests.support.server_worlds import COMMON, Story, common_acts, stories
+from tests.support.server_worlds import COMMON, Story, make_common_actions, stories
 
 NAMES = ("r1", "r2", "r3")
 ACTS = (*COMMON, "stop", "enable", "promote", "follow")
@@ -23,7 +23,7 @@ def act(world: RedisWorld, name: str, target: int) -> None:
         process.start()
 
     calls = {
-        **common_acts(world, NAMES[target], process),
+        **make_common_actions(world, NAMES[target], process),
         "stop": (process.alive, process.stop),
         "enable": (not process.enabled, enable),
         "promote": (process.running, server.replicaof_no_one),
@@ -60,5 +60,9 @@ def test_every_acknowledged_write_survives_or_is_lost(
     for name, target, seconds in steps:
         act(world, name, target)
         world.run(seconds)
-        acked, lost, surviving = world.acked_writes(), world.history.lost, world.held_writes()
+        acked, lost, surviving = (
+            world.acked_writes(),
+            world.history.lost,
+            world.count_stored_writes(),
+        )
         assert abs(acked - lost - surviving) < 1e-3

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.tune.patch import edited, edits_for
+from sengu.experiments.commands.tune.patch import apply_edits, collect_edits
 from sengu.models.assembly.configs.deployment import Deployment
 from tests.validation.advice.haproxy_trials import LEADER
 from tests.validation.advice.keepalived_trials import (
@@ -45,11 +45,11 @@ class Tuned(NamedTuple):
         """The edited files; raises AssertionError if an edit cannot be made automatically."""
         deployment = Deployment(parse_files(self.files))
         values = {tuple(path.split(".")): value for path, value in self.values.items()}
-        edits = [*edits_for(deployment, values)]
+        edits = [*collect_edits(deployment, values)]
         files = {}
         for name, text in self.files.items():
             file_edits = [edit for edit in edits if edit.mark.source == name]
-            after, manual = edited(text.encode(), file_edits)
+            after, manual = apply_edits(text.encode(), file_edits)
             assert not manual, f"needs a manual edit: {manual}"
             files[name] = after.decode()
         return files

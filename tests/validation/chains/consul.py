@@ -73,7 +73,7 @@ class ConsulNames:
         self.hosts, self.addresses = hosts, hosts.network.addresses
         self.redis_hosts = (design.redis[store].master, *design.redis[store].replicas)
         self.template_hosts = tuple(self.names.hosts or design.hosts)
-        self.service_name = self.consul.dns_name_of(service)
+        self.service_name = self.consul.format_dns_name(service)
         self.untagged_name = f"{service}.service.{self.consul.datacenter}.consul"
 
     async def set_up(self) -> None:

@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.simulation.trials.event_log import as_events
 from sengu.experiments.simulation.trials.harm import harm_of
-from sengu.experiments.simulation.trials.name_events import looked_up_names, trace_names
+from sengu.experiments.simulation.trials.name_events import list_resolved_names, trace_names
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.catalogue import load_design
 from sengu.models.assembly.design.design import DesignSpec
@@ -43,7 +43,7 @@ class Chain(NamedTuple):
     @property
     def lookups(self) -> dict[str, str]:
         """The name that each host looks up; raises ValueError if a host looks up several."""
-        pairs = looked_up_names(self.spec)
+        pairs = list_resolved_names(self.spec)
         if len(dict(pairs)) < len(pairs):
             raise ValueError("the lab probes one name on each host")
         return dict(pairs)

@@ -13,7 +13,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from sengu.experiments.simulation.trials.trial import names_of
+from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.models.application.spec import StoreUseSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import to_seconds
@@ -66,7 +66,7 @@ class LabTrial:
         self.writers = [*_find_writers(design, store)]
         if not self.writers:
             raise ValueError(f"no application writes to {store}")
-        names = names_of(design)
+        names = list_targets(design)
         self.faults = [
             Fault(command, names, self.hosts, self.cluster) for command in chain.order().faults
         ]

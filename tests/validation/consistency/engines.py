@@ -33,7 +33,7 @@ COST_COLUMN: Final = "kernel_events"
 
 
 @dataclass(frozen=True, slots=True)
-class Hastened(SamplingMixin):
+class Accelerated(SamplingMixin):
     """A distribution whose samples are those of another, divided by ``factor``."""
 
     distribution: Distribution
@@ -77,13 +77,13 @@ def stress(profile: ProfileSpec, factor: float) -> ProfileSpec:
         # Faults that are triggered by a boot scale with the boot rate.
         cause: fault
         if fault.every is None
-        else fault.model_copy(update={"every": Hastened(fault.every, factor)})
+        else fault.model_copy(update={"every": Accelerated(fault.every, factor)})
         for cause, fault in profile.faults.items()
     }
     return profile.model_copy(update={"faults": faults})
 
 
-def stressed_order(
+def make_stressed_run(
     design: str, profile: str, replication: int, *, factor: float, horizon_s: float, seed: int = 0
 ) -> RunOrder:
     """Return a run of a built-in design under a built-in profile with multiplied fault rates."""
@@ -204,7 +204,7 @@ def validate_engines(*, workers: int) -> list[Report]:
 def _make_orders() -> Iterator[RunOrder]:
     for design, replication in product(shipped("design"), range(RUNS_PER_DESIGN)):
         factor, horizon_s = _STRESS_LEVELS[replication % len(_STRESS_LEVELS)]
-        yield stressed_order(design, PROFILE, replication, factor=factor, horizon_s=horizon_s)
+        yield make_stressed_run(design, PROFILE, replication, factor=factor, horizon_s=horizon_s)
 
 
 def _describe_difference(comparison: Comparison) -> Fact:

@@ -13,7 +13,7 @@ from functools import partial
 from typing import Final, NamedTuple, TypeVar
 
 from sengu.experiments.results.formatting import short_number
-from sengu.experiments.results.metrics import metric_of
+from sengu.experiments.results.metrics import parse_metric
 from sengu.experiments.study.estimators.splitting.study import SplittingOrder, run_splitting_study
 from sengu.experiments.study.worker_map import worker_map
 from sengu.experiments.study.workers import process_pool
@@ -94,7 +94,7 @@ def _compare_units(case: UnitsCase, share: float, workers: int) -> Fact:
 
 def _compare_design(case: DesignCase, share: float, workers: int) -> Fact:
     design, profile = design_of(case.design), profile_of(case.profile)
-    metric = metric_of(case.word)
+    metric = parse_metric(case.word)
 
     def mean(splits: tuple[int, ...], roots: int, seed: int) -> _Mean:
         order = SplittingOrder(

@@ -35,7 +35,7 @@ from sengu.experiments.study.estimators.importance_sampling.proposal import (
     NO_FAULT,
     Mixture,
     Start,
-    index_at,
+    sample_index,
 )
 from sengu.experiments.study.estimators.importance_sampling.study import (
     IncidentOrder,
@@ -57,10 +57,10 @@ from tests.support.incident_toy import (
     TOY,
     YEAR_S,
     compute_harm,
+    compute_incident_rate,
+    compute_toy_mean,
     get_next_state,
-    incidents_a_year,
     toy_stream,
-    toy_truth,
 )
 from tests.support.shipped_specs import design_of, profile_of
 
@@ -133,7 +133,7 @@ def sample_toy_years(random: Stream, years: range) -> list[tuple[int, float]]:
     for year in years:
         state, now_s = "whole", wait_s(1 / RATE_PER_S)
         while now_s < YEAR_S:
-            first, second = (index_at(shares, random.uniform()) for _ in range(2))
+            first, second = (sample_index(shares, random.uniform()) for _ in range(2))
             lasted_s = REPAIR_S if first == 2 else wait_s(REPAIR_S)
             after_s = wait_s(1 / RATE_PER_S)
             if after_s > lasted_s:
@@ -163,7 +163,7 @@ def run_to_goal(scenario: Scenario, number: int) -> StudyOutcome:
     )
     points = tuple(replace(POINT, design_name=name) for name in times)
     incidents = ToyIncidents(Study(points, MAX_YEARS, precision=goal), number, times)
-    events_per_year = incidents_a_year() * EVENTS + STREAM_SIZE * FIXED_COST
+    events_per_year = compute_incident_rate() * EVENTS + STREAM_SIZE * FIXED_COST
     costs = Costs(len(times) * events_per_year, EVENTS + FIXED_COST)
     names = [(name, "toy") for name in times]
     history: dict[str, list[tuple[int, float]]] = {name: [] for name in times}
@@ -203,7 +203,7 @@ def _is_right(scenario: Scenario, means: Sequence[Interval], more: Interval) -> 
     """Return whether the interval covers the true mean, or the comparison is decided correctly."""
     if not scenario.times:
         low, high = means[0].low, means[0].high
-        return low is not None and high is not None and bool(low <= toy_truth() / 60 <= high)
+        return low is not None and high is not None and bool(low <= compute_toy_mean() / 60 <= high)
     less = min(mean.estimate for mean in means)
     if more.high is not None and more.high <= scenario.share * less:
         return scenario.times == 1

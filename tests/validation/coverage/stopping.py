@@ -22,7 +22,7 @@ from sengu.experiments.results.statistics.stopping import (
     FIRST_LOOK,
     MIN_EVENTS,
     allowed_half_width,
-    look_sizes,
+    interim_sample_sizes,
 )
 from sengu.experiments.study.workers import map_in_order, process_pool, processors
 from sengu.sim.streams import Streams
@@ -137,7 +137,7 @@ def measure(scenario: Scenario, studies: int = STUDIES) -> StoppingResult:
     state, active = _Studies(studies), np.arange(studies)
     results = np.full((4, studies), math.nan)
     before = 0
-    for years in look_sizes(FIRST_LOOK, MAX_YEARS):
+    for years in interim_sample_sizes(FIRST_LOOK, MAX_YEARS):
         size = (years - before) * max(1.0, 2 * scenario.per_year)
         pieces = np.array_split(active, math.ceil(active.size * size / BATCH_DRAWS))
         for number, piece in enumerate(pieces):

@@ -22,9 +22,9 @@ from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.statistics.unknown_rates import (
     RateUncertainty,
-    difference_with_unknown_rates,
+    add_rate_uncertainty,
+    add_rate_uncertainty_to_difference,
     rate_bounds,
-    with_unknown_rates,
 )
 from sengu.sim.clock import YEAR_NS, to_seconds
 from sengu.sim.distributions import Counted, Distribution
@@ -123,9 +123,11 @@ def _run_sample(record: int, stream: Stream) -> tuple[float, bool, bool, bool]:
         totals.append(np.sum([*by_cause.values()], axis=0))
         means.append(rare_mean(totals[-1], np.concatenate([*outages.values()])))
         parts.append({name: _estimate_cause_mean(years) for name, years in by_cause.items()})
-    down = with_unknown_rates(means[1], parts[1], unknown)
+    down = add_rate_uncertainty(means[1], parts[1], unknown)
     difference = difference_of_designs(totals[1], totals[0], (means[1], means[0]))
-    widened = difference_with_unknown_rates(difference, (parts[1], parts[0]), (unknown, unknown))
+    widened = add_rate_uncertainty_to_difference(
+        difference, (parts[1], parts[0]), (unknown, unknown)
+    )
     return (
         float(np.mean(rates_covered)),
         _covers((down.low, down.high), TRUTH[1]),

@@ -13,7 +13,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.experiments.study.workers import map_in_order
-from sengu.sim.engine import Kernel, rank_of
+from sengu.sim.engine import Kernel, compute_rank
 
 WITHIN_STANDARD_ERRORS: Final = 3.0
 MIN_EVENTS: Final = 5
@@ -68,7 +68,7 @@ class Row(NamedTuple):
         return abs(self.off_share) <= CLOSE_SHARE
 
     @property
-    def print_agrees(self) -> bool:
+    def matches_published(self) -> bool:
         """Whether the published figure is within one unit in its last digit of the exact value."""
         if not self.printed:
             return True
@@ -167,7 +167,7 @@ class Model:
         count = self.replications if replications is None else replications
         size = max(1, -(-count // _CHUNKS))
         chunks = [range(start, min(start + size, count)) for start in range(0, count, size)]
-        run = partial(_replicate, self.run, seed + rank_of(self.name))
+        run = partial(_replicate, self.run, seed + compute_rank(self.name))
         parts = map(run, chunks) if pool is None else map_in_order(pool, run, chunks)
         return np.array([numbers for part in parts for numbers in part], dtype=np.float64)
 

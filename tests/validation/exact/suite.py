@@ -65,7 +65,7 @@ def exact_report(title: str, rows: list[Row]) -> ExactReport:
             facts.append(Fact(text, row.holds()))
     printed = [row for row in rows if row.printed]
     if printed:
-        mismatches = [row.name for row in printed if not row.print_agrees]
+        mismatches = [row.name for row in printed if not row.matches_published]
         text = f"{len(printed) - len(mismatches)} of {len(printed)} published figures match"
         facts.append(Fact(text + "".join(f"; not {name}" for name in mismatches), not mismatches))
     return ExactReport(title, facts=facts, rows=rows)
@@ -78,7 +78,7 @@ def _format_verdict(row: Row) -> str:
 
 
 def _format_note(row: Row) -> str:
-    notes = [] if row.print_agrees else ["differs"]
+    notes = [] if row.matches_published else ["differs"]
     return ", ".join(notes if row.first_z is None else [*notes, "2nd sample"])
 
 
@@ -133,11 +133,11 @@ def validate_exact(*, seed: int = 0, workers: int = 1) -> list[Report]:
 
 
 def _make_report(family: Family, seed: int, pool: Executor | None) -> Report:
-    rows = [row for model in family.models for row in judged_rows(model, seed, pool)]
+    rows = [row for model in family.models for row in judge_model(model, seed, pool)]
     return exact_report(family.title, rows)
 
 
-def judged_rows(model: Model, seed: int, pool: Executor | None = None) -> list[Row]:
+def judge_model(model: Model, seed: int, pool: Executor | None = None) -> list[Row]:
     """Return the rows of a full sample; outliers are judged on a second, independent sample.
 
     With about 150 rows, every third run has one beyond three standard errors by chance. A real

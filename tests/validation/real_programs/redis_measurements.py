@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
-from sengu.experiments.commands.inject.redis_milestones import sentinels_of
+from sengu.experiments.commands.inject.redis_milestones import get_sentinels
 from sengu.experiments.simulation.trials.event_log import Value
 from sengu.experiments.simulation.trials.trial import Attach, Trial
 from sengu.models.sentinel.timers import INFO_CYCLE_NS
@@ -96,7 +96,7 @@ def make_restart_hook(measured: Measured) -> Attach:
         wait_ns = from_seconds(float(row["t_restart"]) - float(row["switch_first"]))
 
         def has_switched() -> bool:
-            return any(sentinel.master != old.address for sentinel in sentinels_of(trial))
+            return any(sentinel.master != old.address for sentinel in get_sentinels(trial))
 
         def restart(_: bool) -> None:
             kernel.call_at(kernel.now + wait_ns, rank, old.process.start)
@@ -115,7 +115,7 @@ def make_info_phase_hook(measured: Measured) -> Attach:
         after_s = stream.uniform() * (high_s - low_s) + low_s
         due_s = after_s - float(_get_measured_row(trial, measured)["settle"])
         first_ns = (trial.fault_ns + from_seconds(due_s)) % INFO_CYCLE_NS
-        for sentinel in sentinels_of(trial):
+        for sentinel in get_sentinels(trial):
             for view in sentinel.views:
                 view.reschedule_info(first_ns)
 

@@ -15,7 +15,7 @@ from sengu.experiments.commands.faults.search.goals import Goal
 from sengu.experiments.commands.faults.search.rate import YearlyRate
 from sengu.experiments.commands.faults.search.remedy import Remedy
 from sengu.experiments.commands.faults.search.shrinking import mechanism_of
-from sengu.experiments.commands.faults.search.story import story_of
+from sengu.experiments.commands.faults.search.story import build_story
 from sengu.experiments.commands.faults.search.window import Window
 from sengu.experiments.fmea.evaluator import list_costs, summarise_costs
 from sengu.experiments.fmea.findings import generalise_cause
@@ -98,14 +98,14 @@ class FaultChains(Rows):
 
         ``ax`` and ``size`` are those of :meth:`sengu.Results.figure`.
         """
-        from sengu.experiments.api.designs import display_title
+        from sengu.experiments.api.designs import get_display_title
         from sengu.experiments.figures.picture import NotDrawable, make_target
         from sengu.experiments.figures.timeline import draw_trial
 
         if not self._findings:
             raise NotDrawable("no chain was found, so there is nothing to draw")
         order = self._search.experiment.order(self._findings[0].run.chain)
-        return draw_trial(order, display_title(self.design), make_target(ax, size))
+        return draw_trial(order, get_display_title(self.design), make_target(ax, size))
 
     def json(self) -> object:
         search = self._search
@@ -201,7 +201,7 @@ class FaultChains(Rows):
         self, finding: Finding, earlier: Sequence[Finding], *, in_full: bool
     ) -> Iterator[str]:
         if in_full:
-            yield from (f"{event.at_s:>4} s  {event.text}" for event in story_of(finding.run))
+            yield from (f"{event.at_s:>4} s  {event.text}" for event in build_story(finding.run))
         if finding.cause:
             yield f"Cause:  {finding.cause}"
         seeds = f"harmful with {finding.harmful_seeds} of {WORLDS} seeds"
@@ -229,7 +229,7 @@ class FaultChains(Rows):
             "harm": round(run.harm, 3),
             "mechanism": [f"{family}: {role}" for family, role in mechanism_of(run)],
             "cause": cause,
-            "story": [f"{event.at_s} s: {event.text}" for event in story_of(run)],
+            "story": [f"{event.at_s} s: {event.text}" for event in build_story(run)],
             "harmful_share": harmful_seeds / WORLDS,
             "window_s": window and [*window],
             "per_year": None if rate.assumed else float(f"{rate.per_year:.2g}") or None,

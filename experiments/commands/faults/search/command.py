@@ -31,10 +31,10 @@ from sengu.experiments.commands.faults.search.remedy import find_remedies
 from sengu.experiments.commands.faults.search.shrinking import drop_faults, shorten_faults
 from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.commands.faults.search.story import cause_of
-from sengu.experiments.commands.faults.search.window import window_of
+from sengu.experiments.commands.faults.search.window import find_window
 from sengu.experiments.fmea.attribution import verify_hints
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
-from sengu.experiments.fmea.table import design_words
+from sengu.experiments.fmea.table import design_arguments
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.spec.profile import ProfileSpec
@@ -79,7 +79,7 @@ def find_chains(
     experiment = Experiment(design.spec, goal, read_integer("seed", seed))
     search = Search(experiment, FaultSpace(design.spec), depth, singles_first=True)
     budget = budget or max(BUDGET, search.untried_singles + BEYOND_SINGLES)
-    called = design_words(design.word, for_design)
+    called = design_arguments(design.word, for_design)
     with (
         _partial_result(search, called),
         show_progress(0) as progress,
@@ -143,7 +143,7 @@ def _analyse(profile: ProfileSpec, experiment: Experiment, run: Run) -> Finding:
     runs = (drop_faults(experiment, shorten_faults(experiment, run)), run)
     counts = [experiment.harmful_seeds(candidate.chain) for candidate in runs]
     run = runs[counts.index(max(counts))]
-    window = window_of(experiment, run.chain)
+    window = find_window(experiment, run.chain)
     lingers = window is not None and window.latest_s is None
     rate = yearly_rate(experiment, profile, run.chain, lingers=lingers)
     return Finding(run, max(counts), window, rate, cause_of(experiment, run.chain))

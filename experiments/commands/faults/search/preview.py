@@ -12,9 +12,9 @@ from sengu.experiments.commands.faults.search.experiment import Experiment, rele
 from sengu.experiments.commands.faults.search.explore import Search
 from sengu.experiments.commands.faults.search.goals import ANY_HARM, GOALS
 from sengu.experiments.commands.faults.search.space import FaultSpace
-from sengu.experiments.commands.faults.search.story import Event, story_of
+from sengu.experiments.commands.faults.search.story import Event, build_story
 from sengu.experiments.fmea.consequences import simulate_consequences
-from sengu.experiments.fmea.findings import Finding, finding_of
+from sengu.experiments.fmea.findings import Finding, build_finding
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.results.formatting import format_seconds
 from sengu.sim.clock import format_duration, to_seconds
@@ -68,7 +68,7 @@ def preview(design: DesignSpec, called: Sequence[str], seed: int = 0) -> Preview
         span_ns = worst.chain.steps[-1].at_ns - worst.chain.steps[0].at_ns
         within = f", within {format_seconds(to_seconds(span_ns))}" if span_ns else ""
         text = f"Worst chain in {scope}: {worst.chain.name}{within} ({amounts})."
-        story, find = story_of(worst), next(iter(harms), GOALS["outage"]).name
+        story, find = build_story(worst), next(iter(harms), GOALS["outage"]).name
     release_worlds()
     shown = worst or next(iter(search.crashes), None)
     replay = replay_command(shown.chain, experiment.until_ns(shown.chain), called) if shown else ""
@@ -88,6 +88,6 @@ def _analyse_chain(chain: Chain, experiment: Experiment) -> Finding | None:
     design, order = experiment.design, experiment.order(chain)
     trials = (simulate_consequences(order, passes=True),)
     until, several = format_duration(order.until_ns), len(design.stores) > 1
-    return finding_of(
+    return build_finding(
         FaultOutcome(chain.name, chain.texts, until, chain.seed, trials, several), design
     )

@@ -25,7 +25,7 @@ from sengu.experiments.commands.faults.search.shrinking import drop_faults
 from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.fmea.failure_modes import BEGINS_NS
 from sengu.experiments.simulation.trials.fault_script import format_options
-from sengu.experiments.simulation.world.faults import targets_of
+from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.models.assembly.faults.kinds import resolve_target
 from sengu.sim.clock import NS_PER_S, YEAR_NS, from_seconds, to_seconds
@@ -128,7 +128,7 @@ def _sources(space: FaultSpace, profile: ProfileSpec) -> Iterator[_Source]:
     for _, spec in sorted(profile.faults.items()):
         if spec.every is None:
             continue
-        for text in targets_of(spec, space.design):
+        for text in resolve_targets(spec, space.design):
             target = resolve_target(spec.fault, text, names)
             ends = () if target.sort == "store" else target.names
             hosts = tuple(host for end in ends for host in names.hosts_of(end.rpartition("@")[2]))

@@ -154,7 +154,7 @@ class FaultSpace:
                 return [(name, (host,)) for name, host in placed if host in hosts]
             case "pair":
                 pairs = combinations(sorted(hosts, key=self.bystanders.__contains__), 2)
-                talking = (pair for pair in pairs if pair[1] in self._network.peers_of(pair[0]))
+                talking = (pair for pair in pairs if pair[1] in self._network.find_peers(pair[0]))
                 links = [*islice(talking, MAX_TARGETS)]
                 links += [link[::-1] for link in links if variant.options == "one-way"]
                 return [("-".join(link), link) for link in links]

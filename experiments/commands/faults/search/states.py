@@ -120,7 +120,7 @@ def _list_stale_servers(store: Store) -> list[str]:
         server.address
         for server in servers
         if any(
-            store.writes_only_on(other, [server]) > STALE_WRITES
+            store.count_exclusive_writes(other, [server]) > STALE_WRITES
             for other in servers
             if other is not server
         )

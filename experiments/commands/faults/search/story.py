@@ -31,7 +31,7 @@ class Event(NamedTuple):
     text: str
 
 
-def story_of(run: Run) -> list[Event]:
+def build_story(run: Run) -> list[Event]:
     """Return the events of a run in chronological order, merged by the second."""
     events = [event for step in run.chain.steps for event in _fault_events(run, step)]
     reactions = [

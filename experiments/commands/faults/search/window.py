@@ -29,7 +29,7 @@ class Window(NamedTuple):
         return f"{self.earliest_s:g} to {self.latest_s:g} s"
 
 
-def window_of(experiment: Experiment, chain: Chain) -> Window | None:
+def find_window(experiment: Experiment, chain: Chain) -> Window | None:
     """Find by bisection the window around the chain's own timing; None for a single fault."""
     last = len(chain.steps) - 1
     if not last:

@@ -63,7 +63,7 @@ def assign_sites(draft: Draft) -> dict[str, str]:
     return {host: known[0] for host in draft.hosts} | spread | named
 
 
-def sites_of_directories(deployment: Deployment) -> dict[str, str]:
+def infer_sites_from_directories(deployment: Deployment) -> dict[str, str]:
     """Return the site of each name and address, if the directories imply several sites."""
     by_file = _infer_file_sites(deployment, (config.name for config in deployment.configs))
     sites = {

@@ -32,7 +32,7 @@ from sengu.experiments.study.estimators.importance_sampling.proposal import (
     NO_FAULT,
     Mixture,
     Start,
-    index_at,
+    sample_index,
 )
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_NS, to_seconds
@@ -268,7 +268,7 @@ class _Stream:
 
     def _draw_source(self) -> int:
         """Draw a fault source, with probability proportional to its rate."""
-        return index_at(self.shares, self.random.uniform())
+        return sample_index(self.shares, self.random.uniform())
 
     def _running_totals(self) -> tuple[float, float]:
         """Return the column's running total, and the part due to longer than expected repairs."""

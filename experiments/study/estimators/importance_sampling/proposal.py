@@ -132,7 +132,7 @@ class Proposal(NamedTuple):
     def sample(self, uniforms: Sequence[float]) -> Start:
         """Sample the start of an incident from five uniform numbers."""
         u_first, u_force, u_duration, u_second, u_delay = uniforms
-        first = index_at(self.first_fault, u_first)
+        first = sample_index(self.first_fault, u_first)
         p_forced = float(self.p_forced[first])
         p_longer, distribution = (
             _sample_exceedance(self.duration[first], u_duration),
@@ -143,10 +143,10 @@ class Proposal(NamedTuple):
         if u_force < p_forced:
             scale_s = duration_s + float(self.after_repair_s[first])
             after_s = scale_s * u_delay / (1.0 - u_delay)
-            return Start(*begin, index_at(self.second_fault[first], u_second), after_s)
+            return Start(*begin, sample_index(self.second_fault[first], u_second), after_s)
         shares = self.distributions.rates_per_s / self.distributions.rate_per_s
         after_s = -math.log(1.0 - u_delay) / self.distributions.rate_per_s
-        return Start(*begin, index_at(shares, u_second), after_s)
+        return Start(*begin, sample_index(shares, u_second), after_s)
 
 
 class Mixture(NamedTuple):
@@ -180,7 +180,7 @@ class Mixture(NamedTuple):
 
     def sample(self, uniforms: Sequence[float]) -> Start:
         """Sample the start of an incident from six uniform numbers."""
-        chosen = index_at(np.array(self.shares), uniforms[0])
+        chosen = sample_index(np.array(self.shares), uniforms[0])
         return self.proposals[chosen].sample(uniforms[1:])
 
 
@@ -192,14 +192,14 @@ def duration_stratum(p_longer: Floats) -> Ints:
 
 def _sample_exceedance(strata: Floats, uniform: float) -> float:
     """Sample a duration from the strata, and return its exceedance probability."""
-    stratum = index_at(strata, uniform)
+    stratum = sample_index(strata, uniform)
     within = (uniform - float(strata[:stratum].sum())) / float(strata[stratum])
     # Guard against rounding, which could make the duration 0 or infinite.
     within = min(max(within, 1e-12), 1.0 - 1e-12)
     return float(DURATION_STRATA[stratum:].sum() - within * DURATION_STRATA[stratum])
 
 
-def index_at(probabilities: Floats, uniform: float) -> int:
+def sample_index(probabilities: Floats, uniform: float) -> int:
     """Sample an index from probabilities that sum to 1, given a uniform number."""
     index = int(probabilities.cumsum().searchsorted(uniform, side="right"))
     if index < probabilities.size:

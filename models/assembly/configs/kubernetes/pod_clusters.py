@@ -53,7 +53,7 @@ _HOOKS: Final = {"safely": re.compile(r"prestop-(?:redis|valkey)"), "plain": re.
 """Patterns of ``preStop`` hooks that fail over; Bitnami's script pauses writes first."""
 
 
-def with_pods(configs: Sequence[Config], files: Sequence[str] = ()) -> list[Config]:
+def expand_pods(configs: Sequence[Config], files: Sequence[str] = ()) -> list[Config]:
     """Replace manifests with the configurations of their pods; ``files`` lists the repository."""
     manifests = [config for config in configs if isinstance(config, Manifest)]
     others = [config for config in configs if not isinstance(config, Manifest)]

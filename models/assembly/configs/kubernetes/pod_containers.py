@@ -34,7 +34,7 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.gaps import report_gap, unevaluated_gap
 from sengu.models.base.files.shell.files import Span, Text, lines_at
-from sengu.models.kubernetes.pods import labels_at
+from sengu.models.kubernetes.pods import get_labels
 from sengu.models.mysql.config import MYSQL_FILES
 from sengu.models.redis.config import REDIS_FILES
 from sengu.models.sentinel.config import SENTINEL_FILES
@@ -96,8 +96,8 @@ class Workload:
 
     def select_pods(self, service: Directive) -> list[str]:
         """Return the pods that a Service selects."""
-        wanted = labels_at(service, "spec", "selector").items()
-        labels = labels_at(self._template, "metadata", "labels")
+        wanted = get_labels(service, "spec", "selector").items()
+        labels = get_labels(self._template, "metadata", "labels")
         pod_labels = {
             pod: labels | {"statefulset.kubernetes.io/pod-name": pod} for pod in self.pods
         }

@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.kubernetes.operators import ZALANDO_ANTI_AFFINITY
-from sengu.models.assembly.configs.kubernetes.pod_clusters import with_pods
+from sengu.models.assembly.configs.kubernetes.pod_clusters import expand_pods
 from sengu.models.assembly.configs.kubernetes.pod_files import directive
 from sengu.models.assembly.configs.paths import sort_production_first
 from sengu.models.base.files.directives import Directive
@@ -22,7 +22,7 @@ from sengu.models.kubernetes.pods import NODE, PodSet, Spread
 
 def resolve_pods(configs: Sequence[Config]) -> list[Config]:
     """Expand the configurations so that each pod has its own. This is idempotent."""
-    return _apply_pod_names(_apply_zalando_settings(with_pods(configs)))
+    return _apply_pod_names(_apply_zalando_settings(expand_pods(configs)))
 
 
 def select_first_clusters(configs: Sequence[Config]) -> tuple[list[Config], list[PodSet]]:

@@ -7,7 +7,7 @@ from typing import Final
 
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.programs import SYSTEMD
-from sengu.models.assembly.configs.units import restarts_itself, started_program
+from sengu.models.assembly.configs.units import find_started_program, restarts_itself
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.sentinel.rules import save_lines_without_persistence
@@ -28,7 +28,7 @@ def nobody_restarts_it(deployment: Deployment) -> Iterator[Breach]:
     """Find units whose ``Restart=`` is unset or does not cover crashes."""
     for config in deployment.of(SYSTEMD):
         service = config.root.at("service")
-        program = started_program(config.root)
+        program = find_started_program(config.root)
         if service is None or not program or restarts_itself(config.root):
             continue
         restart, kind = service.last("restart"), service.last("type")

@@ -18,7 +18,7 @@ from sengu.experiments.fmea.failure_modes import (
     possible_pairs,
 )
 from sengu.experiments.fmea.survey import FaultOutcome, survey_faults
-from sengu.experiments.simulation.trials.trial import names_of
+from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.spec.catalogue import load_design
 
 DESIGN = "deck-redis"
@@ -37,7 +37,7 @@ def test_every_part_fails_in_every_way() -> None:
     """A host, process or link would be left out, and its failure found in production."""
     design = load_design("deck-full")[1]
     names = {mode.name for mode in possible_faults(design, REPAIRED_NS)}
-    programs = names_of(design).processes
+    programs = list_targets(design).processes
     assert len(programs) > 40
     assert names == {
         *(

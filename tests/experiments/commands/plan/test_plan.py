@@ -14,7 +14,7 @@ from sengu.experiments.commands.plan.command_rewriter import CommandRewriter
 from sengu.experiments.commands.plan.runbook import list_health_checks
 from sengu.experiments.simulation.world.host_work import upgrade_commands
 from tests.support.paths import TESTS
-from tests.support.people_worlds import PeopleWorld
+from tests.support.people_worlds import OperatorWorld
 
 MEASURED = TESTS / "fidelity/data/planned-real/redis.yaml"
 
@@ -124,7 +124,7 @@ def list_switchover_commands(
 ) -> tuple[str, ...]:
     """Return the commands of a simulated switchover."""
     fault = f"switchover {store} at 60s{fenced}"
-    world = PeopleWorld(design, *sets, faults=(fault,), on_call=False)
+    world = OperatorWorld(design, *sets, faults=(fault,), on_call=False)
     world.run_until(120.0)
     return world.world.runbooks[store].take_commands()
 

@@ -12,7 +12,7 @@ import pytest
 
 import sengu
 from sengu.experiments.results.formatting import format_minutes
-from sengu.experiments.results.wording import formatter_of
+from sengu.experiments.results.wording import choose_formatter
 from sengu.experiments.study.analysis.one_at_a_time import BASELINE, load_effects
 from tests.support.paths import RELEASES
 
@@ -108,7 +108,7 @@ def test_every_printed_number_has_its_interval(study: sengu.Results) -> None:
     """If this fails, a new table or figure could compute its own, different interval."""
     known: dict[str, set[str]] = {}
     for summary in study.summary().designs:
-        values = [(formatter_of(name), value) for name, value in summary.numbers.items()]
+        values = [(choose_formatter(name), value) for name, value in summary.numbers.items()]
         values += [(format_minutes, value) for value in summary.unserved_minutes_by_cause.values()]
         for number, value in values:
             known.setdefault(number(value.estimate), set()).add(value.ci(number, brief=True))

@@ -8,7 +8,13 @@ from pathlib import Path
 
 import pytest
 
-from sengu.experiments.commands.tune.patch import Patch, commands, edits_for, edits_of, patch_of
+from sengu.experiments.commands.tune.patch import (
+    Patch,
+    build_patch,
+    collect_edits,
+    commands,
+    find_timeout_edits,
+)
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import parse_configs, read_configs
 from sengu.models.base.files.edits import format_like
@@ -58,10 +64,10 @@ def apply_patch(folder: Path, files: dict[str, str], changes: dict[str, str]) ->
         (folder / name).write_bytes(text.encode("latin-1"))
     configs = [config for name in files for config in read_configs(str(folder / name))]
     deployment = Deployment(configs)
-    patch = patch_of(
+    patch = build_patch(
         edit
         for path, value in changes.items()
-        for edit in edits_of(deployment, path.split("."), value)
+        for edit in find_timeout_edits(deployment, path.split("."), value)
     )
     if patch.text:
         assert shutil.which("patch"), "the tests need patch"
@@ -262,7 +268,7 @@ def test_unusual_files_are_patched_correctly(tmp_path: Path, name: str) -> None:
     assert list_changed_lines(tmp_path, file, text) == expected
     # The file now has the value, so a second patch is empty.
     after = Deployment(read_configs(str(tmp_path / file)))
-    assert not patch_of(edits_of(after, path.split("."), value)).text
+    assert not build_patch(find_timeout_edits(after, path.split("."), value)).text
 
 
 UNPATCHABLE = {
@@ -286,7 +292,7 @@ def test_unpatchable_changes_are_left_to_the_operator(tmp_path: Path, name: str)
     file, text, path, value = UNPATCHABLE[name]
     (tmp_path / file).write_text(text)
     deployment = Deployment(read_configs(str(tmp_path / file)))
-    patch = patch_of(edits_for(deployment, {tuple(path.split(".")): value}))
+    patch = build_patch(collect_edits(deployment, {tuple(path.split(".")): value}))
     assert not patch.text
     assert len(patch.by_hand) == 1
 

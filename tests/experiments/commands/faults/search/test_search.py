@@ -20,8 +20,8 @@ from sengu.experiments.commands.faults.search.preview import preview
 from sengu.experiments.commands.faults.search.remedy import find_remedies
 from sengu.experiments.commands.faults.search.shrinking import drop_faults, mechanism_of
 from sengu.experiments.commands.faults.search.space import VARIANTS, FaultSpace
-from sengu.experiments.commands.faults.search.story import story_of
-from sengu.experiments.commands.faults.search.window import window_of
+from sengu.experiments.commands.faults.search.story import build_story
+from sengu.experiments.commands.faults.search.window import find_window
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.simulation.trials.trial import Trial
 from sengu.models.assembly.faults.kinds import FAULT_KINDS
@@ -258,7 +258,7 @@ def test_the_story_of_an_outage_says_when_it_begins() -> None:
     experiment = Experiment(sengu.design("sentinel-2-hosts").spec, GOALS["outage"])
     run = experiment.run(Chain((step("down", "a", 60, 90),), 0))
     assert experiment.is_harmful(run)
-    assert sum("users are down from here on" in event.text for event in story_of(run)) == 1
+    assert sum("users are down from here on" in event.text for event in build_story(run)) == 1
 
 
 def test_the_window_ends_where_the_harm_does(shop: sengu.Design) -> None:
@@ -267,7 +267,7 @@ def test_the_window_ends_where_the_harm_does(shop: sengu.Design) -> None:
     experiment = Experiment(design.spec, GOALS["lost-writes"].with_threshold(500))
     # The replica returns with old data while the master is down.
     chain = Chain((step("isolate", "b", 60, 30), step("down", "a", 85, 60)), 0)
-    window = window_of(experiment, chain)
+    window = find_window(experiment, chain)
     assert window is not None
     assert window.latest_s is not None
     first, last = round(window.earliest_s), round(window.latest_s)
