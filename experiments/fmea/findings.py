@@ -140,7 +140,7 @@ class Finding(NamedTuple):
 
 
 class PlacedTable(NamedTuple):
-    """The outcomes of faults at one master placement, and the design that starts there.
+    """The fault outcomes for one master placement, and the design with that initial placement.
 
     ``share`` is the weight of these outcomes in a ranking: the placement's share of the time.
     """

@@ -86,7 +86,7 @@ def design_arguments(word: str, settings: Iterable[str] = ()) -> list[str]:
 
 
 def command(outcome: FaultOutcome, design: Iterable[str], seed: int | None = None) -> str:
-    """Return the command that replays a trial, by default the worst; ``design``: its arguments."""
+    """Return the command that replays a trial (by default the worst) of the given design."""
     seed = outcome.worst_seed if seed is None else seed
     words = ["sengu", "inject", *design]
     for order in outcome.orders:
@@ -97,7 +97,7 @@ def command(outcome: FaultOutcome, design: Iterable[str], seed: int | None = Non
 
 
 def finding_command(finding: Finding, design: Iterable[str]) -> str:
-    """Return the command that replays the harm of a finding; ``design``: its arguments."""
+    """Return the command that reproduces a finding, given the arguments that select its design."""
     overrides = (word for setting in finding.settings for word in ("--set", setting))
     return command(finding.outcome, [*design, *overrides], finding.seed)
 

@@ -103,7 +103,7 @@ def _describe_range(design: str, interval: Interval) -> str:
 
 
 def _describe_driver(cause: str) -> str:
-    """Name the rate that widens the range most, unless sampling error dominates it."""
+    """Name the main source of uncertainty: a failure rate, or sampling error."""
     if not cause:
         return "Most of that range is sampling error."
     return f"Most of that range comes from the rate of {cause}."

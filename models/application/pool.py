@@ -78,7 +78,7 @@ class Pool(Entity):
         resolve: Callable[[], Resolution],
         place: tuple[int, int] = (0, 1),
     ) -> None:
-        """Create a pool. ``place`` is (its index, the instance's number of pools for the store)."""
+        """Create a pool. ``place`` is ``(index, count)`` among the instance's pools for a store."""
         number, _ = self.place = place
         suffix = f".{number + 1}" if number else ""
         super().__init__(kernel, f"{process.path}/{store}{suffix}")

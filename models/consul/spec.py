@@ -67,7 +67,9 @@ class HooksSpec(StrictModel):
     slave_name: Name = "foo-db-slave"
     """The replica's node, which a failover removes."""
     typo: YesNo = False
-    """Reproduce the typo on slide 70, which registers the node with a brace in its name."""
+    """Reproduce a typo in the script of the [case study](../../talk.md) (slide 70), which registers
+    the node with a brace in its name.
+    """
 
 
 class AnyCheckSpec(StrictModel):

@@ -138,7 +138,9 @@ def _add(draft: Draft) -> None:
         if is_filled_in(line)
     )
     if len(names) > 1:
-        draft.uncertain.append(f"that {' and '.join(names)} are one cluster (pass each separately)")
+        draft.uncertain.append(
+            f"that {' and '.join(names)} are one cluster (if not, pass each separately)"
+        )
     settings = {host: server for host, _, server in group.members if server}
     weights = {
         host: Sourced(int(option.value), draft.origin(option))

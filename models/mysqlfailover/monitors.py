@@ -107,7 +107,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
 
     @property
     def loops(self) -> Mapping[Process, Ticker]:
-        """Each monitor's loop. A failed query is fatal during 0.1 s of each 18 s cycle."""
+        """The main loop of each monitor, whose phase decides how it reacts to a fault."""
         return {tool.process: tool.ticker for tool in self.programs}
 
     @property

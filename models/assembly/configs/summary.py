@@ -109,7 +109,10 @@ class Summary:
                 yield f"the number of servers of {name} (the files are templates)"
         for (name, group), (other_name, other) in combinations(stores, 2):
             if group.name == other.name:
-                yield f"that {name} and {other_name} are one deployment (pass each separately)"
+                yield (
+                    f"that {name} and {other_name} are one deployment "
+                    "(if not, pass each separately)"
+                )
 
     def _find_unsimulated_programs(self, reported: str) -> Iterator[tuple[str, str]]:
         """Yield each program that has a file, or appears in a path, but is not simulated."""

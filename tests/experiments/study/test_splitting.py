@@ -1,4 +1,8 @@
-"""Splitting, validated against exact results and plain runs."""
+"""Multilevel splitting (RESTART), a rare-event estimator, against exact results and plain runs.
+
+A *root* is an ordinary run. When its number of active faults reaches a *level*, it is copied into
+*branches* of smaller weight. A root and its branches form a *tree*.
+"""
 
 from __future__ import annotations
 
