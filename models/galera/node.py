@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.stores.branches import Branches
 from sengu.models.base.stores.consensus_data import ConsensusData
+from sengu.models.base.stores.replicated_data import ReplicatedData
 from sengu.models.galera.member import Member, View
 from sengu.models.galera.spec import GaleraSpec
 from sengu.sim.distributions import Distribution, Uniform
@@ -112,6 +113,12 @@ class GaleraNode(ConsensusData):
         return "synced" if self.member.is_operational else "waits"
 
     # Membership --------------------------------------------------------------------------------
+
+    def receive(self, source: ReplicatedData | None) -> None:
+        """Follow ``source``. Without one, further writes diverge from those of other components."""
+        super().receive(source)
+        if source is None:
+            self.head = self.branches.fork(self.head)
 
     def _handle_view(self, view: View) -> None:
         """Handle a new view: continue, refuse all queries, or request a state transfer."""

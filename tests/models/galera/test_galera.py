@@ -101,6 +101,24 @@ def test_ignore_sb_causes_a_split_brain() -> None:
     assert trial.class_seconds()["split-brain"] > 50
 
 
+def test_a_split_brain_loses_all_writes_of_one_side() -> None:
+    """Two sides that write equally fast would appear to lose almost nothing."""
+    design = {
+        "hosts": {"a": "east", "b": "west"},
+        "galera": {"db": {"members": ["a", "b"], "pc-ignore-sb": "yes"}},
+        "applications": {
+            "app": {
+                "instances": ["a", "b"],
+                "stores": {"db": {"resolver": "hosts", "write-rate": "30/s"}},
+            }
+        },
+    }
+    spec = sengu.design(design).spec
+    script = parse_script(spec, ("cut east-west at 5s for 600s",))
+    trial = run_trial(TrialConfig(spec, script, from_seconds(900)))
+    assert trial.writes_lost == pytest.approx(30 * 600, rel=0.05)
+
+
 def test_cluster_recovers_automatically_after_all_nodes_crash() -> None:
     """A power loss would always need an operator, or never."""
     crash = "restart mysql@{} at 5s after 5s"
