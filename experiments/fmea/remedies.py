@@ -158,7 +158,7 @@ def find_remedy(
     """Return the best change that helps: without a serious cost, and complete, if possible.
 
     Two changes are combined if no single one helps, or if the best one opens a split brain. A
-    brief harm that loses few writes is not worth a serious cost.
+    serious cost is not worth paying against a minor harm, or for an outage that still lasts.
     """
     is_minor = not finding.is_lasting and finding.outcome.writes_lost < MANY_WRITES
     demerits: dict[Remedy, tuple[bool, bool, bool, int]] = {}
@@ -168,7 +168,8 @@ def find_remedy(
             remedy, after = _evaluate(finding, change, evaluator)
             serious = sum(regression.is_serious for regression in remedy.regressions)
             serious += is_serious(finding.outcome.balanced, after)
-            if is_minor and serious:
+            is_partial = finding.harm == "outage" and not fault_row(after).worst.is_brief
+            if serious and (is_minor or is_partial):
                 continue
             demerits[remedy] = (
                 bool(serious),
@@ -346,4 +347,7 @@ def _describe_result(finding: Finding, after: FaultOutcome) -> str:
         data += describe_effect(after, "lost writes")
     else:
         data = "there is one master only" if finding.harm == "split brain" else "no write is lost"
-    return f"{data}, {'and' if row.worst.is_brief else 'but'} {outage}"
+    if row.worst.is_brief:
+        return f"{data}, and {outage}"
+    is_worse = worsened_harm(finding.outcome, after) == "outage"
+    return f"{data}, but {outage}" if is_worse else f"{data}; as before, {outage}"

@@ -88,7 +88,9 @@ def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedC
     for place, group in groups.items():
         count_by_site = Counter(design.hosts[program.host].site for program in group)
         site, most = count_by_site.most_common(1)[0]
-        if 2 * (len(group) - most) > len(group) or len(group) < 3:
+        # After a move, one of two equal sites would still have half of the votes.
+        is_tied = len(count_by_site) == 2 and 2 * most == len(group)
+        if 2 * (len(group) - most) > len(group) or len(group) < 3 or is_tied:
             continue
         crowded = [program for program in group if design.hosts[program.host].site == site]
         free = [name for name in design.sites if name not in count_by_site] or [

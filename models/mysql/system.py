@@ -73,6 +73,8 @@ def propose_semi_sync(design: DesignSpec, system: System) -> Iterator[ProposedCh
         text = f"Turn on semi-synchronous replication in MySQL {name}"
         # "Semisynchronous Replication Installation": MySQL does not start with the options alone.
         note = "each my.cnf must also load the semi-sync plugins with plugin_load_add"
+        if group.rpl_semi_sync_master_timeout != "infinite":
+            note += "; without replicas, a master accepts writes again after the semi-sync timeout"
         yield ProposedChange(text, settings, "writes_lost", (), slower_ns, note=note)
 
 

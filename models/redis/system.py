@@ -33,6 +33,17 @@ def propose_append_only(design: DesignSpec, system: System) -> Iterator[Proposed
             yield ProposedChange(text, (path,), "writes_lost", note=note)
 
 
+def propose_shard_spread(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose another site for a replica, if all servers of a cluster's shard are at one site."""
+    for cluster in design.redis_cluster.values():
+        for shard in cluster.shards:
+            site, *other_sites = {design.hosts[host].site for host in shard}
+            if len(shard) > 1 and not other_sites:
+                for other in [name for name in design.sites if name != site][:1]:
+                    setting = f"hosts.{shard[-1]}.site={other}"
+                    yield ProposedChange(f"Put {shard[-1]} at {other}", (setting,), struck=(site,))
+
+
 REDIS: Final = System(
     singular="Redis",
     plural="Redis",
@@ -76,5 +87,6 @@ REDIS: Final = System(
         propose_min_replicas,
         propose_append_only,
         propose_supervisor,
+        propose_shard_spread,
     ),
 )

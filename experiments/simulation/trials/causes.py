@@ -202,6 +202,8 @@ class CauseRecorder:
         masters, proxy = self._world.stores[pool.store].accepting, pool.resolution.proxy
         if not masters:
             return ""
+        if pool.spec.keeps_slots:
+            return "clients never refresh the slot map, and do not follow the failover"
         if proxy is None:
             is_fixed = pool.spec.resolver == "fixed" and not pool.spec.haproxy
             is_stale = is_fixed and not {*masters} & {*pool.resolution.servers}
@@ -211,9 +213,11 @@ class CauseRecorder:
             return f"{client} cannot reach {_process_name(proxy)}"
         if not any(route(proxy.host.name, _host(master)).open for master in masters):
             return self._describe_partition(client, pool)
-        for process in (server.process for server in pool.resolution.servers):
-            if process.alive and not process.running:
-                return f"{_process_name(proxy)} still routes to the hung {_process_name(process)}"
+        for server in pool.resolution.servers:
+            if server.process.alive and (not server.process.running or server.refuses_logins):
+                state = "refuses logins" if server.process.running else "hangs"
+                backend = _process_name(server.process)
+                return f"{_process_name(proxy)} still routes to {backend}, which {state}"
         return ""
 
     def _describe_stalled_master(self, manager: Manager) -> str:
@@ -419,7 +423,11 @@ def _describe_obstacle(manager: Manager, stage: Stage, stalled: str) -> str:
     hosts = (server.process.host for server in store.servers.values())
     if manager.needs_bootstrap and all(host.running for host in hosts):
         return f"{manager.title} does not form again by itself: an operator must bootstrap it"
-    return "" if stalled else f"no replica of {store.name} can be promoted"
+    if stalled:
+        return ""
+    if not any(server.process.host.running for server in store.servers.values()):
+        return f"all hosts of {store.name} are down"
+    return f"no replica of {store.name} can be promoted"
 
 
 def _process_name(process: Process) -> str:

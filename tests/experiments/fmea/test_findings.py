@@ -80,6 +80,11 @@ group-replication: {db: {members: [a, b, c, d], super-read-only: yes}}
 mysql-router: {db: [app1, app2]}
 applications: {web: {instances: [app1, app2], stores: [db]}}
 """)
+SHARD_AT_ONE_SITE = parse_design("""
+hosts: {a: east, b: west, c: north, d: west, e: east, f: north, app: east}
+redis-cluster: {db: {shards: [[a, d], [b, e], [c, f]]}}
+applications: {web: {instances: [app], stores: [db]}}
+""")
 
 
 def survey(design, *faults):
@@ -113,6 +118,7 @@ def ranked(design, outcomes, profile="two-regions"):
         (VOLATILE, "kill redis@a", "its replicas copy the empty data set"),
         (PROXY_PAIR, "hang haproxy@lb1", "(keepalived only asks whether the process exists)"),
         (PROXY_IN_MINORITY, "cut east-west", "haproxy on lb cannot reach the master on db1"),
+        (SHARD_AT_ONE_SITE, "down north", "all hosts of db-3 are down"),
         (ORCHESTRATED, "hang a", "to detect the failure (slave-net-timeout"),
         ("patroni-haproxy", "logins postgresql@a", "Patroni considers the master healthy"),
     ],
@@ -239,6 +245,7 @@ applications: {web: {instances: [app1], stores: [db]}}
         (PROXY_PAIR, "hang haproxy@lb1", "track_script check that front answers"),
         (Design.of(TWO_SENTINELS, ["sentinel.shop.quorum=1"]), "down a", "and set quorum to 2"),
         (PROXY_PAIR, "down app", "Add an instance of shop on a new host at the same site"),
+        (SHARD_AT_ONE_SITE, "down north", "Put f at east"),
         (UNANIMOUS, "down a", "of shop to 2, and set min-replicas-to-write"),
         (PROXY_WITH_MAJORITY, "down main", "Put w at a third site, and run HAProxy on each host"),
     ],
