@@ -37,17 +37,17 @@ class Arrivals:
         self._past_exposure_ns = 0
         self._since_ns: int | None = None
 
-    def wait(self, now_ns: int) -> None:
+    def start_exposure(self, now_ns: int) -> None:
         """Start accumulating exposure."""
         self._since_ns = now_ns
 
-    def arrive(self, now_ns: int) -> None:
+    def record_arrival(self, now_ns: int) -> None:
         """Count a fault and stop accumulating exposure."""
         self._past_exposure_ns = self._exposure_ns(now_ns)
         self._since_ns = None
         self._count += 1
 
-    def excess(self, now_ns: int) -> float:
+    def excess_count(self, now_ns: int) -> float:
         """Return the number of faults so far minus the expected number."""
         return self._count - self._exposure_ns(now_ns) / self._mean_ns
 
@@ -108,5 +108,5 @@ class Controls:
         """Return all control variates by name. Sources with the same name are summed."""
         totals = self.duration_values()
         for counter in self._arrivals:
-            totals[counter.name] = totals.get(counter.name, 0.0) + counter.excess(now_ns)
+            totals[counter.name] = totals.get(counter.name, 0.0) + counter.excess_count(now_ns)
         return {name: totals[name] for name in sorted(totals)}

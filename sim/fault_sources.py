@@ -113,7 +113,7 @@ class _Lifecycle:
         on_end()
 
     @property
-    def length(self) -> tuple[Distribution, Stream] | None:
+    def duration_source(self) -> tuple[Distribution, Stream] | None:
         """The distribution and stream of the fault's duration or repair time, if it has one."""
         if self.crew is not None:
             return self.crew.repair_time_source(self._job_name)
@@ -129,7 +129,7 @@ class _Lifecycle:
         """Draw the duration of the fault in ns, or return None if a crew ends it."""
         if self.crew is not None:
             return None
-        length = self.length
+        length = self.duration_source
         if length is None:
             return 0
         distribution, stream = length
@@ -230,17 +230,17 @@ class FaultSource:
         return self._lifecycles[0].cause
 
     @property
-    def length(self) -> tuple[Distribution, Stream] | None:
+    def duration_source(self) -> tuple[Distribution, Stream] | None:
         """The distribution and stream of the first member's fault duration or repair time.
 
         None for an instantaneous fault, such as a kill.
         """
-        return self._lifecycles[0].length
+        return self._lifecycles[0].duration_source
 
     @property
-    def drawn_length(self) -> tuple[Distribution, Stream] | None:
+    def random_duration_source(self) -> tuple[Distribution, Stream] | None:
         """Like ``length``, but None if the duration is deterministic."""
-        length = self.length
+        length = self.duration_source
         return None if length is None or isinstance(length[0], Fixed | Replay) else length
 
     @property
@@ -264,7 +264,7 @@ class FaultSource:
 
     def _schedule_next(self, life_ns: Callable[[Stream], int]) -> None:
         if self._arrivals is not None:
-            self._arrivals.wait(self.kernel.now)
+            self._arrivals.start_exposure(self.kernel.now)
         self._life_ns, self._since_ns = life_ns, self.kernel.now
         self._schedule_after(life_ns(self.kernel.stream(self.path, "every")))
 
@@ -286,7 +286,7 @@ class FaultSource:
 
     def _on_due(self) -> None:
         if self._arrivals is not None:
-            self._arrivals.arrive(self.kernel.now)
+            self._arrivals.record_arrival(self.kernel.now)
         self.trigger()
 
     def _on_recovered(self) -> None:

@@ -157,7 +157,7 @@ class FaultBoard(Entity):
             self._notify(fault, began=False)
         effect.end()
 
-    def script(self, scripted: ScriptedFault, effect: Effect) -> None:
+    def schedule_scripted(self, scripted: ScriptedFault, effect: Effect) -> None:
         """Schedule a scripted fault. Raises ValueError if its start is in the past."""
         if scripted.at_ns < self.kernel.now:
             raise ValueError(

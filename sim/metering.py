@@ -37,7 +37,7 @@ class StateMeter(Generic[Label]):
         """Call ``listener(value, start_ns, end_ns)`` for each completed interval."""
         self._listeners.append(listener)
 
-    def keep(self) -> list[tuple[Label, int, int]]:
+    def record_intervals(self) -> list[tuple[Label, int, int]]:
         """Return a list to which each interval is appended as (value, start_ns, end_ns)."""
         intervals: list[tuple[Label, int, int]] = []
         self.listen(lambda value, start_ns, end_ns: intervals.append((value, start_ns, end_ns)))

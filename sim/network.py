@@ -97,7 +97,7 @@ class Route(Entity):
         return self.open and self.tcp_resumed
 
     @computed
-    def answers(self) -> bool:
+    def is_responsive(self) -> bool:
         """Whether a request is answered promptly, without a stall caused by packet loss."""
         return self.tcp and not self.connection.stalled
 
@@ -212,7 +212,9 @@ class Network:
         self.route(source, target)
         return self.path(source, target)
 
-    def around(self, host: str, *, inward: bool = True, outward: bool = True) -> Iterable[Path]:
+    def host_fault_paths(
+        self, host: str, *, inward: bool = True, outward: bool = True
+    ) -> Iterable[Path]:
         """Yield the paths to and from a host for a fault to act on, excluding loopback."""
         for other in self.find_peers(host):
             if other != host:

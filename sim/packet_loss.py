@@ -158,7 +158,7 @@ class LossyConnection(Entity):
         p_loss = self.loss.p
         return self.exchanges_per_s * p_silence(p_loss, adapted_rto_s(p_loss), self.shortest_s)
 
-    def length_s(self) -> float:
+    def draw_stall_length_s(self) -> float:
         """Draw the length of a stall that begins now, in seconds."""
         wait_s = adapted_rto_s(self.loss.p)
         return silence_s(self.loss.p, wait_s, self.shortest_s, self.uniform())
@@ -178,7 +178,7 @@ class LossyConnection(Entity):
 
     def _stall(self) -> None:
         self.stalled = True
-        self.timer.set(self.kernel.now + from_seconds(self.length_s()), self._resume)
+        self.timer.set(self.kernel.now + from_seconds(self.draw_stall_length_s()), self._resume)
 
     def _resume(self) -> None:
         self.stalled = False

@@ -178,7 +178,7 @@ class Stream:
         self._drawn = 0
         self._block = []
 
-    def ordinal(self) -> int:
+    def next_ordinal(self) -> int:
         """Return 0, 1, 2, ... on successive calls: the position in a replayed trace."""
         ordinal = self._ordinal
         self._ordinal += 1

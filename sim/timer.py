@@ -25,7 +25,7 @@ class Timer:
         self._next: ScheduledCall | None = None
 
     @property
-    def pending(self) -> bool:
+    def is_pending(self) -> bool:
         """Whether a call is pending."""
         return self._next is not None and self._next.call is not None
 

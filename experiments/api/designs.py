@@ -187,7 +187,7 @@ class Design(Loaded[DesignSpec]):
     @property
     def read_as(self) -> str:
         """The "Read as" line of a drafted design, else empty. See ``spec.provenance``."""
-        return self.spec.provenance.read_as if self.spec.provenance else ""
+        return self.spec.provenance.summary_line if self.spec.provenance else ""
 
     @classmethod
     def _draft(cls, source: str | Path) -> Self:
@@ -227,7 +227,7 @@ class Design(Loaded[DesignSpec]):
         """Yield a note on the assumed defaults, and one for each value that is not simulated."""
         if assumed := format_assumptions(self.assumptions):
             yield f"note: defaults assumed for {self.name}: {assumed}"
-        yield from (f"note: {text}" for text in dict.fromkeys(self.spec.stated))
+        yield from (f"note: {text}" for text in dict.fromkeys(self.spec.fixed_failover_notes))
 
     def _repr_html_(self) -> str:
         """Render the topology diagram of the review page."""
@@ -255,9 +255,17 @@ class Profile(Loaded[ProfileSpec]):
         rows: list[tuple[str, ...]] = []
         for cause, fault in self.spec.faults.items():
             targets = fault.on if isinstance(fault.on, str) else ", ".join(fault.on)
-            rows.append((cause, fault.in_words, targets, fault.begins, fault.ends or "at once"))
+            rows.append(
+                (
+                    cause,
+                    fault.summary,
+                    targets,
+                    fault.frequency_text,
+                    fault.duration_text or "at once",
+                )
+            )
         for cause, planned in self.spec.planned.items():
-            rows.append((cause, "planned work", planned.in_words, "-", "-"))
+            rows.append((cause, "planned work", planned.summary, "-", "-"))
         people = self.spec.people
         note = "nobody on call" if people is None else f"a crew of {people.crew}"
         headers = ("cause", "fault", "targets", "frequency", "duration")

@@ -19,7 +19,9 @@ def describe_missing_operators(study: Study, result: StudyResult) -> Iterator[st
     if not unattended:
         return
     failovers = ["failovers_true", "failovers_false"]
-    runs = result.only("runs", ("profile", "status", "good_s", "horizon_s", *failovers)).runs
+    runs = result.load_columns(
+        "runs", ("profile", "status", "good_s", "horizon_s", *failovers)
+    ).runs
     for name in sorted(unattended):
         profile_runs = runs[(runs["profile"] == name) & (runs["status"] == "ok")]
         share = (

@@ -248,7 +248,7 @@ def _build_point(
                 place = restore_profile_prefix(profile.error_at(("faults", cause, "on"), message))
                 raise FaultRefused(place.file, place.line, place.column, place.message) from None
         raise ArgumentError("", f"{design.name} under {profile.name}: {error}") from None
-    for text in design.spec.stated:
+    for text in design.spec.fixed_failover_notes:
         note(text)
     operator, on_call = design.spec.operator, profile.spec.people
     if operator is not None and operator.promote_by_hand and on_call is None:

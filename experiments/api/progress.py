@@ -47,25 +47,25 @@ class Progress:
         self.done += runs
         self._update(completed=self.done)
 
-    def left(self, seconds: float) -> None:
+    def set_time_left(self, seconds: float) -> None:
         """Report the study's estimate of the remaining time."""
         if time.monotonic() - self._started_s >= _WARM_UP_S:
             self._update(left=f"about {format_seconds(seconds)} left", left_s=seconds)
 
     def make_counter(self, total: int) -> Callable[[int], None]:
         """Return a callback that counts finished runs and estimates the time remaining."""
-        self.expected(total)
+        self.set_total(total)
         pace, before = Pace(), self.done
 
         def finished(runs: int) -> None:
             self.finished(runs)
             left_s = pace.estimate_seconds(self.done - before, max(0, total - self.done))
             if left_s is not None:
-                self.left(left_s)
+                self.set_time_left(left_s)
 
         return finished
 
-    def expected(self, runs: int) -> None:
+    def set_total(self, runs: int) -> None:
         """Update the total number of runs."""
         self._update(total=runs)
 
@@ -75,7 +75,9 @@ class Progress:
 
     def attach_to(self, execution: Execution) -> Execution:
         """Return the execution with its callbacks set to report here."""
-        return replace(execution, finished=self.finished, left=self.left, expected=self.expected)
+        return replace(
+            execution, finished=self.finished, left=self.set_time_left, expected=self.set_total
+        )
 
 
 Part: TypeAlias = "Table | str"

@@ -21,7 +21,7 @@ def report_provenance(provenance: ProvenanceSpec | None) -> None:
         return
     if (collected := _COLLECTED.get()) is not None and provenance not in collected:
         collected.append(provenance)
-    print_status_once(provenance.read_as)
+    print_status_once(provenance.summary_line)
     for line in provenance.not_simulated:
         print_status_once(f"not simulated: {line}")
 
@@ -42,6 +42,6 @@ def add_provenance(document: object, collected: Sequence[ProvenanceSpec]) -> obj
     if collected and isinstance(document, dict):
         return document | {"provenance": [provenance.as_json() for provenance in collected]}
     if collected and isinstance(document, list):
-        read_as = " ".join(provenance.read_as for provenance in collected)
+        read_as = " ".join(provenance.summary_line for provenance in collected)
         return [row | {"read_as": read_as} if isinstance(row, dict) else row for row in document]
     return document

@@ -21,7 +21,7 @@ from sengu.experiments.api.argument_types import (
     Role,
     analyse_annotation,
 )
-from sengu.experiments.spec.phrases import capital
+from sengu.experiments.spec.phrases import capitalise_first
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -182,7 +182,7 @@ class Question(NamedTuple):
             name,
             flag,
             metavar,
-            capital(" ".join(help_text.replace("``", "").split())),
+            capitalise_first(" ".join(help_text.replace("``", "").split())),
             None if is_first and self.files_optional else parameter.default,
             analyse_annotation(parameter.annotation, self.function),
             is_variadic=parameter.kind is parameter.VAR_POSITIONAL,

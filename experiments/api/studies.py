@@ -193,16 +193,16 @@ def _derive_goal_status(stopping: Stopping) -> ExitStatus:
     look, goal = stopping.looks[-1], stopping.precision
     within = f"within --max-{stopping.limit}"
     if isinstance(goal, Decision):
-        if stopping.reached:
+        if stopping.is_goal_reached:
             return ExitStatus()
-        needed = look.needed(goal)
+        needed = look.required_sample_size(goal)
         advice = "too few events to estimate how many are needed"
         if needed is not None:
             longer = f"--max-years {needed}" if stopping.limit == "years" else "a longer --max-time"
             advice = f"about {needed:,} are needed: try {longer}, or a larger --worth"
         return ExitStatus(1, (f"not decided {within}, after {look.years:,} years; {advice}",))
     target_percent = 100 * goal.error_share
-    if stopping.reached:
+    if stopping.is_goal_reached:
         incidents = f" and {look.incidents:,} single incidents" if look.incidents else ""
         return ExitStatus(
             0, (f"{target_percent:g} % reached after {look.years:,} years{incidents}",)

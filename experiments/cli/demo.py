@@ -140,10 +140,10 @@ def _summarise_first_years(result: StudyResult) -> str:
 def draw_conclusions(runs: pd.DataFrame, summaries: Sequence[DesignSummary] = ()) -> list[str]:
     """Return a sentence for each metric in ``COMPARED`` that says which design is better."""
     from sengu.experiments.results.metrics import parse_metric
-    from sengu.experiments.study.analysis.paired_comparison import ranking_by
+    from sengu.experiments.study.analysis.paired_comparison import rank_by_metric
     from sengu.experiments.study.analysis.verdict import verdicts
 
-    rankings = (ranking_by(runs, summaries, parse_metric(word)) for word in COMPARED)
+    rankings = (rank_by_metric(runs, summaries, parse_metric(word)) for word in COMPARED)
     return [
         f"{verdict.text()}." for ranking in rankings if ranking for verdict in verdicts(ranking)
     ]

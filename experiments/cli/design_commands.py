@@ -143,7 +143,7 @@ def _format_profile(name: str, profile: ProfileSpec, design: DesignSpec) -> Iter
         yield from (f"# {line}".rstrip() for line in _format_fault(cause, fault, design))
     for cause, planned in profile.planned.items():
         yield "#"
-        yield f"# {cause}: planned work {planned.in_words}"
+        yield f"# {cause}: planned work {planned.summary}"
         yield f"#   source: {planned.source}"
     if profile.people is not None:
         yield from (f"# {line}".rstrip() for line in _format_operators(profile.people))
@@ -153,12 +153,12 @@ def _format_fault(cause: str, fault: FaultSpec, design: DesignSpec) -> Iterator[
     from sengu.experiments.simulation.world.faults import resolve_targets
 
     yield ""
-    yield f"{cause}: {fault.in_words}"
+    yield f"{cause}: {fault.summary}"
     targets = resolve_targets(fault, design)
     together = ", all at once" if fault.together and len(targets) > 1 else ""
     affected = f"{', '.join(targets)}{together}" if targets else "nothing in this design"
     yield f"  affects {affected}"
-    yield f"  {', '.join(filter(None, (fault.begins, fault.ends)))}"
+    yield f"  {', '.join(filter(None, (fault.frequency_text, fault.duration_text)))}"
     yield f"  source: {fault.source}"
 
 

@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.labels import (
     PADDING_EMS,
+    add_legend_below,
     apply_layout,
     ensure_height,
     fit_xlim_to_labels,
-    legend_below,
     wrap_name,
 )
 from sengu.experiments.figures.size import em, is_print
@@ -55,7 +55,7 @@ def set_up_bar_axes(ax: Axes, rows: Rows, designs: Sequence[str], x_label: str) 
                   edgecolor="white", label=design)
             for number, design in enumerate(designs)
         ]  # fmt: skip
-        legend_below(ax, handles)
+        add_legend_below(ax, handles)
 
 
 def draw_bars(ax: Axes, rows: Rows, *, grow: bool) -> None:

@@ -8,9 +8,9 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.experiments.figures.labels import (
+    add_legend_below,
     describe_runs,
     ensure_height,
-    legend_below,
     point_names,
     set_heading,
     set_log_ticks,
@@ -18,7 +18,7 @@ from sengu.experiments.figures.labels import (
 from sengu.experiments.figures.palette import MUTED
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em, is_narrow
-from sengu.experiments.figures.style import house_style, series_style
+from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.results.formatting import format_minutes, format_percent
 from sengu.experiments.results.statistics.quantiles import quantile
 from sengu.sim.clock import YEAR_S
@@ -77,7 +77,7 @@ def plot_downtime_distribution(
     if finished.empty:
         raise NotDrawable("no finished run to draw")
     downtime = read_downtime_sample(finished)
-    with house_style(em(ax)):
+    with figure_style(em(ax)):
         left, right = _limits(downtime.minutes)
         for number, (name, minutes) in enumerate(downtime.minutes.items()):
             _draw_series(ax, name, minutes, number, left, downtime.period)
@@ -154,7 +154,7 @@ def _format_axes(ax: Axes, downtime: DowntimeSample, left: float, right: float) 
     ax.set_ylabel(f"share of {downtime.period}s with more downtime")
     ax.grid(True, which="major")
     _draw_guides(ax, downtime.length_min, largest_n)
-    legend_below(ax, ax.get_legend_handles_labels()[0], columns=2)
+    add_legend_below(ax, ax.get_legend_handles_labels()[0], columns=2)
 
 
 def _draw_guides(ax: Axes, length_min: float, largest_n: int) -> None:

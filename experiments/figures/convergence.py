@@ -23,7 +23,7 @@ from sengu.experiments.figures.labels import (
 )
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import SMALL, em, figure_dpi
-from sengu.experiments.figures.style import house_style, series_style
+from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.results.formatting import Formatter, short_number
 from sengu.experiments.results.metrics import HARM
 from sengu.experiments.results.statistics.interval import Interval
@@ -143,7 +143,7 @@ def plot_convergence(
     points = zip(steps["design"], steps["profile"], strict=True)
     table = steps.assign(name=point_names(steps), needed=[needed.get(point, 0) for point in points])
     metric = str(steps["metric"].iloc[0])
-    with house_style(em(ax)):
+    with figure_style(em(ax)):
         ax.set_xscale("log")
         groups = table.groupby("name", sort=False)
         band = groups.ngroups <= MAX_BANDS

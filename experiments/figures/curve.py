@@ -6,17 +6,17 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.figures.labels import (
+    add_legend_below,
     describe_summaries,
     finish_axis_labels,
     format_tick,
-    legend_below,
     mark_clipped,
     set_footnote,
     set_heading,
 )
 from sengu.experiments.figures.picture import NotDrawable, add_panel_below
 from sengu.experiments.figures.size import em
-from sengu.experiments.figures.style import harm_colour, house_style, series_style
+from sengu.experiments.figures.style import figure_style, harm_colour, series_style
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.analysis.sweep import (
     group_into_lines,
@@ -79,7 +79,7 @@ def plot_curve(
     for metric in metrics:
         if not any(display_value(point, metric) for point in summaries):
             raise NotDrawable(f"no point of the sweep has a value for {metric.word}")
-    with house_style(em(ax)):
+    with figure_style(em(ax)):
         panels = [ax, add_panel_below(ax)] if len(metrics) > 1 else [ax]
         texts = [*dict.fromkeys(swept_values(point.design)[along] for point in summaries)]
         positions, is_numeric = _set_x_axis(panels, texts, x_label or along)
@@ -101,7 +101,7 @@ def plot_curve(
             values += panel_values
         finish_axis_labels(panels[-1])
         if len(handles) > 1:
-            legend_below(panels[-1], handles)
+            add_legend_below(panels[-1], handles)
         set_heading(ax, title, describe_summaries(summaries, seed))
         set_footnote(panels[-1], _footnote(values, panels))
     return ax

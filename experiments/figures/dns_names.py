@@ -15,7 +15,7 @@ from sengu.experiments.figures.labels import (
 from sengu.experiments.figures.metrics_table import collect_intervals
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
-from sengu.experiments.figures.style import house_style, state_style
+from sengu.experiments.figures.style import figure_style, state_style
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.spec.phrases import join_words
 
@@ -60,7 +60,7 @@ def plot_name_states(
         f"{'roughly ' * (not mean.has_mean)}{format_seconds(mean.estimate)} a year with {name}"
         for mean, name in (ranked[0], *ranked[1:][-1:])
     ]
-    with house_style(em(ax)):
+    with figure_style(em(ax)):
         set_up_bar_axes(ax, rows, names, "time in this state, min/year")
         title = f"DNS has {_STATES[worst]} for {join_words(extremes)}"
         set_heading(ax, title, describe_summaries(summaries, seed))

@@ -17,7 +17,7 @@ from sengu.experiments.figures.metrics_table import collect_intervals
 from sengu.experiments.figures.palette import PALE, WHITE, text_colour
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
-from sengu.experiments.figures.style import harm_colour, house_style
+from sengu.experiments.figures.style import figure_style, harm_colour
 from sengu.experiments.results.wording import choose_formatter
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.sweep import swept_values
@@ -65,7 +65,7 @@ def plot_heat(
         NotDrawable: if the points do not vary two parameters, or lack the metric.
     """
     grid = _build_grid(summaries, metric)
-    with house_style(em(ax)):
+    with figure_style(em(ax)):
         _draw_cells(ax, grid, metric)
         ax.set_xticks(range(len(grid.columns)), grid.columns)
         ax.set_yticks(range(len(grid.rows)), grid.rows)

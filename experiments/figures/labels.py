@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from unicodedata import east_asian_width
 
 from sengu.experiments.figures.size import SMALL, cell_bbox, em, figure_dpi, is_narrow, is_slide
-from sengu.experiments.figures.style import FONT, house_style
+from sengu.experiments.figures.style import FONT, figure_style
 from sengu.experiments.results.formatting import format_range, format_seconds, short_number
 from sengu.experiments.results.number_table import ROUGH_NOTE
 from sengu.experiments.results.wrapping import wrap
@@ -87,7 +87,7 @@ def relabel(panels: Sequence[Axes], title: str, x_label: str, y_labels: Sequence
     from matplotlib.text import Text
 
     top = panels[0]
-    with house_style(em(top)):
+    with figure_style(em(top)):
         for heading in top.findobj(Text) if title else ():
             if heading.get_gid() == "title":
                 letters = count_fitting_characters(title, _text_column(top)[1], top, LARGE, "bold")
@@ -171,7 +171,7 @@ def set_footnote(ax: Axes, note: str) -> None:
                     gid="notes")  # fmt: skip
 
 
-def legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> None:
+def add_legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> None:
     """Add a legend below the axes, with as many columns as fit."""
     from matplotlib.patches import Patch
     from matplotlib.transforms import ScaledTranslation
@@ -371,7 +371,7 @@ def _width_ems(text: str, weight: str) -> float:
 
     if not text.strip():
         return 0.0
-    with house_style():
+    with figure_style():
         path = TextPath((0, 0), text, size=100, prop=FontProperties(family=FONT, weight=weight))
     # The control points bound each glyph, and are ten times faster than the exact extents.
     across = np.asarray(path.vertices)[np.asarray(path.codes) != path.CLOSEPOLY, 0]

@@ -11,7 +11,7 @@ from sengu.experiments.figures.bars import choose_hatch
 from sengu.experiments.figures.labels import describe_sample, set_footnote, set_heading
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
-from sengu.experiments.figures.style import house_style, series_style
+from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.results.formatting import format_seconds, short_number
 
 if TYPE_CHECKING:
@@ -41,7 +41,7 @@ def plot_loads(
     if loads.empty:
         raise NotDrawable("no application is called by another, so there is no load to plot")
     table = aggregate_loads(loads)
-    with house_style(em(ax)):
+    with figure_style(em(ax)):
         rows, labels = _row_positions(table), list(table["backend"])
         ax.set_ylim(max(rows) + 0.7, -1.0)
         ax.set_xlim(0, 101)

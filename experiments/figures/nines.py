@@ -15,7 +15,7 @@ from sengu.experiments.figures.labels import (
 )
 from sengu.experiments.figures.metrics_table import collect_intervals
 from sengu.experiments.figures.size import em
-from sengu.experiments.figures.style import house_style
+from sengu.experiments.figures.style import figure_style
 from sengu.experiments.figures.text_table import Column, draw_table
 from sengu.experiments.results.formatting import format_minutes, format_range
 from sengu.experiments.results.metrics import DOWNTIME
@@ -70,7 +70,7 @@ def plot_nines(
         names, headings = headings, [wrap_name(name, ax) for name in names]
         cells = [[*column] for column in zip(*cells, strict=True)]
     columns = [Column(*column) for column in zip(headings, cells, strict=True)]
-    with house_style(em(ax)):
+    with figure_style(em(ax)):
         ax.set_axis_off()
         set_heading(ax, title or _describe_downtime(summaries), describe_summaries(summaries, seed))
         all_values = [value for column in values.values() for value in column]

@@ -8,9 +8,9 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.experiments.figures.labels import (
+    add_legend_below,
     describe_sample,
     infer_period_name,
-    legend_below,
     log_tick_values,
     set_footnote,
     set_heading,
@@ -18,7 +18,7 @@ from sengu.experiments.figures.labels import (
 from sengu.experiments.figures.palette import INK, MUTED
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
-from sengu.experiments.figures.style import house_style, series_style
+from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.results.metrics import Metric
 from sengu.experiments.results.statistics.differences import subtract_paired
 from sengu.experiments.study.analysis.paired_comparison import paired_years
@@ -63,7 +63,7 @@ def plot_paired(
         (second, f"{second} has more", excess < 0, series_style(designs.index(second))[0], "v"),
         ("equal", "equal", excess == 0, MUTED, "o"),
     ]
-    with house_style(em(ax)):
+    with figure_style(em(ax)):
         for name, label, selected, colour, marker in groups:
             if count := np.count_nonzero(selected):
                 ax.plot(xs[selected], ys[selected], marker, color=colour, alpha=0.7, gid=name,
@@ -72,7 +72,7 @@ def plot_paired(
         _set_axes(ax, np.concatenate([xs, ys]), metric)
         ax.set_xlabel(f"{metric.name} in a {period}, {second}")
         ax.set_ylabel(f"{metric.name} in a {period},\n{first}")
-        legend_below(ax, ax.get_legend_handles_labels()[0], columns=3)
+        add_legend_below(ax, ax.get_legend_handles_labels()[0], columns=3)
         set_heading(
             ax, verdict.text(), describe_sample([xs.size], period, list(runs["profile"]), seed)
         )

@@ -6,9 +6,9 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.labels import (
+    add_legend_below,
     apply_layout,
     describe_summaries,
-    legend_below,
     log_tick_values,
     mark_clipped,
     set_footnote,
@@ -20,7 +20,7 @@ from sengu.experiments.figures.metrics_table import collect_intervals
 from sengu.experiments.figures.palette import MUTED, WHITE
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em, is_narrow
-from sengu.experiments.figures.style import house_style, series_style
+from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, Metric
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.pareto import TRADED
@@ -84,7 +84,7 @@ def plot_pareto(
         NotDrawable: if a design is missing from ``hosts``.
     """
     designs = build_design_points(summaries, hosts, dominated)
-    with house_style(em(ax)):
+    with figure_style(em(ax)):
         ax.set_xscale("log")
         ax.set_yscale("log")
         limits = [_limits([getattr(design, axis) for design in designs]) for axis in AXES]
@@ -106,7 +106,7 @@ def plot_pareto(
         set_heading(ax, title or _default_title(designs), describe_summaries(summaries, seed))
         set_footnote(ax, _footnote(designs, ax))
         if is_narrow(ax):
-            legend_below(ax, ax.get_legend_handles_labels()[0])
+            add_legend_below(ax, ax.get_legend_handles_labels()[0])
         else:
             _label_markers(ax, designs, limits)
     return ax

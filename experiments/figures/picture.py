@@ -22,7 +22,7 @@ from sengu.experiments.figures.size import (
     em,
     parse_size,
 )
-from sengu.experiments.figures.style import house_style
+from sengu.experiments.figures.style import figure_style
 from sengu.models.base.errors import SenguError
 from sengu.sim.process_lock import Exclusive
 
@@ -54,7 +54,7 @@ def new_figure(size: Size = SLIDE) -> tuple[Figure, Axes]:
 
     points = choose_font_size(size.width_inches)
     margin = MARGIN * points / 72
-    with house_style(points):
+    with figure_style(points):
         layout = ConstrainedLayoutEngine(w_pad=margin, h_pad=margin)
         figure = Figure(figsize=size, dpi=choose_dpi(size.width_inches), layout=layout)
         FigureCanvasAgg(figure)
@@ -76,7 +76,7 @@ class PlotTarget:
     ax: Axes | None = None
 
     @property
-    def grows(self) -> bool:
+    def is_resizable(self) -> bool:
         """Whether the figure may be resized; a figure supplied by the caller never is."""
         return self.ax is None
 
@@ -91,7 +91,7 @@ class PlotTarget:
         figure = self.ax.get_figure(root=True)
         if figure is not None and figure.get_layout_engine() is None:
             figure.set_layout_engine("constrained")
-        with house_style(em(self.ax)):
+        with figure_style(em(self.ax)):
             self.ax.clear()
             _set_ticks(self.ax)
             self.ax.spines[["top", "right"]].set_visible(False)
@@ -150,7 +150,7 @@ def save(fig: Figure, path: Path | str) -> Path:
 
 
 def _style_context(figure: Figure) -> AbstractContextManager[None]:
-    return house_style(choose_font_size(figure.get_figwidth()))
+    return figure_style(choose_font_size(figure.get_figwidth()))
 
 
 def make_target(ax: Axes | None, size: str | tuple[float, float]) -> PlotTarget:

@@ -21,7 +21,7 @@ FONT: Final = "DejaVu Sans"
 """This font ships with matplotlib, so figures look the same on every machine."""
 
 RC: dict[str, object] = {
-    # All other sizes are relative to "font.size", which `house_style` sets.
+    # All other sizes are relative to "font.size", which `figure_style` sets.
     "font.family": FONT,
     # Do not treat dollar signs in a name as TeX.
     "text.parse_math": False,
@@ -119,7 +119,7 @@ def state_style(kind: str, state: str) -> Style:
 
 
 @contextmanager
-def house_style(points: float = SLIDE_POINTS) -> Iterator[None]:
+def figure_style(points: float = SLIDE_POINTS) -> Iterator[None]:
     """Apply sengu's matplotlib style inside the block, and restore the caller's afterwards.
 
     ``points`` is the font size, as returned by `size.em`.

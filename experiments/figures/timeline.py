@@ -12,9 +12,9 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures import palette
 from sengu.experiments.figures.labels import (
+    add_legend_below,
     apply_layout,
     ensure_height,
-    legend_below,
     set_footnote,
     set_heading,
     space_px,
@@ -22,7 +22,7 @@ from sengu.experiments.figures.labels import (
 )
 from sengu.experiments.figures.picture import NotDrawable, Picture, PlotTarget, to_picture
 from sengu.experiments.figures.size import SMALL, em, figure_dpi, is_print
-from sengu.experiments.figures.style import house_style, state_style
+from sengu.experiments.figures.style import figure_style, state_style
 from sengu.experiments.figures.timeline_breaks import BREAK_NOTE, break_axis
 from sengu.experiments.figures.timeline_layout import (
     HARM_KINDS,
@@ -39,7 +39,7 @@ from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.simulation.timeline.timeline import Timeline, record_timeline
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import TrialConfig
-from sengu.experiments.spec.phrases import capital, join_words, pluralise
+from sengu.experiments.spec.phrases import capitalise_first, join_words, pluralise
 from sengu.sim.clock import format_duration, to_seconds
 
 if TYPE_CHECKING:
@@ -125,7 +125,7 @@ def plot_timeline(
         for name in select_lanes(intervals, marks, rows)
     ]
     names = ["users" if lane.kind == USERS_KIND else lane.name for lane in lanes]
-    with house_style(em(ax)):
+    with figure_style(em(ax)):
         ax.set_xlabel(f"time since the fault, {unit}")
         ax.set_xlim((start_s - origin_s) / unit_s, (end_s - origin_s) / unit_s)
         ax.spines["left"].set_visible(False)
@@ -303,7 +303,7 @@ def _add_legend(ax: Axes, lanes: Sequence[_Lane]) -> None:
         for meaning, fill in palette.STATE_COLOURS.items()
         if (style := by_fill.get(fill))
     ]  # fmt: skip
-    legend_below(ax, handles, columns=len(handles))
+    add_legend_below(ax, handles, columns=len(handles))
 
 
 def draw_timeline(
@@ -318,7 +318,7 @@ def draw_timeline(
     """Draw a `Timeline` on the axes of ``place``; see `plot_timeline` for the options."""
     return plot_timeline(timeline.intervals, timeline.marks, place.axes(), title=title,
                          origin_s=timeline.origin_s, subtitle=subtitle, rows=rows,
-                         grow=place.grows, shorten=shorten)  # fmt: skip
+                         grow=place.is_resizable, shorten=shorten)  # fmt: skip
 
 
 def harm_title(down_s: float, split_brain_s: float, writes_lost: float) -> str:
@@ -343,8 +343,8 @@ def draw_trial(
     """Run a trial and draw its timeline, titled with its impact and its faults."""
     trial, timeline = record_timeline(config)
     seconds, lost = trial.class_seconds(), sum(harm.lost for harm in harm_of(trial))
-    title = capital(harm_title(trial.unserved_s, seconds.get("split-brain", 0.0), lost))
-    if trial.world.service.second in ("down", "split-brain"):
+    title = capitalise_first(harm_title(trial.unserved_s, seconds.get("split-brain", 0.0), lost))
+    if trial.world.service.availability_class in ("down", "split-brain"):
         title += "; not recovered when the trial ends"
     from_fault = Timeline(timeline.intervals, timeline.marks, to_seconds(trial.fault_ns))
     subtitle = f"{design_title}: {_describe_faults(config)}"

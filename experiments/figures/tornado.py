@@ -17,9 +17,9 @@ from sengu.experiments.figures.labels import (
 from sengu.experiments.figures.palette import MUTED
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
-from sengu.experiments.figures.style import harm_colour, house_style
+from sengu.experiments.figures.style import figure_style, harm_colour
 from sengu.experiments.results.wording import choose_formatter, metric_name, metric_title
-from sengu.experiments.spec.phrases import capital
+from sengu.experiments.spec.phrases import capitalise_first
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -61,7 +61,7 @@ def plot_tornado(
     shown = table.head(MAX_BARS)
     metric = str(table["metric"].iloc[0])
     base = float(table["base"].iloc[0])
-    with house_style(em(ax)):
+    with figure_style(em(ax)):
         _set_limits(ax, shown, base)
         for row, effect in enumerate(shown.to_dict("records")):
             for end in ("low", "high"):
@@ -140,7 +140,7 @@ def tornado_title(table: pd.DataFrame, metric: str) -> str:
     }
     name = metric_name(metric)
     if not effects:
-        return f"{capital(name)} at the low and high value of each parameter"
+        return f"{capitalise_first(name)} at the low and high value of each parameter"
     # The widest bar may be noise, so name the widest significant one.
     first = next((parameter for parameter, (least, _) in effects.items() if least), "")
     others = [parameter for parameter in effects if parameter != first]

@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING, Final, Literal
 from sengu.experiments.figures.bars import Bar, Rows, choose_hatch, draw_bars, set_up_bar_axes
 from sengu.experiments.figures.labels import (
     PADDING_EMS,
+    add_legend_below,
     apply_layout,
     ensure_height,
     fit_xlim_to_labels,
-    legend_below,
     point_names,
     set_heading,
     space_px,
@@ -19,7 +19,7 @@ from sengu.experiments.figures.labels import (
 from sengu.experiments.figures.palette import DESIGNS, DOWN, INK, MUTED, text_colour
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
-from sengu.experiments.figures.style import house_style
+from sengu.experiments.figures.style import figure_style
 from sengu.experiments.results import wording
 from sengu.experiments.results.formatting import format_minutes, format_percent
 from sengu.experiments.spec.phrases import pluralise
@@ -72,7 +72,7 @@ def plot_waterfall(
     others = pluralise(parts["part"].nunique() - len(shown), f"other {by}")
     names = [*shown, *[others] * (len(shown) < parts["part"].nunique())]
     steps = {point: _waterfall_bars(rows, names, others) for point, rows in points.items()}
-    with house_style(em(ax)):
+    with figure_style(em(ax)):
         if len(points) == 1:
             (bars,) = steps.values()
             rows = {name: [bar] for name, bar in zip([*names, TOTAL], bars, strict=True)}
@@ -96,7 +96,7 @@ def _add_legend(ax: Axes, styles: _Styles) -> None:
         Patch(facecolor=colour, hatch=hatch, edgecolor="white", label=name)
         for name, (colour, hatch) in styles.items()
     ]
-    legend_below(ax, handles, columns=4)
+    add_legend_below(ax, handles, columns=4)
 
 
 def _draw_stacks(ax: Axes, steps: Rows, styles: _Styles, *, grow: bool) -> None:

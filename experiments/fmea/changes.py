@@ -106,7 +106,7 @@ class Change(NamedTuple):
         return LOST if more >= MANY_WRITES else ""
 
 
-def changes(before: SurveyedDesign, now: SurveyedDesign) -> list[Change]:
+def find_changes(before: SurveyedDesign, now: SurveyedDesign) -> list[Change]:
     """Return the faults whose outcome changed: worse, mixed, less protected, then better.
 
     Within each group, the most harmful fault comes first.

@@ -115,8 +115,12 @@ def describe_effect(outcome: FaultOutcome, harm: HarmKind) -> str:
 def describe_outage(row: FaultRow, *, masterless: bool = False) -> str:
     """Describe the impact of a fault on users as a clause."""
     if row.worst.is_brief:
-        return f"{row.who} wait {row.unserved}" if row.unserved else "users notice nothing"
-    users = "nobody can write" if masterless and not row.share else f"{row.who} are down"
+        return (
+            f"{row.affected_users} wait {row.downtime_cell}"
+            if row.downtime_cell
+            else "users notice nothing"
+        )
+    users = "nobody can write" if masterless and not row.share else f"{row.affected_users} are down"
     return f"{users} {_duration(row.worst)}" + ", at worst" * row.down.is_brief
 
 

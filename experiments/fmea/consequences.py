@@ -110,7 +110,7 @@ class Consequences:
         return max(self.serving, self.one_master, key=RETURNS.index)
 
     @property
-    def badness(self) -> tuple[float, ...]:
+    def severity(self) -> tuple[float, ...]:
         """A sort key that is greater for worse consequences.
 
         Harm that needs an operator ranks highest, then a long outage, then lost redundancy.
@@ -138,14 +138,16 @@ class ConsequenceRecorder:
     def attach(self, trial: Trial) -> None:
         """Start recording."""
         service = trial.world.service
-        self._split = _ConditionMeter(trial, "split-brain", lambda: service.second == "split-brain")
-        self._unprotected = _ConditionMeter(trial, "unprotected", lambda: not service.protected)
+        self._split = _ConditionMeter(
+            trial, "split-brain", lambda: service.availability_class == "split-brain"
+        )
+        self._unprotected = _ConditionMeter(trial, "unprotected", lambda: not service.is_protected)
         self._causes = CauseRecorder(trial)
-        self._stages = trial.recorder.stages.keep()
+        self._stages = trial.recorder.stages.record_intervals()
         self._unserved = StateMeter[_UnservedPair](
             trial.world.kernel, "faults/unserved", partial(_read_unserved, service), (None, None)
         )
-        self._unserved_history = self._unserved.keep()
+        self._unserved_history = self._unserved.record_intervals()
 
     def consequences(self, trial: Trial, *, passes: bool) -> Consequences:
         """Return the consequences of a finished trial; ``passes``: its faults need no repair."""
@@ -170,9 +172,10 @@ class ConsequenceRecorder:
             failover_s=self._causes.failover_s(trial),
             causes=self._causes.causes(trial),
             new_masters={
-                name: store.accepting[0].process.host.name
+                name: store.writable_masters[0].process.host.name
                 for name, store in trial.world.stores.items()
-                if len(store.accepting) == 1 and store.accepting[0] is not store.first_master
+                if len(store.writable_masters) == 1
+                and store.writable_masters[0] is not store.first_master
             },
         )
         actual, balanced = (
@@ -260,14 +263,16 @@ _UnservedPair = tuple[UnservedUsers | None, UnservedUsers | None]
 
 
 def _read_unserved(service: ServiceState) -> _UnservedPair:
-    if not service.failing:
+    if not service.failing_applications:
         return None, None
-    return _unserved(service, skip_hung=False), _unserved(service, skip_hung=True)
+    return _find_unserved_users(service, skip_hung=False), _find_unserved_users(
+        service, skip_hung=True
+    )
 
 
-def _unserved(service: ServiceState, *, skip_hung: bool) -> UnservedUsers | None:
+def _find_unserved_users(service: ServiceState, *, skip_hung: bool) -> UnservedUsers | None:
     """Return the users who are not served now; None while service is up."""
-    shares = service.balanced_shares if skip_hung else service.shares
+    shares = service.balanced_shares if skip_hung else service.success_shares
     if not (failing := service.find_failing_applications(shares)):
         return None
     active = [
@@ -298,7 +303,7 @@ class _ConditionMeter:
 
     def __init__(self, trial: Trial, name: str, condition: Callable[[], bool]) -> None:
         self._meter = StateMeter(trial.world.kernel, f"faults/{name}", condition, initial=False)
-        self._intervals = self._meter.keep()
+        self._intervals = self._meter.record_intervals()
 
     def intervals(self, trial: Trial) -> list[Interval]:
         """Return the intervals since the first fault, ns."""

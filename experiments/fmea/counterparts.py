@@ -52,7 +52,7 @@ def match_faults(designs: Sequence[SurveyedDesign]) -> list[MatchedFault]:
             fault_row(rows[twin].found[number]) == fault_row(outcome)
             for number, outcome in enumerate(row.found)
             if outcome is not None
-            for twin in parts[number].twins(outcome.fault)
+            for twin in parts[number].equivalent_faults(outcome.fault)
             if twin in rows and None not in rows[twin].found
         )
 
@@ -120,7 +120,7 @@ class Counterparts:
                 return f"{kind} {'-'.join(sorted(self._sites.get(end, end) for end in pair))}"
         return fault
 
-    def twins(self, fault: str) -> Iterator[str]:
+    def equivalent_faults(self, fault: str) -> Iterator[str]:
         """Yield the same fault on other hosts of the same role, by the first design's names."""
         kind, _, target = fault.partition(" ")
         program, at, name = target.rpartition("@")

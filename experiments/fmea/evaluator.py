@@ -176,7 +176,7 @@ class FixEvaluator:
         if missing and (design := self.build(scenario)):
             for outcome in survey_with(self._map_over, design, missing, seeds):
                 cache[scenario, outcome.fault, seeds] = outcome
-        return {name: cache[scenario, name, seeds].balanced for name in names}
+        return {name: cache[scenario, name, seeds].with_ideal_balancer for name in names}
 
     def regressions(
         self, change: ProposedChange, placement: Placement = INITIAL
@@ -199,7 +199,7 @@ class FixEvaluator:
             self.replay(scenario, [names[side] for names in suspects])
             for side, scenario in enumerate(scenarios)
         )
-        suspects.sort(key=lambda names: now[names[0]].badness, reverse=True)
+        suspects.sort(key=lambda names: now[names[0]].severity, reverse=True)
         regressions = (
             _find_regression(earlier.get(before), now[after], changed)
             for after, before in dict(suspects).items()

@@ -11,7 +11,7 @@ from itertools import combinations
 from typing import Final, NamedTuple
 
 from sengu.experiments.simulation.trials.fault_script import FaultCommand, parse_fault
-from sengu.experiments.simulation.trials.trial import list_targets, runs_on_ns
+from sengu.experiments.simulation.trials.trial import list_targets, settle_time_ns
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.kinds import FAULT_KINDS, POD_KINDS
 from sengu.models.assembly.faults.targets import TargetNames, TargetType
@@ -86,7 +86,7 @@ class FailureMode(NamedTuple):
     runs_on_ns: int = 0
 
     @property
-    def over_ns(self) -> int:
+    def end_ns(self) -> int:
         """The end of the fault, ns since the start of the script."""
         ends_ns = (fault.at_ns + (fault.lasts_ns or 0) for fault in self.script)
         return max(ends_ns) + self.runs_on_ns
@@ -116,7 +116,7 @@ def _operations(design: DesignSpec, names: TargetNames) -> Iterator[FailureMode]
             yield _combine(f"{STOP_ALL} {store}", stops)
         if names.runs_in_pods(first):
             update = _build_mode(ROLLING_UPDATE, first, "", names, BEGINS_NS, 0)
-            yield update._replace(runs_on_ns=runs_on_ns(design, update.script[0]))
+            yield update._replace(runs_on_ns=settle_time_ns(design, update.script[0]))
 
 
 def _upgrades(design: DesignSpec, names: TargetNames, lasts_ns: int) -> Iterator[FailureMode]:

@@ -184,8 +184,10 @@ def weaknesses_of(outcome: FaultOutcome) -> list[HarmKind]:
 
 def describe_cause(outcome: FaultOutcome, harm: HarmKind) -> str:
     """Return the cause of a harm as a clause, without unverified hints."""
-    is_hung = harm == "outage" and outcome.balanced.down_worst_s < outcome.down_worst_s / 2
-    return HUNG_INSTANCE if is_hung else outcome.balanced.cause_of(harm)
+    is_hung = (
+        harm == "outage" and outcome.with_ideal_balancer.down_worst_s < outcome.down_worst_s / 2
+    )
+    return HUNG_INSTANCE if is_hung else outcome.with_ideal_balancer.cause_of(harm)
 
 
 def build_finding(
@@ -220,7 +222,7 @@ def rank_findings(
     def rank(group: _Group) -> tuple[object, ...]:
         table, members = groups[group]
         annual_s = sum(rates.annual_harm_s(member, group.harm) for member in members)
-        badness = max(member.badness for member in members)
+        badness = max(member.severity for member in members)
         is_split = group.harm == "split brain"
         return (
             not group.is_assumed,
@@ -279,7 +281,7 @@ def _group(table: PlacedTable) -> dict[_Group, list[FaultOutcome]]:
     stores = {program.host for program in design.programs() if program.system.stores_data}
     invented = design.assumed_hosts - stores
     groups: dict[_Group, list[FaultOutcome]] = {}
-    for outcome in (outcome.balanced for outcome in table.outcomes):
+    for outcome in (outcome.with_ideal_balancer for outcome in table.outcomes):
         if len(design.sites) == 1 and outcome.fault == f"down {design.sites[0]}":
             continue
         is_assumed = affected_hosts(outcome, design) <= invented

@@ -104,7 +104,7 @@ class FaultOutcome:
         return range(self.first_seed, self.first_seed + len(self.trials))
 
     @property
-    def balanced(self) -> FaultOutcome:
+    def with_ideal_balancer(self) -> FaultOutcome:
         """The outcome if the implicit load balancer removed hung application instances.
 
         It never does, which is a simplification of the model and not a weakness of a design.
@@ -189,7 +189,7 @@ class FaultOutcome:
     @property
     def worst_seed(self) -> int:
         """The seed of the worst trial."""
-        worst = max(self.trials, key=lambda trial: trial.badness)
+        worst = max(self.trials, key=lambda trial: trial.severity)
         return self.first_seed + self.trials.index(worst)
 
     def seed_of(self, harm: HarmKind) -> int:
@@ -206,9 +206,9 @@ class FaultOutcome:
         return cause if hints else HINT.sub("", cause)
 
     @property
-    def badness(self) -> tuple[float, ...]:
+    def severity(self) -> tuple[float, ...]:
         """The sort key of the worst trial."""
-        return max(trial.badness for trial in self.trials)
+        return max(trial.severity for trial in self.trials)
 
 
 def select_compounding_pairs(
@@ -277,15 +277,15 @@ def survey_with(
             on_progress(len(by_seed))
             if len(results[fault.name]) == len(seeds):
                 on_outcome(_build_outcome(fault, results[fault.name], several=several))
-    return worst_first(
+    return sort_worst_first(
         _build_outcome(fault, results[fault.name], several=several) for fault in faults
     )
 
 
-def worst_first(outcomes: Iterable[FaultOutcome]) -> list[FaultOutcome]:
+def sort_worst_first(outcomes: Iterable[FaultOutcome]) -> list[FaultOutcome]:
     """Sort outcomes by their harm, the worst first."""
     return sorted(
-        outcomes, key=lambda outcome: ([-part for part in outcome.badness], outcome.fault)
+        outcomes, key=lambda outcome: ([-part for part in outcome.severity], outcome.fault)
     )
 
 
@@ -304,17 +304,17 @@ def _translate(
     if fault.name == simulated.name:
         return trial
     own, other = (mode.script[0].target.rpartition("@")[2] for mode in (fault, simulated))
-    names = symmetry.renaming(other, own)
+    names = symmetry.name_mapping(other, own)
     hosts = sorted(names.get(host, host) for host in trial.unserved.hosts)
 
-    def renamed(by_store: Mapping[str, float]) -> dict[str, float]:
+    def rename_stores(by_store: Mapping[str, float]) -> dict[str, float]:
         return {names.get(store, store): amount for store, amount in by_store.items()}
 
     return replace(
         trial,
         unserved=trial.unserved._replace(hosts=tuple(hosts)),
-        two_masters_s_of=renamed(trial.two_masters_s_of),
-        writes_lost_of=renamed(trial.writes_lost_of),
+        two_masters_s_of=rename_stores(trial.two_masters_s_of),
+        writes_lost_of=rename_stores(trial.writes_lost_of),
         if_balanced=trial.if_balanced and _translate(fault, simulated, trial.if_balanced, symmetry),
         causes={
             harm: _HOST_NAMED.sub(lambda name: names.get(name[0], name[0]), cause)
@@ -324,7 +324,7 @@ def _translate(
 
 
 def _until_ns(fault: FailureMode) -> int:
-    return fault.over_ns + AFTER_NS
+    return fault.end_ns + AFTER_NS
 
 
 class TrialBatch(NamedTuple):

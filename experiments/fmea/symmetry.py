@@ -94,11 +94,11 @@ class HostSymmetry:
             own = [host, *(f"{program.process}@{host}" for program in programs)]
             self._first |= zip(own, firsts.setdefault(kind, own), strict=True)
 
-    def first(self, target: str) -> str:
+    def representative(self, target: str) -> str:
         """Return the target that represents this one: the first of its equivalents."""
         return self._first.get(target, target)
 
-    def renaming(self, simulated: str, host: str) -> dict[str, str]:
+    def name_mapping(self, simulated: str, host: str) -> dict[str, str]:
         """Map the names in the consequences of one host's fault to those for its twin."""
         return {host: simulated} | dict(zip(self._names[simulated], self._names[host], strict=True))
 
@@ -107,7 +107,7 @@ class HostSymmetry:
         if len(fault.script) > 1:
             return fault.name  # a pair may hit two equivalent hosts, or one twice
         (command,) = fault.script
-        return replace(command, target=self.first(command.target))
+        return replace(command, target=self.representative(command.target))
 
 
 class DesignParts:
@@ -140,7 +140,7 @@ def _peer_groups(design: DesignSpec) -> dict[str, frozenset[str]]:
     """Return the hosts that each host communicates with; none if the design cannot be split."""
     world = build_world(design, no_faults(), Kernel(), traced=False)
     # A weakness that exists at rest is part of the consequences of every fault.
-    if design.operator is not None or world.service.second != "good":
+    if design.operator is not None or world.service.availability_class != "good":
         return {}
     return {
         host: frozenset(world.network.find_peers(host)) & design.hosts.keys()

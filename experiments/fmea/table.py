@@ -10,7 +10,7 @@ from sengu.experiments.api.display import WIDTH, Verbatim, width
 from sengu.experiments.api.progress import is_command_line
 from sengu.experiments.fmea.changes import Change
 from sengu.experiments.fmea.findings import SHOWN, Finding, describe_cause, harms_of
-from sengu.experiments.fmea.survey import FaultOutcome, worst_first
+from sengu.experiments.fmea.survey import FaultOutcome, sort_worst_first
 from sengu.experiments.fmea.wording import FaultRow, fault_row
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.wrapping import fill
@@ -38,7 +38,7 @@ ABSENT: Final = " (not there)"
 """The label of a fault whose host, site, link or program the design does not have."""
 
 
-def finding_lines(number: int, finding: Finding) -> list[str]:
+def format_finding(number: int, finding: Finding) -> list[str]:
     """Return a finding for a terminal: its title with the rate of its fault, and its cause."""
     notes = [
         finding.frequency and f"this fault: {finding.frequency}",
@@ -49,7 +49,7 @@ def finding_lines(number: int, finding: Finding) -> list[str]:
     return [_wrap_item(title), _wrap_item(f"   Cause: {finding.cause}")]
 
 
-def fix_lines(finding: Finding, earlier: Sequence[Finding] = ()) -> list[str]:
+def format_fix(finding: Finding, earlier: Sequence[Finding] = ()) -> list[str]:
     """Return the fix of a finding, if it has one. A change is spelled out only once."""
     if (remedy := finding.remedy) is None:
         return []
@@ -59,7 +59,7 @@ def fix_lines(finding: Finding, earlier: Sequence[Finding] = ()) -> list[str]:
     return [_wrap_item(f"   Fix: {remedy.text}")]
 
 
-def other_findings(findings: Sequence[Finding]) -> Iterator[str]:
+def format_other_findings(findings: Sequence[Finding]) -> Iterator[str]:
     """Yield a line that counts the findings after the first, and names each split brain."""
     if others := findings[SHOWN:]:
         splits = [
@@ -120,7 +120,7 @@ def row_of(outcome: FaultOutcome) -> dict[str, object]:
     }
 
 
-def alike(outcomes: Iterable[FaultOutcome]) -> list[list[FaultOutcome]]:
+def group_equal_outcomes(outcomes: Iterable[FaultOutcome]) -> list[list[FaultOutcome]]:
     """Group the faults of one kind whose table cells are equal."""
     groups: dict[tuple[str, ...], list[FaultOutcome]] = {}
     for outcome in outcomes:
@@ -131,7 +131,11 @@ def alike(outcomes: Iterable[FaultOutcome]) -> list[list[FaultOutcome]]:
 def fault_table(outcomes: Iterable[FaultOutcome], title: str) -> Table:
     """Return the table for a terminal, with one row for each group of equal faults."""
     return _table(
-        title, [(name_of(group), *_cells(fault_row(group[0]))) for group in alike(outcomes)]
+        title,
+        [
+            (group_name(group), *_cells(fault_row(group[0])))
+            for group in group_equal_outcomes(outcomes)
+        ],
     )
 
 
@@ -139,10 +143,10 @@ def short_table(groups: Iterable[Sequence[FaultOutcome]], title: str) -> Table:
     """Return a table with one line for each group of equal faults: the harm of the worst trial."""
     table = number_table(title, HEADS[:-1])
     for group in groups:
-        row, name = fault_row(group[0]), name_of(group)
+        row, name = fault_row(group[0]), group_name(group)
         if len(name) > _MAX_NAME and len(group) > 1:
             name = f"{group[0].fault} and {len(group) - 1} more"
-        down = row.worst.text.partition(" (")[0] + row.partly
+        down = row.worst.text.partition(" (")[0] + row.share_suffix
         lost = f"{row.writes_lost:,}" * bool(row.writes_lost)
         table.add_row(name, *(cell or "-" for cell in (down, row.two_masters.text, lost)))
     return table
@@ -150,11 +154,11 @@ def short_table(groups: Iterable[Sequence[FaultOutcome]], title: str) -> Table:
 
 def partial_table(outcomes: Iterable[FaultOutcome]) -> Table | str:
     """Return the partial table that is shown while faults are still being simulated."""
-    harmful = worst_first(outcome for outcome in outcomes if not outcome.harmless)
+    harmful = sort_worst_first(outcome for outcome in outcomes if not outcome.harmless)
     return fault_table(harmful[:_MAX_LIVE_ROWS], "\nThe worst so far") if harmful else ""
 
 
-def name_of(group: Sequence[FaultOutcome]) -> str:
+def group_name(group: Sequence[FaultOutcome]) -> str:
     """Return the joint name of faults of one kind: ``kill a1@a01, a2@a02``."""
     kind = _kind(group[0])
     return f"{kind} {', '.join(outcome.fault.removeprefix(f'{kind} ') for outcome in group)}"
@@ -190,6 +194,10 @@ def _table(title: str, rows: Sequence[Sequence[str]], *notes: str) -> Table:
 
 
 def _cells(row: FaultRow) -> tuple[str, ...]:
-    down, split = row.unserved, row.two_masters.text
-    texts = (down and down + row.partly, split and split + row.rivals, row.lost)
-    return tuple(text or "-" for text in (*texts, row.afterwards))
+    down, split = row.downtime_cell, row.two_masters.text
+    texts = (
+        down and down + row.share_suffix,
+        split and split + row.stores_suffix,
+        row.lost_writes_cell,
+    )
+    return tuple(text or "-" for text in (*texts, row.recovery_cell))

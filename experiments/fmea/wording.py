@@ -35,7 +35,7 @@ class OutageDuration(NamedTuple):
         return self.ends <= SOME_TIME
 
     @property
-    def printed(self) -> OutageDuration:
+    def rounded(self) -> OutageDuration:
         """The duration rounded as it is printed. Only rounded durations are compared."""
         if self.ends == PERSON or self.seconds < _MIN_REPORTED_S[self.ends]:
             return OutageDuration(self.ends if self.ends > SOME_TIME else NO_TIME, 0.0)
@@ -90,7 +90,7 @@ class FaultRow(NamedTuple):
     lost_of: tuple[tuple[str, float], ...] = ()
 
     @property
-    def unserved(self) -> str:
+    def downtime_cell(self) -> str:
         """The downtime cell: the median and the worst trial."""
         usual, worst = self.down, self.worst
         if usual.text == worst.text:
@@ -100,7 +100,7 @@ class FaultRow(NamedTuple):
         return f"{worst.text} (usually {usual.text or 'not'})"
 
     @property
-    def gone(self) -> OutageDuration:
+    def longest_harm(self) -> OutageDuration:
         """The longer of the outage and the split brain."""
         return max(self.worst, self.two_masters)
 
@@ -115,7 +115,7 @@ class FaultRow(NamedTuple):
         return self.unprotected or self.returns == "by a person"
 
     @property
-    def lost(self) -> str:
+    def lost_writes_cell(self) -> str:
         """The lost-writes cell, by store if there are several; empty for none."""
         if not self.writes_lost:
             return ""
@@ -124,22 +124,22 @@ class FaultRow(NamedTuple):
         )
 
     @property
-    def who(self) -> str:
+    def affected_users(self) -> str:
         """The affected users, as the subject of a sentence."""
         return f"{self.share} of the users" if self.share else "users"
 
     @property
-    def partly(self) -> str:
+    def share_suffix(self) -> str:
         """The suffix of the downtime cell if only some users are affected."""
         return f" ({self.share})" if self.share and self.worst.ends else ""
 
     @property
-    def rivals(self) -> str:
+    def stores_suffix(self) -> str:
         """The suffix of the split-brain cell that names the stores, if there are several."""
         return f" ({', '.join(self.two_masters_of)})" if self.two_masters_of else ""
 
     @property
-    def afterwards(self) -> str:
+    def recovery_cell(self) -> str:
         """The recovery cell: how service recovers, and whether redundancy does."""
         words = _RECOVERY.get(self.returns, self.returns)
         return f"{words} (unprotected)".strip() if self.unprotected else words
@@ -170,11 +170,11 @@ def fault_row(outcome: FaultOutcome | None) -> FaultRow:
     usual, worst = _median(down), down[-1]
     needs_operator = outcome.service == "by a person"
     return FaultRow(
-        (worst if usual.ends == worst.ends == REPAIR else usual).printed,
-        worst.printed,
+        (worst if usual.ends == worst.ends == REPAIR else usual).rounded,
+        worst.rounded,
         max(
             _duration_of(trial, trial.split_brain_s, trial.one_master) for trial in outcome.trials
-        ).printed,
+        ).rounded,
         round(outcome.writes_lost) if outcome.writes_lost >= 1 else 0,
         outcome.service,
         # An operator who must act anyway restores the protection, too.
@@ -241,7 +241,7 @@ def headline(outcomes: Sequence[FaultOutcome], design: str) -> str:
 
 def _describe_recovery(rows: Sequence[FaultRow]) -> str:
     """Return the headline of a design that always recovers by itself."""
-    longest = max(row.gone for row in rows)
+    longest = max(row.longest_harm for row in rows)
     text = (
         f"recovers from every single fault by itself, within {longest.text}"
         if longest.ends

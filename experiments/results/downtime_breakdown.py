@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Final
 from sengu.experiments.results.estimates import estimate_minutes_by_cause, unserved_minutes
 from sengu.experiments.results.formatting import format_minutes
 from sengu.experiments.results.metrics import DOWNTIME
-from sengu.experiments.results.parquet import Rows, batches, read_row_ranges
+from sengu.experiments.results.parquet import Rows, iter_batches, read_row_ranges
 from sengu.experiments.results.sample import NEEDED, Sample, read_sample
 from sengu.experiments.results.statistics.differences import difference
 from sengu.experiments.results.statistics.interval import Interval
@@ -66,7 +66,7 @@ def _read_breakdown(
     for point in places["runs"]:
         ranges = {name: by_point.get(point, Rows(0, 0)) for name, by_point in places.items()}
         runs, incidents, parts = (
-            batches(directory, name, columns, *ranges[name]) if ranges[name].number else ()
+            iter_batches(directory, name, columns, *ranges[name]) if ranges[name].number else ()
             for name, columns in (
                 ("runs", NEEDED["runs"]),
                 ("incidents", NEEDED["incidents"]),

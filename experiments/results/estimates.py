@@ -111,7 +111,7 @@ def downtime_minutes(sample: Sample) -> Interval:
 
 def _estimate_minutes(sample: Sample, column: str, unseen_s: float = 0.0) -> Interval:
     minutes = sample.columns[column] / 60.0 / sample.years
-    per_s = sample.per_s / 60.0
+    per_s = sample.annual_factor / 60.0
     return sample.estimate_outage_mean(
         minutes, column, largest=MINUTES_PER_YEAR, per_s=per_s, unseen_s=unseen_s
     )
@@ -120,7 +120,10 @@ def _estimate_minutes(sample: Sample, column: str, unseen_s: float = 0.0) -> Int
 def split_brain_s(sample: Sample) -> Interval:
     """Estimate the mean seconds of split brain per year."""
     return sample.estimate_outage_mean(
-        sample.per_year("split_brain_s"), "split_brain_s", largest=YEAR_S, per_s=sample.per_s
+        sample.per_year("split_brain_s"),
+        "split_brain_s",
+        largest=YEAR_S,
+        per_s=sample.annual_factor,
     )
 
 
@@ -172,7 +175,7 @@ def _percentile_estimator(column: str, p: float) -> Callable[[Sample], Interval]
 def _rate_estimator(column: str) -> Callable[[Sample], Interval]:
     def rate(sample: Sample) -> Interval:
         interval = count_rate(sample.columns[column].astype(np.int64), sample.years)
-        return widen_for_clustering(interval, sample.per_year(column), sample.life_runs)
+        return widen_for_clustering(interval, sample.per_year(column), sample.runs_per_life)
 
     return rate
 
@@ -180,7 +183,7 @@ def _rate_estimator(column: str) -> Callable[[Sample], Interval]:
 def _seconds_estimator(column: str) -> Callable[[Sample], Interval]:
     def seconds(sample: Sample) -> Interval:
         values = sample.per_year(column)
-        return sample.estimate_run_mean(values, largest=YEAR_S, per_s=sample.per_s)
+        return sample.estimate_run_mean(values, largest=YEAR_S, per_s=sample.annual_factor)
 
     return seconds
 
@@ -223,11 +226,11 @@ def seconds_by_class(sample: Sample) -> dict[str, Interval]:
             bad = np.maximum(YEAR_S - seconds, 0.0)
             # Summing a year of seconds leaves a rounding error of up to a millisecond.
             bad = np.where(bad < 1e-3, 0.0, bad)
-            missing = sample.estimate_run_mean(bad, largest=YEAR_S, per_s=sample.per_s)
+            missing = sample.estimate_run_mean(bad, largest=YEAR_S, per_s=sample.annual_factor)
             classes[name] = complement(missing, YEAR_S)
         elif column in FAILING_CLASSES:
             interval = sample.estimate_outage_mean(
-                seconds, column, largest=YEAR_S, per_s=sample.per_s
+                seconds, column, largest=YEAR_S, per_s=sample.annual_factor
             )
             classes[name] = interval
         else:
@@ -289,15 +292,18 @@ class StoreHarm:
 def estimate_harm_by_store(sample: Sample) -> dict[str, StoreHarm]:
     """Return the split brain and lost writes of each data store; empty if any run lacks them."""
 
-    def yearly(causes: Causes, column: str) -> Interval:
+    def estimate_annual(causes: Causes, column: str) -> Interval:
         values = sum(causes[column].values(), np.zeros(sample.runs)) / sample.years
         if column == "writes_lost":
             return sample.estimate_run_mean(values)
-        return sample.estimate_run_mean(values, largest=YEAR_S, per_s=sample.per_s)
+        return sample.estimate_run_mean(values, largest=YEAR_S, per_s=sample.annual_factor)
 
     return {
         store: StoreHarm(
-            {f"{column}_per_year": yearly(causes, column) for column in ATTRIBUTED_COLUMNS},
+            {
+                f"{column}_per_year": estimate_annual(causes, column)
+                for column in ATTRIBUTED_COLUMNS
+            },
             _estimate_by_cause(sample, causes),
         )
         for store, causes in sample.stores.items()

@@ -58,7 +58,7 @@ class Outages:
 
         Incidents of other runs are ignored.
         """
-        indices, is_known = self.places(replications)
+        indices, is_known = self.find_indices(replications)
         for columns, sums in self._sums.items():
             weight = np.sum([seconds[name][is_known] for name in columns], axis=0)
             is_positive = weight > 0
@@ -69,7 +69,7 @@ class Outages:
             np.add.at(sums.squares, run, weight * weight)
             np.maximum.at(sums.longest, run, weight)
 
-    def places(self, replications: Ints) -> tuple[Ints, NDArray[np.bool_]]:
+    def find_indices(self, replications: Ints) -> tuple[Ints, NDArray[np.bool_]]:
         """Return the indices of these runs, and a mask of the replications that were found."""
         if not self.runs:
             return np.zeros(0, np.int64), np.zeros(replications.size, bool)

@@ -118,7 +118,7 @@ def _derive_unserved(table: Any) -> Any:
     return compute.if_else(compute.equal(table["split_brain_s"], 0), table["downtime_s"], None)
 
 
-def batches(
+def iter_batches(
     directory: Path, name: str, columns: Sequence[str], first: int = 0, rows: int | None = None
 ) -> Iterator[Any]:
     """Yield columns of a stored table as Arrow tables of at most one row group each.
@@ -210,14 +210,14 @@ class Rows(NamedTuple):
 
 def read_columns(directory: Path, name: str, columns: Sequence[str]) -> pd.DataFrame:
     """Read columns of a stored table, with the types that `conform` gives them."""
-    frame = _concatenate(name, columns, batches(directory, name, columns)).to_pandas()
+    frame = _concatenate(name, columns, iter_batches(directory, name, columns)).to_pandas()
     return cast("pd.DataFrame", frame)
 
 
 def read_rows(directory: Path, name: str, columns: Sequence[str], place: Rows) -> Any:
     """Read columns of a range of rows as one Arrow table."""
     # Avoid reading a row group for an empty range.
-    pieces = batches(directory, name, columns, *place) if place.number else ()
+    pieces = iter_batches(directory, name, columns, *place) if place.number else ()
     return _concatenate(name, columns, pieces)
 
 
@@ -225,7 +225,7 @@ def read_row_ranges(directory: Path, name: str) -> dict[tuple[str, str], Rows]:
     """Return the row range of each (design, profile); a point's rows are contiguous."""
     ranges: dict[tuple[str, str], Rows] = {}
     first = 0
-    for batch in batches(directory, name, _POINT):
+    for batch in iter_batches(directory, name, _POINT):
         # A single thread preserves the order in which groups first appear.
         groups = batch.group_by(list(_POINT), use_threads=False)
         offset = first

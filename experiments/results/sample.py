@@ -17,7 +17,7 @@ from numpy.typing import NDArray
 from sengu.experiments.results.outages import FAILING_CLASSES, Outages
 from sengu.experiments.results.schema import CLASS_COLUMNS
 from sengu.experiments.results.statistics.clustering import widen_for_clustering
-from sengu.experiments.results.statistics.compound_poisson import rare_mean
+from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.statistics.rates import proportion
@@ -119,7 +119,7 @@ class Sample:
         return self.columns["horizon_s"] / YEAR_S
 
     @cached_property
-    def life_runs(self) -> int:
+    def runs_per_life(self) -> int:
         """The number of consecutive runs in one service life."""
         return int(self.columns.get("service_year", np.ones(1)).max(initial=1))
 
@@ -140,7 +140,7 @@ class Sample:
         return float(not_good_s.max()) if not_good_s.max() >= 1e-3 else None
 
     @cached_property
-    def per_s(self) -> float:
+    def annual_factor(self) -> float:
         """The factor that converts seconds in the shortest run to seconds per year."""
         return 1.0 / float(self.years.min())
 
@@ -160,15 +160,15 @@ class Sample:
             per_s: the value of one second of outage.
             unseen_s: the upper bound allows for one more outage of at least this length.
         """
-        interval = rare_mean(
+        interval = rare_event_mean(
             values,
             self.outages.parts(values, *columns),
-            longest=self._longest(per_s),
+            longest=self._scaled_longest(per_s),
             largest=largest,
             period=self.period,
             least_unseen=unseen_s * per_s,
         )
-        return widen_for_clustering(interval, values, self.life_runs, (0.0, largest))
+        return widen_for_clustering(interval, values, self.runs_per_life, (0.0, largest))
 
     def estimate_run_mean(
         self, values: Floats, *, largest: float | None = None, per_s: float | None = None
@@ -180,18 +180,18 @@ class Sample:
         if 2 * np.count_nonzero(values) > values.size:
             interval = mean(values, largest=largest, period=self.period)
         else:
-            longest = None if per_s is None else self._longest(per_s)
-            interval = rare_mean(values, longest=longest, largest=largest, period=self.period)
-        return widen_for_clustering(interval, values, self.life_runs, (0.0, largest))
+            longest = None if per_s is None else self._scaled_longest(per_s)
+            interval = rare_event_mean(values, longest=longest, largest=largest, period=self.period)
+        return widen_for_clustering(interval, values, self.runs_per_life, (0.0, largest))
 
     def probability(self, occurred: NDArray[np.bool_]) -> Interval:
         """Estimate the probability that an event occurs in a run, from one flag per run."""
         interval = proportion(int(occurred.sum()), self.runs)
         return widen_for_clustering(
-            interval, occurred.astype(np.float64), self.life_runs, (0.0, 1.0)
+            interval, occurred.astype(np.float64), self.runs_per_life, (0.0, 1.0)
         )
 
-    def _longest(self, per_s: float) -> float | None:
+    def _scaled_longest(self, per_s: float) -> float | None:
         return None if self.longest_s is None else self.longest_s * per_s
 
     @classmethod
@@ -280,7 +280,7 @@ def _read_stores(pieces: Iterable[Any], outages: Outages) -> dict[str, Causes]:
     stores: dict[str, Causes] = {}
     is_recorded = np.zeros(outages.runs, bool)
     for batch in pieces:
-        is_recorded[outages.places(_to_numpy(batch["replication"], np.int64))[0]] = True
+        is_recorded[outages.find_indices(_to_numpy(batch["replication"], np.int64))[0]] = True
         for store in batch["store"].unique().to_pylist():
             store_rows = batch.filter(compute.equal(batch["store"], store))
             for column in ATTRIBUTED_COLUMNS:
@@ -325,7 +325,7 @@ def _to_numpy(column: Any, kind: Any) -> Any:
 def _add_by_cause(charged: Causes, batch: Any, outages: Outages, column: str) -> None:
     """Add a batch's values to the per-run sums of each cause."""
     coded = batch["cause"].combine_chunks().dictionary_encode()
-    indices, is_known = outages.places(_to_numpy(batch["replication"], np.int64))
+    indices, is_known = outages.find_indices(_to_numpy(batch["replication"], np.int64))
     codes = _to_numpy(coded.indices, np.int64)[is_known]
     values = _to_numpy(batch[column], np.float64)[is_known]
     for code, cause in enumerate(coded.dictionary.to_pylist()):

@@ -16,7 +16,7 @@ from sengu.experiments.results.estimates import (
     uptime_numbers,
 )
 from sengu.experiments.results.metrics import DOWNTIME, LONG_SPLIT_BRAIN_S, SPLIT_BRAIN_RISK
-from sengu.experiments.results.parquet import Rows, batches, read_row_ranges
+from sengu.experiments.results.parquet import Rows, iter_batches, read_row_ranges
 from sengu.experiments.results.sample import NEEDED, Sample, read_sample
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.unknown_rates import RateUncertainty
@@ -154,7 +154,9 @@ def summarise_stored(
     for point in places["runs"]:
         ranges = {name: by_point.get(point, Rows(0, 0)) for name, by_point in places.items()}
         runs, incidents, causes, stores = (
-            batches(directory, name, NEEDED[name], *ranges[name]) if ranges[name].number else ()
+            iter_batches(directory, name, NEEDED[name], *ranges[name])
+            if ranges[name].number
+            else ()
             for name in ("runs", "incidents", "causes", "stores")
         )
         sample = read_sample(runs, incidents, causes, stores=stores)

@@ -121,7 +121,7 @@ def _table_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
         if all(value is None for value in values):
             continue
         yield [strip_time_unit(labelled.label_of(name)), *(_cell(name, value) for value in values)]
-        for store, store_values in by_store(summaries, name):
+        for store, store_values in metric_by_store(summaries, name):
             yield [f"  of {store}", *(_cell(name, value) for value in store_values)]
     causes = list(dict.fromkeys(c for s in summaries for c in s.unserved_minutes_by_cause))
     if causes:
@@ -140,7 +140,7 @@ def _table_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
         yield [f"  {name}", *(number_cell(mean, number=format_seconds) for mean in times)]
 
 
-def by_store(
+def metric_by_store(
     summaries: Sequence[DesignSummary], number: str
 ) -> Iterator[tuple[str, list[Interval | None]]]:
     """Yield each data store with its metric in every summary, if any design has several."""

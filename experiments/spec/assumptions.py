@@ -72,17 +72,17 @@ def _default_title(context: BlockContext) -> str:
     stores = [
         name if name == block else f"{name} in {block}" for name, block in context.stores.items()
     ]
-    return ", ".join([*context.under("applications"), *stores]) or "a design"
+    return ", ".join([*context.block_at("applications"), *stores]) or "a design"
 
 
 def _default_site(context: BlockContext) -> str:
     """Return the first site assigned to any host; a new site would change the design."""
-    sites = (host.get("site") for _, host in context.each("hosts"))
+    sites = (host.get("site") for _, host in context.iter_blocks("hosts"))
     return next((site for site in sites if isinstance(site, str)), SITE)
 
 
 def _default_site_latency(context: BlockContext) -> str | None:
-    sites = {str(host.get("site")) for _, host in context.each("hosts")}
+    sites = {str(host.get("site")) for _, host in context.iter_blocks("hosts")}
     return NETWORK["between-sites"] if len(sites) > 1 else None
 
 
@@ -92,12 +92,12 @@ def _default_quorum(context: BlockContext) -> int:
 
 def _etcd_members(context: BlockContext) -> Any:
     """Place etcd on Patroni's hosts first, with three members if there are enough hosts."""
-    if not context.under("patroni") or {"consul", "kubernetes"} & context.design.keys():
+    if not context.block_at("patroni") or {"consul", "kubernetes"} & context.design.keys():
         return None
     patroni_hosts = [
-        host for store in context.under("patroni") for host in context.store_hosts(store)
+        host for store in context.block_at("patroni") for host in context.store_hosts(store)
     ]
-    hosts = [*dict.fromkeys([*patroni_hosts, *context.under("hosts")])]
+    hosts = [*dict.fromkeys([*patroni_hosts, *context.block_at("hosts")])]
     return {"members": hosts[: 3 if len(hosts) > 2 else 1]}
 
 
@@ -112,10 +112,10 @@ def _manual_operator(context: BlockContext) -> Any:
     """Assign manual failover to each replicated store that has no automatic failover."""
     managed = {
         name
-        for name, endpoint in context.each("endpoint")
+        for name, endpoint in context.iter_blocks("endpoint")
         if endpoint.get("provider") != "kubernetes"
     }
-    automatic = {name for key in _PROMOTING for name in context.under(key)} | managed
+    automatic = {name for key in _PROMOTING for name in context.block_at(key)} | managed
     manual = [
         store
         for store in context.stores
@@ -130,7 +130,7 @@ def _manual_operator(context: BlockContext) -> Any:
 
 
 def _has_own_manager(context: BlockContext) -> bool:
-    return any(context.name in context.under(key) for key in ("patroni", "cloudnative-pg"))
+    return any(context.name in context.block_at(key) for key in ("patroni", "cloudnative-pg"))
 
 
 _WAL_TIMEOUTS: Final = ("wal-sender-timeout", "wal-receiver-timeout")
@@ -141,12 +141,12 @@ def _cnpg_wal_timeout(context: BlockContext) -> str | None:
 
     Source: ``CnpgConfigurationSettings`` in ``pkg/postgres/configuration.go`` (1.30).
     """
-    return "5s" if context.name in context.under("cloudnative-pg") else None
+    return "5s" if context.name in context.block_at("cloudnative-pg") else None
 
 
 def _cnpg_services(context: BlockContext) -> Any:
     """Add the Service that the operator creates for the primary (``cluster-rw``)."""
-    return {name: {"provider": "kubernetes"} for name in context.under("cloudnative-pg")} or None
+    return {name: {"provider": "kubernetes"} for name in context.block_at("cloudnative-pg")} or None
 
 
 # MySQL ----------------------------------------------------------------------------------------
@@ -154,17 +154,19 @@ def _cnpg_services(context: BlockContext) -> Any:
 
 def _monitored_replicas(context: BlockContext) -> Any:
     discovers = context.block.get("discover-slaves-login") in ("yes", True)
-    return None if discovers else context.under("mysql", str(context.block.get("of"))).get("slaves")
+    return (
+        None if discovers else context.block_at("mysql", str(context.block.get("of"))).get("slaves")
+    )
 
 
 def _relies_on_read_only(context: BlockContext) -> bool:
-    return any(context.name in context.under(key) for key in ("orchestrator", "proxysql"))
+    return any(context.name in context.block_at(key) for key in ("orchestrator", "proxysql"))
 
 
 def _default_gtid_mode(context: BlockContext) -> str | None:
     return (
         "yes"
-        if context.find_monitors(context.name) or context.name in context.under("orchestrator")
+        if context.find_monitors(context.name) or context.name in context.block_at("orchestrator")
         else None
     )
 
@@ -185,7 +187,7 @@ def _mysql_version(context: BlockContext) -> str | None:
 
 
 def _monitor_version(context: BlockContext) -> str | None:
-    watched = context.under("mysql", str(context.block.get("of")))
+    watched = context.block_at("mysql", str(context.block.get("of")))
     return "1.6.5" if watched.get("version") == "5.7" else None
 
 
@@ -195,7 +197,7 @@ def _monitor_version(context: BlockContext) -> str | None:
 def _default_services(context: BlockContext) -> Any:
     """Register a service for each called application and each Redis that is resolved by Consul."""
     services: dict[str, Any] = {}
-    for _, application in context.each("applications"):
+    for _, application in context.iter_blocks("applications"):
         for key, table in (("calls", "applications"), ("stores", "redis")):
             for name in get_block(application, key):
                 use = get_block(application, key, name)
@@ -206,15 +208,15 @@ def _default_services(context: BlockContext) -> Any:
                 uses_consul = (
                     resolver in ("consul", "system") and not proxied and not use.get("lookup")
                 )
-                is_static = name in context.under("hosts-file", "entries")
-                if uses_consul and not is_static and name in context.under(table):
+                is_static = name in context.block_at("hosts-file", "entries")
+                if uses_consul and not is_static and name in context.block_at(table):
                     services[name] = {}
     return services or None
 
 
 def _default_check(context: BlockContext, block: str, other: str) -> Any:
     """Return a default check if the service's target is in ``block`` and has no ``other`` check."""
-    is_target = str(context.block.get("of")) in context.under(block)
+    is_target = str(context.block.get("of")) in context.block_at(block)
     return {} if is_target and other not in context.block else None
 
 
@@ -222,8 +224,8 @@ def _default_listen_sections(context: BlockContext) -> Any:
     """Add a listen section for each data store or, if there are none, each called application."""
     used = {
         port
-        for proxy in context.under("haproxy")
-        for port in context.under("haproxy", proxy, "listen")
+        for proxy in context.block_at("haproxy")
+        for port in context.block_at("haproxy", proxy, "listen")
     }
     names = _default_backends(context)
     return {
@@ -248,9 +250,9 @@ def _default_check_uri(context: BlockContext) -> str | None:
     name = str(context.block.get("of"))
     if context.block.get("check") != "httpchk":
         return None
-    if name not in context.stores or name in context.under("galera"):
+    if name not in context.stores or name in context.block_at("galera"):
         return "/"
-    return "/primary" if name in context.under("patroni") else "/master"
+    return "/primary" if name in context.block_at("patroni") else "/master"
 
 
 def _track_script(context: BlockContext) -> Any:
@@ -258,7 +260,7 @@ def _track_script(context: BlockContext) -> Any:
     hosts = {*get_block(context.block, "priority")}
     proxies = (
         name
-        for name, proxy in context.each("haproxy")
+        for name, proxy in context.iter_blocks("haproxy")
         if hosts <= {*extract_names(proxy.get("hosts"))}
     )
     name = next(proxies, None)
@@ -268,12 +270,14 @@ def _track_script(context: BlockContext) -> Any:
 def _dcs_type(context: BlockContext) -> str | None:
     """Return the type of Patroni's DCS, unless it is the default."""
     return (
-        "consul" if context.design.get("consul") is not None and not context.under("etcd") else None
+        "consul"
+        if context.design.get("consul") is not None and not context.block_at("etcd")
+        else None
     )
 
 
 def _leader_key(context: BlockContext) -> str | None:
-    cluster = next(iter(context.under("patroni")), None)
+    cluster = next(iter(context.block_at("patroni")), None)
     return None if context.block.get("dcs-type") == "patroni" else f"/service/{cluster}/leader"
 
 
@@ -281,7 +285,7 @@ def _etcd_endpoints(context: BlockContext) -> Any:
     """List all etcd members as endpoints, unless each vip-manager has a local member."""
     if context.block.get("dcs-type", "etcd") != "etcd":
         return None
-    members = extract_names(context.under("etcd").get("members"))
+    members = extract_names(context.block_at("etcd").get("members"))
     return None if {*extract_names(context.block.get("hosts"))} <= {*members} else [*members]
 
 
@@ -300,24 +304,24 @@ def _master_discovery(context: BlockContext) -> dict[str, Any]:
     port = context.block.get("haproxy") or context.find_haproxy_port(context.name)
     if port is not None:
         return {"haproxy": port, "resolver": _vip_resolver(context, port)}
-    if context.name in context.under("hosts-file", "entries"):
+    if context.name in context.block_at("hosts-file", "entries"):
         return {"resolver": "system"}
-    if context.name in context.under("endpoint"):
+    if context.name in context.block_at("endpoint"):
         return {"resolver": "endpoint"}
-    if context.name in context.under("sentinel"):
+    if context.name in context.block_at("sentinel"):
         return {"resolver": "sentinel"}
-    if context.name in context.under("redis-cluster"):
+    if context.name in context.block_at("redis-cluster"):
         return {"resolver": "cluster"}
-    if context.name in context.under("mysql-router"):
+    if context.name in context.block_at("mysql-router"):
         return {"resolver": "router"}
-    if context.name in context.under("proxysql"):
+    if context.name in context.block_at("proxysql"):
         return {"resolver": "proxysql"}
-    if context.name in context.under("patroni") and len(context.under("vip-manager")) == 1:
+    if context.name in context.block_at("patroni") and len(context.block_at("vip-manager")) == 1:
         return {"resolver": "vip-manager"}
-    published = context.under("mysql", context.name, "published")
-    if "published" in context.under("mysql", context.name):
+    published = context.block_at("mysql", context.name, "published")
+    if "published" in context.block_at("mysql", context.name):
         node = published.get("master-name", "foo-db-master")
-        datacenter = context.under("consul").get("datacenter", "dc1")
+        datacenter = context.block_at("consul").get("datacenter", "dc1")
         return {"lookup": f"{node}.node.{datacenter}.consul", "resolver": "consul"}
     if context.has_service(context.name) or context.block.get("lookup"):
         return {"resolver": _dns_resolver(context)}
@@ -331,11 +335,13 @@ def _dns_resolver(context: BlockContext) -> str:
 def _vip_resolver(context: BlockContext, port: object) -> str:
     """Return the program that manages the only VIP, if all its hosts serve this HAProxy port."""
     proxies = (
-        proxy for _, proxy in context.each("haproxy") if str(port) in get_block(proxy, "listen")
+        proxy
+        for _, proxy in context.iter_blocks("haproxy")
+        if str(port) in get_block(proxy, "listen")
     )
     hosts = {*extract_names(next(proxies, {}).get("hosts"))}
     for mover, key in (("keepalived", "priority"), ("vip-manager", "hosts")):
-        addresses = [{*extract_names(block.get(key))} for _, block in context.each(mover)]
+        addresses = [{*extract_names(block.get(key))} for _, block in context.iter_blocks(mover)]
         if len(addresses) == 1 and addresses[0] <= hosts:
             return mover
     return "fixed"
@@ -362,15 +368,15 @@ def _call_port(context: BlockContext) -> str | None:
 def _call_resolver(context: BlockContext) -> str:
     if context.block.get("haproxy"):
         return "fixed"
-    is_static = context.name in context.under("hosts-file", "entries")
+    is_static = context.name in context.block_at("hosts-file", "entries")
     return "system" if is_static else _dns_resolver(context)
 
 
 def _hosts_entries(context: BlockContext) -> dict[str, list[str]] | None:
     """List the hosts of each service that is found by name, in the order of the design."""
-    is_open = any("listen" not in proxy for _, proxy in context.each("haproxy"))
+    is_open = any("listen" not in proxy for _, proxy in context.iter_blocks("haproxy"))
     entries = {}
-    for _, application in context.each("applications"):
+    for _, application in context.iter_blocks("applications"):
         for key in ("calls", "stores"):
             for name in get_block(application, key):
                 use = get_block(application, key, name)
@@ -380,7 +386,7 @@ def _hosts_entries(context: BlockContext) -> dict[str, list[str]] | None:
                 default = "system" if key == "calls" and not proxied else ""
                 if use.get("resolver", default) != "system" or use.keys() & {"haproxy", "lookup"}:
                     continue
-                instances = context.under("applications", name, "instances").values()
+                instances = context.block_at("applications", name, "instances").values()
                 entries[name] = extract_names([*instances]) or context.store_hosts(name)[:1]
     return {name: hosts for name, hosts in entries.items() if hosts} or None
 
@@ -410,7 +416,7 @@ REQUIRED: Final[Rules] = {
     MonitorSpec: {
         "of": Rule(lambda context: context.find_monitored_group(context.name)),
         "master": Rule(
-            lambda context: context.under("mysql", str(context.block.get("of"))).get("master")
+            lambda context: context.block_at("mysql", str(context.block.get("of"))).get("master")
         ),
         "slaves": Rule(_monitored_replicas),
     },

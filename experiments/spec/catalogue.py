@@ -15,7 +15,7 @@ from typing import Final, TypeVar
 
 from sengu.experiments.spec.draft_location import find_moved_draft
 from sengu.experiments.spec.load import read_spec
-from sengu.experiments.spec.nodes import Entry, MappingNode, ScalarNode, plain, replace_marks
+from sengu.experiments.spec.nodes import Entry, MappingNode, ScalarNode, replace_marks, to_plain
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.shipped import Kind, shipped, shipped_directory
 from sengu.experiments.spec.yaml_document import decode, parse_document, read_text
@@ -72,7 +72,7 @@ class Document:
             return node
         if self.label in extended_by:
             raise extends.node.mark.error("this profile extends itself")
-        word = plain(extends.node)
+        word = to_plain(extends.node)
         if not isinstance(word, str):
             raise extends.node.mark.error(
                 f"expected the name of a profile, got {format_value(word)}"
@@ -99,7 +99,7 @@ def _merge(base: MappingNode, own: MappingNode) -> MappingNode:
         if len(tables) == len(sections) > 1:
             rows = {name: entry for table in tables for name, entry in table.entries.items()}
             entries[key] = Entry(sections[-1].mark, MappingNode(rows, tables[-1].mark))
-    if is_path(str(plain(own.entries[EXTENDS].node))):
+    if is_path(str(to_plain(own.entries[EXTENDS].node))):
         entries[EXTENDS] = base.entries.get(EXTENDS, Entry(own.mark, ScalarNode(None, own.mark)))
     return MappingNode(entries, own.mark)
 

@@ -16,7 +16,7 @@ from sengu.experiments.spec.assumptions import (
     required_defaults,
     typical_defaults,
 )
-from sengu.experiments.spec.nodes import Entry, MappingNode, Node, plain, to_node
+from sengu.experiments.spec.nodes import Entry, MappingNode, Node, to_node, to_plain
 from sengu.experiments.spec.ranges import expand_ranges
 from sengu.experiments.spec.short_forms import expand_short_forms
 from sengu.experiments.spec.unchecked import BlockContext, called_applications
@@ -62,8 +62,8 @@ def complete_document(
     """
     document = expand_ranges(document, model)
     expanded = expand_short_forms(document, model)
-    design = plain(expanded)
-    has_short_forms = design != plain(document)
+    design = to_plain(expanded)
+    has_short_forms = design != to_plain(document)
     assumptions = [*_fill_defaults(design, model, required_defaults)]
     if short is None:
         short = has_short_forms or affects_results(assumptions)

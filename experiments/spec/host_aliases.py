@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from sengu.experiments.spec.nodes import ListNode, MappingNode, Node, ScalarNode, plain
+from sengu.experiments.spec.nodes import ListNode, MappingNode, Node, ScalarNode, to_plain
 
 
 def resolve_aliases(document: MappingNode, path: list[str], value: Node) -> tuple[list[str], Node]:
@@ -21,7 +21,7 @@ def resolve_aliases(document: MappingNode, path: list[str], value: Node) -> tupl
 
 def _collect_aliases(document: MappingNode) -> dict[str, str]:
     """Map aliases to hosts, except for aliases that are also a key in the document."""
-    hosts = plain(document.entries["hosts"].node) if "hosts" in document.entries else None
+    hosts = to_plain(document.entries["hosts"].node) if "hosts" in document.entries else None
     aliases: dict[str, str] = {}
     for name, host in hosts.items() if isinstance(hosts, dict) else ():
         also = host.get("also") if isinstance(host, dict) else None

@@ -50,15 +50,15 @@ class MappingNode:
 Node: TypeAlias = ScalarNode | ListNode | MappingNode
 
 
-def plain(node: Node) -> Any:
+def to_plain(node: Node) -> Any:
     """Convert a node to dicts, lists and scalars, without positions."""
     match node:
         case ScalarNode():
             return node.value
         case ListNode():
-            return [plain(item) for item in node.items]
+            return [to_plain(item) for item in node.items]
         case MappingNode():
-            return {key: plain(entry.node) for key, entry in node.entries.items()}
+            return {key: to_plain(entry.node) for key, entry in node.entries.items()}
 
 
 def to_node(value: Any, mark: Mark) -> Node:

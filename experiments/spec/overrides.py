@@ -18,8 +18,8 @@ from sengu.experiments.spec.nodes import (
     MappingNode,
     Node,
     ScalarNode,
-    plain,
     replace_marks,
+    to_plain,
 )
 from sengu.experiments.spec.positions import Place, path_text, root_place
 from sengu.experiments.spec.short_forms import exponential, is_mean
@@ -151,14 +151,14 @@ def _is_in_draft(place: Place) -> bool:
 def _is_assumed(key: str, entry: Entry) -> bool:
     """Return whether an entry is an assumed timeout in a draft; setting `client` removes it."""
     is_from_file = not entry.node.mark.source.startswith(_SET)
-    return is_from_file and key in TIMEOUTS and plain(entry.node) == TIMEOUTS[key]
+    return is_from_file and key in TIMEOUTS and to_plain(entry.node) == TIMEOUTS[key]
 
 
 def _drop_superseded(shape: Shape, entries: Mapping[str, Entry], key: str) -> Mapping[str, Entry]:
     """Remove the entries of a block that conflict with the new value of ``key``."""
     if Distribution in shape and key != "law":
         law_entry = entries.get("law")
-        name = "exponential" if law_entry is None else plain(law_entry.node)
+        name = "exponential" if law_entry is None else to_plain(law_entry.node)
         overridden_keys = {
             parameter for parameter, entry in entries.items() if entry.mark.source.startswith(_SET)
         }

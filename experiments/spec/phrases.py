@@ -21,6 +21,6 @@ def join_first(words: Sequence[str], most: int = 3) -> str:
     return ", ".join(words[:most]) + more
 
 
-def capital(text: str) -> str:
+def capitalise_first(text: str) -> str:
     """Capitalise the first letter; unlike ``str.capitalize``, leave the rest unchanged."""
     return text[:1].upper() + text[1:]

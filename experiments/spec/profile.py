@@ -166,21 +166,21 @@ class FaultSpec(StrictModel):
     """The source of the numbers, or a note that they are assumed."""
 
     @property
-    def in_words(self) -> str:
+    def summary(self) -> str:
         """The fault with its options: ``loss, p-loss 0.5``."""
         values = self.model_dump(mode="json", by_alias=True, exclude_defaults=True)
         options = (f"{key} {values[key]}" for key in map(file_key, _OPTIONS) if key in values)
         return ", ".join([self.fault, *options])
 
     @property
-    def begins(self) -> str:
+    def frequency_text(self) -> str:
         """A description of how often it occurs on one target."""
         if self.every is None:
             return f"at each boot with probability {self.at_boot:g}"
         return f"every {distribution_to_text(self.every)} of uptime"
 
     @property
-    def ends(self) -> str:
+    def duration_text(self) -> str:
         """A description of its duration; empty if it is instantaneous."""
         if self.repaired_by == "crew":
             return "until the crew has repaired it"
@@ -287,7 +287,7 @@ class PlannedSpec(StrictModel):
     """The source of the numbers, or a note that they are assumed."""
 
     @property
-    def in_words(self) -> str:
+    def summary(self) -> str:
         """The work with its schedule: ``on hosts, every 30d at 3h, with care``."""
         on = self.on if isinstance(self.on, str) else ", ".join(self.on)
         at = f" at {format_duration(self.at)}" if self.at else ""

@@ -49,7 +49,7 @@ def unmask_ranges(text: str) -> str:
 
 def expand_ranges(document: MappingNode, model: type[StrictModel]) -> MappingNode:
     """Return the document with all ranges expanded; raise `SpecError` for an invalid range."""
-    return _RangeExpander().mapping(document, (model,))
+    return _RangeExpander().expand_mapping(document, (model,))
 
 
 class _RangeExpander:
@@ -61,7 +61,7 @@ class _RangeExpander:
     def node(self, node: Node, shape: Shape) -> Node:
         match node:
             case MappingNode():
-                return self.mapping(node, shape)
+                return self.expand_mapping(node, shape)
             case ListNode():
                 items = [
                     expanded
@@ -83,7 +83,7 @@ class _RangeExpander:
         for name in self.names(str(item.value), item.mark):
             yield ScalarNode(name, item.mark)
 
-    def mapping(self, node: MappingNode, shape: Shape) -> MappingNode:
+    def expand_mapping(self, node: MappingNode, shape: Shape) -> MappingNode:
         entries: dict[str, Entry] = {}
         for key, entry in node.entries.items():
             if not is_range(key):

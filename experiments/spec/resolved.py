@@ -116,7 +116,7 @@ def distribution_to_mapping(distribution: Distribution) -> Any:
             return _format_seconds(distribution.value_s)
         case Counted():
             counted = {"events": distribution.events, "years": distribution.years}
-            has_derived_mean = distribution == Counted.in_years(
+            has_derived_mean = distribution == Counted.from_event_count(
                 distribution.events, distribution.years
             )
             mean = {} if has_derived_mean else {"mean": _format_seconds(distribution.mean_s)}

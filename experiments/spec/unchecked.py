@@ -62,24 +62,24 @@ class BlockContext(NamedTuple):
         """The name of the block in its table."""
         return self.path[-1]
 
-    def under(self, *keys: str) -> Block:
+    def block_at(self, *keys: str) -> Block:
         """Return the design's mapping under these keys; empty if there is none."""
         return get_block(self.design, *keys)
 
-    def each(self, *keys: str) -> Iterator[tuple[str, Block]]:
+    def iter_blocks(self, *keys: str) -> Iterator[tuple[str, Block]]:
         """Iterate over the names and blocks of a table."""
-        table = self.under(*keys)
+        table = self.block_at(*keys)
         return ((name, get_block(table, name)) for name in table)
 
     @property
     def stores(self) -> dict[str, str]:
         """A mapping from each data store's name to its top-level key, such as ``redis``."""
-        return {name: block for block in _SERVERS for name in self.under(block)}
+        return {name: block for block in _SERVERS for name in self.block_at(block)}
 
     def store_hosts(self, store: str) -> list[str]:
         """Return the hosts of a store's servers, starting with the initial master."""
         block = self.stores.get(store, "")
-        group = self.under(block, store)
+        group = self.block_at(block, store)
         return [host for key in _SERVERS.get(block, ()) for host in extract_names(group.get(key))]
 
     def find_monitored_group(self, monitor: str) -> str | None:
@@ -87,23 +87,23 @@ class BlockContext(NamedTuple):
 
         This is its ``of``, or else the group with the same name, or else the only group.
         """
-        groups = [*self.under("mysql")]
+        groups = [*self.block_at("mysql")]
         default = monitor if monitor in groups else groups[0] if len(groups) == 1 else None
-        group = self.under("mysqlfailover", monitor).get("of", default)
+        group = self.block_at("mysqlfailover", monitor).get("of", default)
         return group if isinstance(group, str) else None
 
     def find_monitors(self, store: str) -> list[Block]:
         """Return the mysqlfailover blocks that monitor a store."""
         return [
             monitor
-            for name, monitor in self.each("mysqlfailover")
+            for name, monitor in self.iter_blocks("mysqlfailover")
             if self.find_monitored_group(name) == store
         ]
 
     def find_haproxy_port(self, name: str) -> str | None:
         """Return the HAProxy port that routes to an application, or to the master of a store."""
-        for proxy, _ in self.each("haproxy"):
-            for port, section in self.each("haproxy", proxy, "listen"):
+        for proxy, _ in self.iter_blocks("haproxy"):
+            for port, section in self.iter_blocks("haproxy", proxy, "listen"):
                 checks = {str(section.get(key)) for key in ("expect", "uri")}
                 if section.get("of", port) == name and not checks & _REPLICA_CHECKS:
                     return port
@@ -112,5 +112,6 @@ class BlockContext(NamedTuple):
     def has_service(self, name: str) -> bool:
         """Return whether Consul has a service for this store or application."""
         return any(
-            service.get("of", key) == name for key, service in self.each("consul", "services")
+            service.get("of", key) == name
+            for key, service in self.iter_blocks("consul", "services")
         )

@@ -21,7 +21,7 @@ class Limits(NamedTuple):
     memory_bytes: float
 
 
-def limits(root: Path = Path("/")) -> Limits:
+def read_limits(root: Path = Path("/")) -> Limits:
     """Return the limits of this process, reading the files below ``root``."""
     by_group = [(_cpu_limit(group), _memory_limit(group)) for group in _cgroup_directories(root)]
     return Limits(*(min(values) for values in zip(*by_group, (inf, inf), strict=True)))

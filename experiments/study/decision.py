@@ -12,7 +12,7 @@ from numpy.typing import NDArray
 
 from sengu.experiments.results.metrics import HARM, Metric
 from sengu.experiments.results.sample import Sample
-from sengu.experiments.results.statistics.decision import distance, distance_of_means
+from sengu.experiments.results.statistics.decision import decision_distance, distance_of_means
 from sengu.experiments.results.statistics.stopping import interim_sample_sizes
 from sengu.experiments.study.precision import STOPPABLE, PointMetric, Precision, Reach
 
@@ -66,12 +66,12 @@ class Decision:
         """The distance at or below which the comparison is decided."""
         return 1.0
 
-    def looks(self, limit: int) -> Iterator[int]:
+    def check_sizes(self, limit: int) -> Iterator[int]:
         """Yield the replication counts of the interim checks, ending with ``limit``."""
         # Each check can decide wrongly, so use few of them.
         return interim_sample_sizes(min(self.first_look, limit), limit, growth=2.0)
 
-    def reaches(
+    def measure(
         self, names: Sequence[tuple[str, str]], samples: Sequence[Sample]
     ) -> Iterator[Reach]:
         """Yield how far each comparison with the best design is from being decided."""
@@ -98,11 +98,11 @@ class Decision:
             for design, own_values in values.items():
                 if design != best:
                     mean_pair = means[design], means[best]
-                    share = distance(own_values, values[best], self.worth_share, mean_pair)
+                    share = decision_distance(own_values, values[best], self.worth_share, mean_pair)
                     differing_years = int(np.count_nonzero(own_values - values[best]))
                     yield Reach(design, profile, self.metric, share, differing_years)
 
-    def wanted(
+    def pending_means(
         self, reaches: Sequence[Reach], names: Sequence[tuple[str, str]]
     ) -> list[PointMetric]:
         """Return the means of all designs under the profiles that are still undecided."""

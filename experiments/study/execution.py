@@ -23,12 +23,12 @@ from sengu.experiments.study.chunk_work import run_and_pack
 from sengu.experiments.study.dask_cluster import ClusterLost, dask_executor
 from sengu.experiments.study.errors import RunFailed, StudyError, StudyRefused
 from sengu.experiments.study.growth import plan_extension, reopen_extended
-from sengu.experiments.study.interruption import defer_interruptions, interruptible
+from sengu.experiments.study.interruption import call_interruptibly, defer_interruptions
 from sengu.experiments.study.plan import Chunk, ChunkQueue, Study
 from sengu.experiments.study.result import Scratch, StudyResult
 from sengu.experiments.study.stopping import Looks, Stopping
 from sengu.experiments.study.storage import (
-    begin,
+    begin_study,
     finish,
     lock_directory,
     reopen,
@@ -119,7 +119,7 @@ def run_study(
 
 def _start_study(study: Study, directory: Path, execution: Execution) -> int:
     with lock_directory(directory), _open_executor(execution, study.runs) as executor:
-        return _run_to_completion(study, begin(directory, study), {}, execution, executor)
+        return _run_to_completion(study, begin_study(directory, study), {}, execution, executor)
 
 
 StartCallback = Callable[[int, int], object]
@@ -284,17 +284,17 @@ class _ChunkScheduler:
             self.run_until(self.target, executor, in_flight)
             return ExecutionRecord(self.target, list(self.done), None)
         looks, limit = Looks(self.study, self.files, precision), "years"
-        by_incidents = self.incident_looks(executor) if precision.incidents else None
+        by_incidents = self.make_incident_checks(executor) if precision.incidents else None
         stages = list(self.study.stages())
         for years, following in zip(stages, [*stages[1:], None], strict=True):
             self.run_until(years, executor, in_flight)
             with translate_damaged_chunks(self.files.directory.parent):
-                look = looks.take(years, self.done)
+                look = looks.run_check(years, self.done)
             if look.reaches_goal(precision):
                 limit = ""
                 break
             if by_incidents is not None and (
-                last := by_incidents.take(look, looks.costs(), self.has_time_for)
+                last := by_incidents.run_check(look, looks.costs(), self.has_time_for)
             ):
                 looks.taken.append(last)
                 limit = ""
@@ -302,13 +302,13 @@ class _ChunkScheduler:
             if following is not None and self.would_exceed_time_limit(following):
                 limit = "time"
                 break
-            wanted = look.needed(precision) or self.study.replications
+            wanted = look.required_sample_size(precision) or self.study.replications
             self.target = next((size for size in stages if size >= wanted), stages[-1])
         chunks = [chunk for chunk in self.done if chunk.first < years]
         means = by_incidents.means() if looks.taken[-1].incidents and by_incidents else ()
         return ExecutionRecord(years, chunks, Stopping(precision, tuple(looks.taken), limit, means))
 
-    def incident_looks(self, executor: Executor) -> IncidentLooks:
+    def make_incident_checks(self, executor: Executor) -> IncidentLooks:
         """Return the incident-mode checks, which run on this executor."""
         from sengu.experiments.study.incident_looks import IncidentLooks
 
@@ -348,7 +348,7 @@ class _ChunkScheduler:
                 future.add_done_callback(self.finished.put)
             if not self.running:
                 return
-            self.save_result(interruptible(self.finished.get))
+            self.save_result(call_interruptibly(self.finished.get))
 
     def save_result(self, future: Future[PackedChunk]) -> None:
         chunk, packed_tables = self.running[future], future.result()

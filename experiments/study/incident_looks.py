@@ -48,7 +48,7 @@ class IncidentLooks:
         self.promising = False
         self.budget = math.inf
 
-    def take(self, look: Look, costs: Costs, in_time: Callable[[float], bool]) -> Look | None:
+    def run_check(self, look: Look, costs: Costs, in_time: Callable[[float], bool]) -> Look | None:
         """Return an incident-mode check that reaches the goal, or None if more years are cheaper.
 
         ``in_time(x)`` returns whether there is time for x times the work so far.
@@ -56,10 +56,10 @@ class IncidentLooks:
         goal = self.study.precision
         assert goal is not None
         names = [(point.design_name, point.profile_name) for point in self.study.points]
-        wanted = goal.wanted(look.reaches, names)
+        wanted = goal.pending_means(look.reaches, names)
         if not {target.metric for target in wanted} <= _SUPPORTED:
             return None
-        needed = look.needed(goal)
+        needed = look.required_sample_size(goal)
         years_left = math.inf if needed is None else (needed - look.years) * costs.of_year
         while self.sizes:
             years_cost, so_far = look.years * costs.of_year, self._count_events()
@@ -86,7 +86,7 @@ class IncidentLooks:
             if latest.reaches_goal(goal):
                 self.studies = {target: self.studies[target] for target in wanted}
                 return latest
-            min_size = latest.needed(goal)
+            min_size = latest.required_sample_size(goal)
             self.promising = min_size is not None
             self.sizes = [later for later in self.sizes[1:] if later >= (min_size or 0)]
         return None
@@ -137,7 +137,7 @@ class IncidentLooks:
         work.begin(INCIDENT_LOOKS[0] // STREAM_SIZE)
         while work.incidents < size:
             work.double()
-        return work.study()
+        return work.result()
 
     def _start_work(self, wanted: PointMetric) -> IncidentWork:
         point = next(

@@ -136,7 +136,7 @@ def defer_interruptions() -> Iterator[None]:
         deferral.handle_pending()
 
 
-def interruptible(call: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
+def call_interruptibly(call: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
     """Call a function that is safe to interrupt, with signal handling enabled."""
     deferral = _current_deferral() if _is_main_thread() else None
     if deferral is None:

@@ -74,7 +74,7 @@ class Study:
         """Yield the replication counts at which the study may stop, ending with the maximum."""
         if self.precision is None:
             return iter((self.replications,))
-        return self.precision.looks(self.replications)
+        return self.precision.check_sizes(self.replications)
 
     def order(self, point: int, replication: int) -> RunOrder:
         """Return the parameters of one run of the point with this index."""

@@ -106,11 +106,11 @@ class Precision:
         """The relative half-width at which a metric is precise enough."""
         return allowed_half_width(self.error_share)
 
-    def looks(self, limit: int) -> Iterator[int]:
+    def check_sizes(self, limit: int) -> Iterator[int]:
         """Yield the replication counts of the interim checks, ending with ``limit``."""
         return interim_sample_sizes(min(self.first_look, limit), limit)
 
-    def reaches(
+    def measure(
         self, names: Sequence[tuple[str, str]], samples: Sequence[Sample]
     ) -> Iterator[Reach]:
         """Yield the precision of each metric of each point; ``names`` are (design, profile)."""
@@ -122,7 +122,7 @@ class Precision:
                 interval = STOPPABLE[metric](sample)
                 yield Reach(design, profile, metric, relative_half_width(interval), interval.events)
 
-    def wanted(
+    def pending_means(
         self, reaches: Sequence[Reach], names: Sequence[tuple[str, str]]
     ) -> list[PointMetric]:
         """Return the means that are not yet precise enough."""

@@ -21,7 +21,7 @@ from sengu.experiments.results.statistics.unknown_rates import (
     UndersampledCause,
     add_rate_uncertainty,
     has_uncertain_rate,
-    least_known,
+    most_uncertain_cause,
 )
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.simulation.world.faults import resolve_targets
@@ -36,12 +36,12 @@ if TYPE_CHECKING:
 Numbers = dict[str, Interval]
 
 
-def with_ranges(summary: DesignSummary, unknown: RateUncertainty) -> DesignSummary:
+def add_uncertainty_ranges(summary: DesignSummary, unknown: RateUncertainty) -> DesignSummary:
     """Return a summary with intervals that include the uncertainty of the failure rates."""
     mean, parts = summary.numbers[DOWNTIME.number], summary.unserved_minutes_by_cause
     interval = _downtime_range(summary, DOWNTIME.number, unknown)
     by_years = add_rate_uncertainty(mean, parts, replace(unknown, rates={}))
-    cause = least_known(parts, unknown) if _width(by_years) < _width(interval) / 2 else ""
+    cause = most_uncertain_cause(parts, unknown) if _width(by_years) < _width(interval) / 2 else ""
     numbers = summary.numbers | {
         f"{name}_with_unknown_rates": _downtime_range(summary, name, unknown)
         for name in (CLASS_DOWN.number, DOWNTIME.number)
@@ -161,7 +161,7 @@ def account_for_rare_causes(
             minutes = summary.numbers[DOWNTIME.number].estimate
             rare = rare_causes(design, profile, summary.years, minutes)
         ranged = _add_rate_ranges(summary, profile, rare)
-        annotated.append(_mark_too_few(ranged, rare) if rare else ranged)
+        annotated.append(_mark_undersampled(ranged, rare) if rare else ranged)
     return annotated
 
 
@@ -182,7 +182,7 @@ def _add_rate_ranges(
         UndersampledCause(cause.cause, cause.minutes, round(cause.strikes * summary.years))
         for cause in rare
     )
-    return with_ranges(summary, RateUncertainty(rates, tuple(unmet)))
+    return add_uncertainty_ranges(summary, RateUncertainty(rates, tuple(unmet)))
 
 
 def rare_causes(
@@ -223,7 +223,7 @@ def _mean_duration_s(fault: FaultSpec, profile: ProfileSpec) -> float:
     return operators.acknowledge.mean_s + repair.mean_s
 
 
-def _mark_too_few(summary: DesignSummary, rare: list[RareCause]) -> DesignSummary:
+def _mark_undersampled(summary: DesignSummary, rare: list[RareCause]) -> DesignSummary:
     """Flag the means of a summary that need more years, and explain why."""
     needed = math.ceil(rare[0].years * summary.runs / summary.years)
 
@@ -235,7 +235,7 @@ def _mark_too_few(summary: DesignSummary, rare: list[RareCause]) -> DesignSummar
     prefix = f"{summary.runs:,} {summary.period}{' is' if summary.runs == 1 else 's are'} too few"
     marked = {name: mark(summary.numbers[name]) for name in DOWNTIME_METRICS}
 
-    def by_cause(causes: Numbers) -> Numbers:
+    def mark_causes(causes: Numbers) -> Numbers:
         return causes | {
             cause.cause: mark(causes[cause.cause]) for cause in rare if cause.cause in causes
         }
@@ -243,8 +243,8 @@ def _mark_too_few(summary: DesignSummary, rare: list[RareCause]) -> DesignSummar
     return replace(
         summary,
         numbers={**summary.numbers, **marked},
-        downtime_minutes_by_cause=by_cause(summary.downtime_minutes_by_cause),
-        unserved_minutes_by_cause=by_cause(summary.unserved_minutes_by_cause),
+        downtime_minutes_by_cause=mark_causes(summary.downtime_minutes_by_cause),
+        unserved_minutes_by_cause=mark_causes(summary.unserved_minutes_by_cause),
         seconds_by_class={name: mark(value) for name, value in summary.seconds_by_class.items()},
         too_few=f"{prefix} to estimate the downtime: {rare[0].cause} affects {rare[0].target} "
         f"once in {format_seconds(rare[0].every_s)}, {needed:,} needed"

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 from sengu.experiments.results.checksums import COMPLETE, digest
 from sengu.experiments.results.estimates import uptime_numbers
 from sengu.experiments.results.metrics import DOWNTIME, LONG_SPLIT_BRAIN_S
-from sengu.experiments.results.parquet import batches, count_rows, read_columns, read_tables
+from sengu.experiments.results.parquet import count_rows, iter_batches, read_columns, read_tables
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.summary import summarise_stored
 from sengu.experiments.results.tables import Tables, table_from_rows
@@ -77,7 +77,7 @@ class StudyResult:
         """All tables, in memory."""
         return read_tables(self.directory)
 
-    def only(self, name: str, columns: Sequence[str]) -> Tables:
+    def load_columns(self, name: str, columns: Sequence[str]) -> Tables:
         """Load some columns of one table; the other tables are empty."""
         empty = {other: table_from_rows(other, []) for other in TABLES}
         return Tables(**{**empty, name: read_columns(self.directory, name, columns)})
@@ -89,7 +89,7 @@ class StudyResult:
     def first_failure(self) -> FailedRun | None:
         """Return the first failed run in table order, if any."""
         names = ("design", "profile", "replication", "status", "error")
-        for rows in batches(self.directory, "runs", names):
+        for rows in iter_batches(self.directory, "runs", names):
             for row in rows.to_pylist() if "failed" in rows["status"].to_pylist() else ():
                 if row["status"] == "failed":
                     return failed_run(row)

@@ -50,7 +50,7 @@ class Look:
         """Return whether the goal is reached."""
         return self.worst().share <= goal.bound
 
-    def needed(self, goal: Goal) -> int | None:
+    def required_sample_size(self, goal: Goal) -> int | None:
         """Estimate the years, or incidents, needed to reach the goal; None if unknown."""
         reach, size = self.worst().share, self.incidents or self.years
         return math.ceil(size * (reach / goal.bound) ** 2) if math.isfinite(reach) else None
@@ -117,12 +117,12 @@ class Stopping:
         return CLASS_DOWN if word == CLASS_DOWN.column else parse_metric(word)
 
     @property
-    def decided(self) -> Metric | None:
+    def decision_metric(self) -> Metric | None:
         """The metric by which the study ranks designs; None if its goal is a precision."""
         return self.metric(self.precision.metric) if isinstance(self.precision, Decision) else None
 
     @property
-    def reached(self) -> bool:
+    def is_goal_reached(self) -> bool:
         """Whether the goal was reached."""
         return not self.limit
 
@@ -130,7 +130,7 @@ class Stopping:
         """Serialise the record for ``complete.json``."""
         return {
             "precision": self.precision.to_json(),
-            "reached": self.reached,
+            "reached": self.is_goal_reached,
             "limit": self.limit,
             "looks": [look.to_json() for look in self.looks],
             **({"means": [mean.to_json() for mean in self.means]} if self.means else {}),
@@ -188,7 +188,7 @@ class Looks:
         """Estimate the cost of years and of incidents from the runs so far."""
         return Costs.of([sample for (sample,) in self.samples])
 
-    def take(self, years: int, chunks: Iterable[Chunk]) -> Look:
+    def run_check(self, years: int, chunks: Iterable[Chunk]) -> Look:
         """Check replications 0 to ``years`` - 1 of each point, which must be in ``chunks``.
 
         Raises DamagedChunk if a file has been damaged.
@@ -214,7 +214,7 @@ class Looks:
             )
             if reach.metric in DOWNTIME_METRICS and needed[reach.profile] > 1
             else reach
-            for reach in self.goal.reaches(self.names, samples)
+            for reach in self.goal.measure(self.names, samples)
         )
         look = Look(years, tuple(reaches))
         self.taken.append(look)

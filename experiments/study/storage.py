@@ -117,7 +117,7 @@ def translate_disk_errors(directory: Path) -> Iterator[None]:
         raise StudyError(f"{directory}: cannot be written: {describe_os_error(error)}") from None
 
 
-def begin(directory: Path, study: Study) -> ChunkFiles:
+def begin_study(directory: Path, study: Study) -> ChunkFiles:
     """Remove any study in the directory, write ``spec.json``, and return the chunk files."""
     content = encode_document(study_to_document(study))
     with translate_disk_errors(directory):

@@ -15,7 +15,7 @@ from pathlib import Path
 from shlex import quote
 from typing import Any, Final
 
-from sengu.experiments.results.parquet import arrow_schema, batches, to_arrow
+from sengu.experiments.results.parquet import arrow_schema, iter_batches, to_arrow
 from sengu.experiments.results.schema import ADDED, ADDED_TABLES, TABLES
 from sengu.experiments.results.tables import table_from_rows
 from sengu.experiments.simulation.recording.rows import Row
@@ -90,7 +90,7 @@ def verify_complete_study(directory: Path, study: Study, affected_runs: int) -> 
     runs = choose_runs(_stored_runs(directory, study), affected_runs)
     columns = {name: [column.name for column in table] for name, table in TABLES.items()}
     difference = describe_first_difference(
-        study, runs, lambda name: batches(directory, name, columns[name])
+        study, runs, lambda name: iter_batches(directory, name, columns[name])
     )
     if difference:
         raise StudyRefused(
@@ -103,7 +103,7 @@ def _stored_runs(directory: Path, study: Study) -> Iterator[Chunk]:
     """Yield the runs of a complete study, which may have gaps if it was ended early."""
     names = ("design", "profile", "replication")
     points = {(point.design_name, point.profile_name): n for n, point in enumerate(study.points)}
-    for rows in batches(directory, "runs", names):
+    for rows in iter_batches(directory, "runs", names):
         for design, profile, run in zip(*(rows[name].to_pylist() for name in names), strict=True):
             yield Chunk(points[design, profile], run, run)
 

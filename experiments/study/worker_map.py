@@ -12,7 +12,7 @@ from typing import Final, TypeVar
 
 from sengu.experiments.study.dask_cluster import ClusterLost, dask_executor
 from sengu.experiments.study.errors import StudyError
-from sengu.experiments.study.interruption import defer_interruptions, interruptible
+from sengu.experiments.study.interruption import call_interruptibly, defer_interruptions
 from sengu.experiments.study.workers import (
     LocalFirstExecutor,
     MapInOrder,
@@ -74,7 +74,7 @@ def map_local_first(pool: Executor, work: Callable[[T], R], items: Iterable[T]) 
         with defer_interruptions():
             if not futures[0].done() and futures[-1].cancel():
                 futures.pop()
-                result = interruptible(work, remaining.popleft())
+                result = call_interruptibly(work, remaining.popleft())
             else:
                 wait_for(futures[0])
                 result = futures.popleft().result()

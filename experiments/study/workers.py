@@ -29,9 +29,9 @@ from types import FrameType
 from typing import Any, Final, ParamSpec, Protocol, TypeVar
 
 from sengu.experiments.simulation.recording.garbage import collect_between_runs, freeze_modules
-from sengu.experiments.study.container import limits
+from sengu.experiments.study.container import read_limits
 from sengu.experiments.study.errors import StudyError
-from sengu.experiments.study.interruption import defer_interruptions, interruptible
+from sengu.experiments.study.interruption import call_interruptibly, defer_interruptions
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -66,7 +66,7 @@ _BLOCKED_IN_WORKERS: Final = (
 """Signals that workers block; `_exit_on_parent_sigterm` waits for the SIGTERM of their parent."""
 
 
-def processors() -> int:
+def count_processors() -> int:
     """Return the number of processors to use, which is 1 in a worker process.
 
     In a container, the CPU quota and the memory per worker also limit it.
@@ -74,7 +74,7 @@ def processors() -> int:
     if multiprocessing.parent_process() is not None:
         return 1
     available = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count()
-    allowed = limits()
+    allowed = read_limits()
     workers = (allowed.memory_bytes - _PARENT_BYTES) / _WORKER_BYTES
     return max(1, floor(min(ceil(min(available or 1, allowed.processors)), workers)))
 
@@ -89,7 +89,7 @@ class InlineExecutor(Executor):
         """Call ``fn`` and return its finished future."""
         future: Future[T] = Future()
         try:
-            future.set_result(interruptible(fn, *args, **kwargs))
+            future.set_result(call_interruptibly(fn, *args, **kwargs))
         except Exception as error:
             future.set_exception(error)
         return future
@@ -198,7 +198,7 @@ def wait_for(future: Future[T]) -> None:
     done: SimpleQueue[Future[T]] = SimpleQueue()
     with defer_interruptions():
         future.add_done_callback(done.put)
-        interruptible(done.get)
+        call_interruptibly(done.get)
 
 
 def map_in_order(pool: Executor, work: Callable[[T], R], items: Iterable[T]) -> Iterator[R]:

@@ -113,7 +113,7 @@ class Application(Entity):
         return sum(call.load_on(self) for call in self.callers)
 
     @property
-    def overloaded(self) -> bool:
+    def is_overloaded(self) -> bool:
         """Whether more requests arrive than the instance can serve."""
         capacity_per_s = self.spec.capacity
         return capacity_per_s is not None and self.load_per_s > capacity_per_s / _FULL_SHARE
@@ -123,7 +123,7 @@ class Application(Entity):
         """The share of its callers' requests that it can answer in time."""
         if not self.process.running:
             return 0.0
-        if self.overloaded and self.spec.capacity is not None:
+        if self.is_overloaded and self.spec.capacity is not None:
             return self.spec.capacity / self.load_per_s
         return 1.0
 
@@ -131,7 +131,7 @@ class Application(Entity):
         """Return the result of an HTTP health check. An overloaded instance counts as hung."""
         if not self.process.alive:
             return "critical"
-        if not self.process.running or self.overloaded:
+        if not self.process.running or self.is_overloaded:
             return "hung"
         return "passing"
 

@@ -63,7 +63,7 @@ class Buffer(Entity):
         Watch(kernel, f"{self.path}/need", demand, self._on_demand_change, initial=served)
 
     @property
-    def lasts_ns(self) -> int:
+    def max_outage_ns(self) -> int:
         """How long an outage can last before the first request fails, in ns."""
         return min(self.spec.timeout, from_seconds(self.spec.size / self.rate_per_s))
 
@@ -73,7 +73,7 @@ class Buffer(Entity):
         return self.demand() == "unserved" and self.filling and not self.exhausted.due
 
     @property
-    def failed_late(self) -> float:
+    def late_failures(self) -> float:
         """The number of requests so far that waited and then failed."""
         return self.past_cost.failed_late + self._current_cost().failed_late
 
@@ -86,7 +86,7 @@ class Buffer(Entity):
         """Start or end an outage. A hung instance keeps its waiting requests."""
         if demand == "unserved" and not self.filling:
             self.since_ns, self.filling = self.kernel.now, True
-            self.exhausted.arm(self.kernel.now + self.lasts_ns)
+            self.exhausted.arm(self.kernel.now + self.max_outage_ns)
         elif demand == "served" and self.filling:
             cost = self._current_cost()
             self.saved += cost.waiting
@@ -110,7 +110,7 @@ class Buffer(Entity):
         if not self.filling:
             return OutageCost()
         outage_s = to_seconds(self.kernel.now - self.since_ns)
-        depth_s = to_seconds(self.lasts_ns)
+        depth_s = to_seconds(self.max_outage_ns)
         failed = self._count_admitted(outage_s - to_seconds(self.spec.timeout))
         filling_s = min(outage_s, depth_s)
         waited_s = self.rate_per_s * (filling_s**2 / 2 + depth_s * (outage_s - filling_s))
@@ -125,5 +125,5 @@ class Buffer(Entity):
         if after_s <= 0.0:
             return 0.0
         periods, rest_s = divmod(after_s, to_seconds(self.spec.timeout))
-        depth_s = to_seconds(self.lasts_ns)
+        depth_s = to_seconds(self.max_outage_ns)
         return self.rate_per_s * (periods * depth_s + min(rest_s, depth_s))

@@ -97,7 +97,7 @@ class Connection:
         return len(self.hosts) > 1 and mode is not None and mode.value.startswith("load")
 
     @property
-    def falls_back(self) -> bool:
+    def uses_fallback_host(self) -> bool:
         """Whether the driver writes to another host while it keeps retrying the first.
 
         Source: ``FailoverConnectionProxy`` of Connector/J 9.1.
@@ -296,7 +296,7 @@ def _infer_resolver_options(
         and len(reached) > 1
         and not connection.writes_to_first_host
     ):
-        if connection.balances_load or connection.falls_back:
+        if connection.balances_load or connection.uses_fallback_host:
             behaviour = (
                 "sends writes to all hosts, read-only or not"
                 if connection.balances_load

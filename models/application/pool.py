@@ -119,7 +119,7 @@ class Pool(Entity):
             self._reschedule,
             NextAttempt(),
         )
-        Watch(kernel, f"{self.path}/broken", lambda: self.broken, self._on_broken, initial=False)
+        Watch(kernel, f"{self.path}/broken", lambda: self.is_broken, self._on_broken, initial=False)
         Watch(
             kernel,
             f"{self.path}/silence",
@@ -136,7 +136,7 @@ class Pool(Entity):
         return self.connection.server if self.connection is not None else None
 
     @computed
-    def writes_to(self) -> Server | None:
+    def write_target(self) -> Server | None:
         """The server that currently acknowledges the pool's writes, or None."""
         server = self.reached_server
         return server if server is not None and server.accepts_writes else None
@@ -147,7 +147,7 @@ class Pool(Entity):
         connection = self.connection
         if connection is None or not self.process.running or self.awaits_slots:
             return None
-        return connection.server if connection.answered(self.end) else None
+        return connection.server if connection.is_responsive(self.end) else None
 
     @computed
     def write_shares(self) -> tuple[tuple[Server, float], ...]:
@@ -178,9 +178,9 @@ class Pool(Entity):
         return server.accepts_writes
 
     @property
-    def serves(self) -> bool:
+    def is_serving(self) -> bool:
         """Whether requests are currently acknowledged, or buffered without failing."""
-        return self.writes_to is not None or self.is_buffering
+        return self.write_target is not None or self.is_buffering
 
     @computed
     def success_share(self) -> float:
@@ -194,7 +194,7 @@ class Pool(Entity):
 
     def _on_time_share(self) -> float:
         """Return the share of requests answered in time. Packet loss delays some replies."""
-        if not self.serves:
+        if not self.is_serving:
             return 0.0
         server = self.reached_server
         if server is None:
@@ -215,15 +215,15 @@ class Pool(Entity):
     def _buffer_demand(self) -> Demand:
         if not self.process.running:
             return "halted"
-        return "served" if self.writes_to is not None else "unserved"
+        return "served" if self.write_target is not None else "unserved"
 
     @property
-    def silent(self) -> bool:
+    def is_awaiting_reply(self) -> bool:
         """Whether the pool is waiting for a reply from an unresponsive server."""
         connection = self.connection
         if connection is None or not self.process.running:
             return False
-        return connection.silent(self.end) or self._is_blocked_by(connection)
+        return connection.is_silent(self.end) or self._is_blocked_by(connection)
 
     def _is_blocked_by(self, connection: Connection) -> bool:
         """Return whether the server is running but blocks the pool's requests."""
@@ -233,17 +233,17 @@ class Pool(Entity):
     def reply_timeout_ns(self) -> int:
         """The timeout of the outstanding reply in ns, or 0 if no reply is outstanding."""
         connection, spec = self.connection, self.spec
-        if connection is None or not self.silent:
+        if connection is None or not self.is_awaiting_reply:
             return 0
         return connection.reply_timeout_ns(self.end, spec.answer_timeout_ns, spec.tcp_user_timeout)
 
     @property
-    def broken(self) -> bool:
+    def is_broken(self) -> bool:
         """Whether the pool has noticed that its connection is closed or has timed out."""
         connection = self.connection
         if connection is None or not self.process.running:
             return False
-        return self.stalled.due or connection.closed(self.end) or self._is_rejected
+        return self.stalled.due or connection.is_closed(self.end) or self._is_rejected
 
     # Leaving a server whose role has changed ---------------------------------------------------
 
@@ -262,7 +262,7 @@ class Pool(Entity):
         requests get a new connection anyway.
         """
         shared = self.spec.pipeline > 1 and self.spec.workers != 1
-        return (shared or not self.silent) and (
+        return (shared or not self.is_awaiting_reply) and (
             self._resolves_elsewhere() or self._would_reconnect_differ()
         )
 
@@ -305,7 +305,7 @@ class Pool(Entity):
 
     def _is_served_elsewhere(self) -> bool:
         """Return whether a new connection would be served while the open ones are blocked."""
-        if not self.silent or not self._resolves_elsewhere():
+        if not self.is_awaiting_reply or not self._resolves_elsewhere():
             return False
         return self._predict_best_attempt(self.resolution).succeeds
 
@@ -322,7 +322,7 @@ class Pool(Entity):
             abandoned is None
             or waiters is None
             or waiters.timed_out.due
-            or not abandoned.answered(self.end)
+            or not abandoned.is_responsive(self.end)
         ):
             return None
         if self._is_blocked_by(abandoned):
@@ -366,7 +366,7 @@ class Pool(Entity):
         if self.connection is not None or not self.process.running:
             return NextAttempt()
         resolution = self.resolution
-        closings = tuple(relay.closings for relay in resolution.relays)
+        closings = tuple(relay.close_count for relay in resolution.relays)
         return NextAttempt(self._predict_best_attempt(resolution), resolution, closings)
 
     def _predict_best_attempt(self, resolution: Resolution) -> Attempt:
@@ -413,7 +413,7 @@ class Pool(Entity):
         return count - 1 if resolution.shares else int(draw * count)
 
     def _connect(self, server: Server, relay: Relay | None, address: Address | None) -> None:
-        self.connection = Connection.opened(server, relay, address)
+        self.connection = Connection.open(server, relay, address)
         if self.ageing is not None and self.spec.max_lifetime is not None and self.attempts:
             first_ns = self.kernel.now + self.spec.max_lifetime
             self.ageing.regrid(Regular(first_ns, self.spec.max_lifetime))
@@ -435,7 +435,7 @@ class Pool(Entity):
             # The first request that finds no connection triggers an attempt.
             self.trying_since_ns = min(next_ns, now + self.spec.request_interval_ns)
         if outlook.attempt.succeeds or not outlook.attempt.takes_ns:
-            self.retry.regrid(self.spec.attempts(next_ns, next_ns - self.trying_since_ns))
+            self.retry.regrid(self.spec.attempt_times(next_ns, next_ns - self.trying_since_ns))
         else:
             cycle_ns = self.spec.next_attempt_ns(outlook.attempt.takes_ns)
             period_ns = max(self.spec.retry_interval, cycle_ns // self.spec.concurrent_attempts)
@@ -529,7 +529,7 @@ class ReadPool(Pool):
     """Connections to a replica. Any reply counts as success, and the rate is that of the reads."""
 
     @property
-    def serves(self) -> bool:
+    def is_serving(self) -> bool:
         """Whether reads are answered."""
         server = self.reached_server
         return server is not None and self._is_served_by(server)

@@ -213,7 +213,7 @@ def balances_over_replicas(deployment: Deployment) -> Iterator[Breach]:
 def retries_first_host(deployment: Deployment) -> Iterator[Breach]:
     """Find multi-host connections with ``failOverReadOnly=false`` that retry the first host."""
     for connection in connections(deployment, "mysql"):
-        if connection.falls_back:
+        if connection.uses_fallback_host:
             instead = connection.format_options(dict.fromkeys(FALL_BACK, "0"))
             yield Breach(connection.mark, f"{' and '.join(FALL_BACK)} are not both 0", instead)
 

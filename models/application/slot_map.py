@@ -72,7 +72,7 @@ class SlotMap(Entity):
     @staticmethod
     def _is_rejected(pool: Pool) -> bool:
         connection = pool.connection
-        if connection is None or not pool.process.running or not connection.answered(pool.end):
+        if connection is None or not pool.process.running or not connection.is_responsive(pool.end):
             return False
         return connection.server.is_master and not connection.server.accepts_writes
 

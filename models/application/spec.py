@@ -242,7 +242,7 @@ class StoreUseSpec(StrictModel):
         """
         return self.split_among(shards).model_copy(update={"leaves_on_read_only": True})
 
-    def attempts(self, first_ns: int, trying_ns: int) -> Grid:
+    def attempt_times(self, first_ns: int, trying_ns: int) -> Grid:
         """Return the times of connection attempts that fail at once, starting at ``first_ns``.
 
         ``trying_ns`` is the time already spent retrying by then. With exponential backoff it

@@ -177,11 +177,11 @@ class ProgramLog:
 
     def lines_at(self, record: str) -> list[LogLine]:
         """Return the lines caused by a trace record, such as ``role role=master``."""
-        candidates = self._at.get(record.partition(" ")[0], ())
+        candidates = self._lines_by_event.get(record.partition(" ")[0], ())
         return [line for line in candidates if f"{record} ".startswith(f"{line.at} ")]
 
     @cached_property
-    def _at(self) -> dict[str, list[LogLine]]:
+    def _lines_by_event(self) -> dict[str, list[LogLine]]:
         by_event: dict[str, list[LogLine]] = {}
         for line in self.lines:
             if line.at:

@@ -69,15 +69,15 @@ class Lane(NamedTuple):
     @classmethod
     def of(cls, process: Process, kind: str, state: Callable[[], str], group: str = "") -> Lane:
         """Build a program's lane, which shows ``state()`` while it runs, else a halted state."""
-        return cls(process.path, kind, lambda: process.halt or state(), group)
+        return cls(process.path, kind, lambda: process.halt_label or state(), group)
 
 
-def by_name(event: str, fields: Fields) -> str:
+def label_by_name(event: str, fields: Fields) -> str:
     """Label an event with its name."""
     return event
 
 
-def writes_lost(event: str, fields: Fields) -> str:
+def label_lost_writes(event: str, fields: Fields) -> str:
     """Label an event with the number of writes lost; no label if there are none."""
     count = fields["count"]
     return f"{count:,} write{'' if count == 1 else 's'} lost" if count else ""

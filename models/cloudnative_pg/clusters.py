@@ -23,7 +23,7 @@ from sengu.models.cloudnative_pg.spec import (
     CloudNativePgSpec,
 )
 from sengu.models.etcd.cluster import EtcdCluster
-from sengu.models.kubernetes.control_plane import answers
+from sengu.models.kubernetes.control_plane import is_api_reachable
 from sengu.models.postgresql.server import PostgresqlServer
 from sengu.models.postgresql.store import PostgresqlStore
 from sengu.sim.clock import from_seconds
@@ -84,7 +84,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
         self.api = clusters["kubernetes"]
         self.target = self.current = self.lease = store.first_master.process.host.name
         self.pods = {
-            host: Pod(server, self.answers, kubernetes.node_monitor_grace_period)
+            host: Pod(server, self.is_api_reachable, kubernetes.node_monitor_grace_period)
             for host, server in store.on_hosts.items()
         }
         self.instances = tuple(
@@ -123,9 +123,9 @@ class Cluster(ManagerOf[PostgresqlStore]):
             initial=None,
         )
 
-    def answers(self, host: str) -> bool:
+    def is_api_reachable(self, host: str) -> bool:
         """Return whether an API server is reachable from ``host``, or at all if it is empty."""
-        return answers(self.api, host)
+        return is_api_reachable(self.api, host)
 
     @property
     def primary(self) -> PostgresqlServer:
@@ -145,7 +145,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
         if not self.operators:
             return True
         first = self.operators[0]
-        return first.running and self.answers(first.host.name)
+        return first.running and self.is_api_reachable(first.host.name)
 
     def _on_operator_change(self, is_up: bool) -> None:
         """Schedule a takeover by another operator pod, or a replacement after the eviction."""
@@ -169,13 +169,13 @@ class Cluster(ManagerOf[PostgresqlStore]):
             if self.pods[host].ready
             and server.in_recovery
             and server.process.running
-            and server.ready
+            and server.is_ready
         )
 
     @computed
     def next_step(self) -> Step:
         """The operator's next reconciliation step, if any."""
-        if not (self.operator_up and self.answers("") and self.candidates):
+        if not (self.operator_up and self.is_api_reachable("") and self.candidates):
             return ""
         if self.target == self.current:
             # A primary that still reports its status is only waiting for its next readiness probe
@@ -255,17 +255,17 @@ class Cluster(ManagerOf[PostgresqlStore]):
     # The primary's lease -----------------------------------------------------------------------
 
     @property
-    def holder(self) -> Instance | None:
+    def lease_holder(self) -> Instance | None:
         """The instance that holds the lease."""
         return next((instance for instance in self.instances if instance.host == self.lease), None)
 
     @property
     def _is_lease_released(self) -> bool:
         """Whether the lease holder releases the lease because its server has stopped."""
-        holder = self.holder
+        holder = self.lease_holder
         if holder is None or self.orphaned or holder.server.process.alive:
             return False
-        return holder.process.running and self.answers(holder.host)
+        return holder.process.running and self.is_api_reachable(holder.host)
 
     def _release_lease(self, released: bool) -> None:
         if released:
@@ -280,7 +280,9 @@ class Cluster(ManagerOf[PostgresqlStore]):
         Source: ``explicit.go`` and ``legacy.go`` in ``pkg/postgres/replication``.
         """
         synchronous = self.spec.synchronous
-        if synchronous is None or not (self.primary.process.running and self.answers(self.current)):
+        if synchronous is None or not (
+            self.primary.process.running and self.is_api_reachable(self.current)
+        ):
             return None
         others = {
             host: server for host, server in self.store.on_hosts.items() if host != self.current
@@ -310,7 +312,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
     @property
     def stage(self) -> Stage:
         """The failover stage: ``detect`` until the pod is unready, ``agree`` until it is gone."""
-        if not self.answers("") or not self.operator_up or self._is_failover_blocked:
+        if not self.is_api_reachable("") or not self.operator_up or self._is_failover_blocked:
             return "repair"
         if self.target == self.current:
             return "detect"
@@ -321,7 +323,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
     @property
     def obstacle(self) -> str:
         """The reason why the operator does not fail over."""
-        if not self.answers(""):
+        if not self.is_api_reachable(""):
             members = [member.process for member in self.api.members.values()]
             lost = describe_lost_majority(members, "Kubernetes API servers")
             return f"{lost}, so the operator cannot act"
@@ -344,7 +346,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
         """A lane for the operator's view of the cluster."""
 
         def state() -> str:
-            if not (self.operator_up and self.answers("")):
+            if not (self.operator_up and self.is_api_reachable("")):
                 return "no operator"
             if self.target == self.current:
                 return "healthy"
@@ -355,7 +357,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
     # For operators --------------------------------------------------------------------------------
 
     @property
-    def demotes(self) -> bool:
+    def demotes_second_master(self) -> bool:
         """True: every instance but the target steps down."""
         return True
 
@@ -370,7 +372,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
 
     def request_switchover(self, replica: Server) -> bool:
         """Run ``kubectl cnpg promote``, unless a change is in progress or the API is down."""
-        if self.is_promoting or not self.answers(""):
+        if self.is_promoting or not self.is_api_reachable(""):
             return False
         self.target = replica.process.host.name
         return True
@@ -381,7 +383,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
 
     def force_master(self, replica: Server | None) -> None:
         """Promote this replica if there is no primary."""
-        if replica is not None and not self.store.accepting:
+        if replica is not None and not self.store.writable_masters:
             self.target = replica.process.host.name
 
     def rebuild(self, server: Server) -> bool:

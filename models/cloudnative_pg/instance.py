@@ -129,7 +129,7 @@ class Instance(Entity):
     def can_renew_lease(self) -> bool:
         """Whether this instance could renew the primary lease."""
         alive = self.process.running and self.server.process.alive
-        return alive and not self.cluster.orphaned and self.cluster.answers(self.host)
+        return alive and not self.cluster.orphaned and self.cluster.is_api_reachable(self.host)
 
     @computed
     def task(self) -> Task:
@@ -139,7 +139,7 @@ class Instance(Entity):
             return ""
         if self.ending:
             return "leave" if process.running else "is overdue" if process.alive else "end"
-        if not cluster.answers(self.host):
+        if not cluster.is_api_reachable(self.host):
             return self._isolated_task()
         if self.fenced:
             return "step down" if process.running else ""
@@ -161,7 +161,7 @@ class Instance(Entity):
                     return "step down"
                 return "is stuck" if STOPS_STUCK_PRIMARY.applies_to(cluster.spec.version) else ""
             return "" if settled else "report"
-        if not (process.running and self.server.ready):
+        if not (process.running and self.server.is_ready):
             return ""
         if cluster.target == self.host:
             return "" if self.promoted == process.incarnation else self._promotion_task()
@@ -169,7 +169,7 @@ class Instance(Entity):
 
     def _promotion_task(self) -> Task:
         """Wait for the lease; older versions wait only for ``waitForWalReceiverDown``."""
-        holder = self.cluster.holder
+        holder = self.cluster.lease_holder
         if not HAS_PRIMARY_LEASE.applies_to(self.cluster.spec.version):
             return "" if self.server.receiver.primary_incarnation else "take over"
         if holder in (None, self):
@@ -184,7 +184,7 @@ class Instance(Entity):
         server, cluster = self.server, self.cluster
         if self.leaving:
             return "leave"
-        if not (server.process.running and server.ready) or server.in_recovery:
+        if not (server.process.running and server.is_ready) or server.in_recovery:
             return ""
         checks = cluster.spec.isolation_check and HAS_ISOLATION_CHECK.applies_to(
             cluster.spec.version
@@ -274,9 +274,9 @@ class Instance(Entity):
         if primary is server:
             self.cluster.lease, self.cluster.orphaned = self.host, False
             server.start(standby=False, primary=None)
-        elif not server.diverged(primary):
+        elif not server.has_diverged_from(primary):
             server.start(standby=True, primary=primary)
-        elif server.network.route(self.host, primary.process.host.name).tcp and primary.ready:
+        elif server.network.route(self.host, primary.process.host.name).tcp and primary.is_ready:
             self.process.record("rewinds")
             self.work.set(self.kernel.now + server.rewind(primary), self._start)
         else:

@@ -71,7 +71,7 @@ class Pod(Entity):
             return "silent"
         if host.halting or not process.alive:
             return "ended"
-        return "serves" if process.running and self.server.ready else "does not answer"
+        return "serves" if process.running and self.server.is_ready else "does not answer"
 
     def _on_status_change(self, status: PodStatus) -> None:
         before, self.last_status = self.last_status, status

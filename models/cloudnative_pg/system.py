@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import round_trip_ns
 from sengu.models.base.evidence import Evidence, Level
-from sengu.models.base.system import HALTED, ProposedChange, System, by_name
+from sengu.models.base.system import HALTED, ProposedChange, System, label_by_name
 from sengu.models.cloudnative_pg.log_lines import CLOUDNATIVE_PG_LOG
 
 if TYPE_CHECKING:
@@ -109,9 +109,9 @@ CLOUDNATIVE_PG: Final = System(
     },
     beliefs={"cloudnative_pg": "CloudNativePG"},
     marks={
-        "not-ready": by_name,
-        "failing-over": by_name,
-        "setting-myself-as-primary": by_name,
+        "not-ready": label_by_name,
+        "failing-over": label_by_name,
+        "setting-myself-as-primary": label_by_name,
     },
     log=CLOUDNATIVE_PG_LOG,
     changes=(

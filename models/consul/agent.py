@@ -143,7 +143,7 @@ class Agent(Entity):
         return (
             self.process.running
             and server.process.running
-            and self.network.route(self.process.host.name, server.host).answers
+            and self.network.route(self.process.host.name, server.host).is_responsive
         )
 
     def is_refused_by(self, server: Server) -> bool:
@@ -308,7 +308,7 @@ class Agent(Entity):
         if self.process.running:
             self.process.record("reload")
             for check in self.checks:
-                check.redraw()
+                check.reset_phase()
 
     def terminate(self) -> None:
         """Handle SIGTERM. Since 0.7 a client leaves; a server does not (``leave_on_terminate``)."""

@@ -169,7 +169,7 @@ class AntiEntropy(Entity):
         return leader is not None and leader.has_quorum
 
     @property
-    def in_sync(self) -> bool:
+    def is_in_sync(self) -> bool:
         """Whether the catalogue has the same statuses as the agent."""
         return all(check.record.status == check.status for check in self.checks)
 
@@ -247,7 +247,7 @@ class AntiEntropy(Entity):
     def _needs_full_sync(self) -> bool:
         if not self.process.running or self.failing or self.queued == "full":
             return False
-        return not (self.in_sync and self.can_push)
+        return not (self.is_in_sync and self.can_push)
 
     def sync(self) -> None:
         """Run a full sync; after a failure, retry in 15 s + U(0, 15 s) or on a leader event."""
@@ -286,7 +286,7 @@ class AntiEntropy(Entity):
         self.kernel.call_at(self.kernel.now + wait_ns, self.news_rank, self._sync_after_event)
 
     def _sync_after_event(self) -> None:
-        if self.process.running and (self.failing or not self.in_sync):
+        if self.process.running and (self.failing or not self.is_in_sync):
             self.sync()
 
     # Agent lifecycle -------------------------------------------------------------------------

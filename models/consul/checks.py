@@ -37,7 +37,7 @@ class CheckBody(Protocol):
     def outcome(self) -> Outcome:
         """Return the outcome of a run that starts now."""
 
-    def hangs(self) -> bool:
+    def is_hanging(self) -> bool:
         """Return whether the target accepts connections but never answers."""
 
     def resumed_result(self) -> Status:
@@ -123,7 +123,7 @@ class Check(Entity):
         return "hung" if self._run_ns > self.timeout_ns else self.body.outcome()
 
     def _run(self) -> None:
-        if self.end_timer.pending:
+        if self.end_timer.is_pending:
             return
         now = self.kernel.now
         outcome = self._outcome()
@@ -138,7 +138,7 @@ class Check(Entity):
             self._end_at(now + self._run_ns + self.commit_ns, outcome)
 
     def _is_answered(self) -> bool:
-        return self.hanging and not self.body.hangs() and self._run_ns <= self.timeout_ns
+        return self.hanging and not self.body.is_hanging() and self._run_ns <= self.timeout_ns
 
     def _on_answered(self, answered: bool) -> None:
         """Finish the hung run once it is answered, and return to the normal period."""
@@ -178,9 +178,9 @@ class Check(Entity):
     def register(self) -> None:
         """Reset to the initial status, and draw a new phase."""
         self.status = self.spec.status
-        self.redraw()
+        self.reset_phase()
 
-    def redraw(self) -> None:
+    def reset_phase(self) -> None:
         """Draw a new phase, as on a start or reload. A run in progress is dropped."""
         self.end_timer.clear()
         self.hanging, self.unread_result = False, None
@@ -222,7 +222,7 @@ class HttpCheck:
         """Return the outcome of a run that starts now."""
         return self.probe()
 
-    def hangs(self) -> bool:
+    def is_hanging(self) -> bool:
         """Return whether the application accepts connections but does not answer."""
         return self.probe() == "hung"
 

@@ -10,7 +10,7 @@ from sengu.models.consul.http_api import HttpApi
 
 def _require_leader(api: HttpApi) -> HttpApi:
     """Return the API if a write would commit; otherwise raise OSError."""
-    if not api.works:
+    if not api.can_commit:
         raise OSError("500 No cluster leader")
     return api
 

@@ -177,7 +177,7 @@ class Lookup(Entity):
         """The current answer, with all addresses, sorted."""
         agent = self.agent
         if not agent.process.running:
-            return DnsAnswer("refused" if agent.process.refuses else "timeout")
+            return DnsAnswer("refused" if agent.process.refuses_connections else "timeout")
         server = agent.server
         # A call to a killed server fails at once, and a call to a silent server hangs.
         if server is None or agent.reachability == "refused":

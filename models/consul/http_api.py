@@ -89,7 +89,7 @@ class HttpApi(Entity):
         self._call(apply, done)
 
     @property
-    def works(self) -> bool:
+    def can_commit(self) -> bool:
         """Whether a call would be committed now."""
         return self._call_state() == "good"
 

@@ -224,7 +224,7 @@ class Server(Entity):
         self.final_caller = None
         if self.suffrage == "voter":
             leader.term = self.term
-        elif not self.vote_request.pending:
+        elif not self.vote_request.is_pending:
             self.vote_request.set(
                 self.election_timer.grid.first_tick_after(self.kernel.now), self._share_term
             )
@@ -475,7 +475,7 @@ class Heartbeats(LossyConnection):
         stalls_per_s = HEARTBEATS_PER_S / self.multiplier * p_stall
         return stalls_per_s * min(1.0, ENTRIES_PER_S * p_stall * self.shortest_s)
 
-    def length_s(self) -> float:
+    def draw_stall_length_s(self) -> float:
         """Return the length of a stall of both connections, in seconds."""
         # For a stall of twice the length, both must lose one more packet (p squared), and they have
         # twice the time to overlap (times two).

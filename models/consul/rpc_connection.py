@@ -44,7 +44,7 @@ PING_TIMEOUT_NS: Final[dict[Era, int]] = {"2015": TCP_TIMEOUT_NS, "new": 10 * NS
 
 def get_link_state(server: Server, network: Network, source: str) -> Link:
     """Return the outcome of a call from the host ``source`` to ``server``."""
-    arrives = network.route(source, server.host).answers
+    arrives = network.route(source, server.host).is_responsive
     outcome = call_outcome(network, source, server.process, arrives=arrives)
     return "silent" if outcome == "hung" else outcome
 

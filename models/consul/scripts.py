@@ -54,7 +54,7 @@ class RedisMasterCheck:
             return "critical"
         return "hung" if role == "hung" else "passing"
 
-    def hangs(self) -> bool:
+    def is_hanging(self) -> bool:
         """Return whether ``redis-cli`` blocks."""
         return self.probe() == "hung"
 

@@ -380,11 +380,11 @@ class ConsulTemplate(Entity):
         """Schedule a call, which is deferred by a pause and cancelled by the end of the process."""
         incarnation = self.process.incarnation
 
-        def due() -> None:
+        def on_due() -> None:
             if self.process.alive and self.process.incarnation == incarnation:
                 self._run_or_defer(call)
 
-        timer.set(at_ns, due)
+        timer.set(at_ns, on_due)
 
     def _run_or_defer(self, call: Callable[[], Any]) -> None:
         if self.process.running:

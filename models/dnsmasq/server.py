@@ -92,7 +92,7 @@ class Dnsmasq(Entity):
     def answer(self, name: str) -> Reply:
         """Return the reply to a local query. Guards may call this."""
         if not self.process.running:
-            return Reply("refused" if self.process.refuses else "timeout")
+            return Reply("refused" if self.process.refuses_connections else "timeout")
         normalised = name.lower().rstrip(".")
         addresses = (self.loaded or {}).get(normalised)
         if addresses:
@@ -110,7 +110,7 @@ class Dnsmasq(Entity):
     def reload(self) -> None:
         """Handle SIGHUP: reread the file without losing a query."""
         if self.process.running:
-            self.loaded = self.hosts.by_name
+            self.loaded = self.hosts.address_table
 
     def restart(self, on_exit: Callable[[int], None]) -> None:
         """Run ``service dnsmasq restart``, and call ``on_exit`` with its exit code.
@@ -166,7 +166,7 @@ class Dnsmasq(Entity):
 
     def started(self) -> None:
         """Read the hosts file."""
-        self.loaded = self.hosts.by_name
+        self.loaded = self.hosts.address_table
 
     def stopped(self) -> None:
         """Drop the loaded file, and continue a restart that waited for the process to end."""

@@ -126,13 +126,13 @@ class Endpoints(dict[str, Endpoint]):
         """Return the reply of the network's name server."""
         return Reply("noerror", (self[name].published.process.host.name,))
 
-    def cached(self, process: Process, name: str, runtime: Runtime) -> CachedName:
+    def cached_name(self, process: Process, name: str, runtime: Runtime) -> CachedName:
         """Return a process's cached view of a store's endpoint; call this while building the world.
 
         The address of a Service never changes, so the runtime's DNS cache matters only for a name.
         """
         is_name = self[name].spec.leads_by == "name"
-        return self.names.cached(process, name, runtime if is_name else "libc")
+        return self.names.cached_name(process, name, runtime if is_name else "libc")
 
     @property
     def retained_state(self) -> dict[str, str]:
@@ -165,5 +165,6 @@ def _current_master(manager: Manager, proxy: KubeProxy | None) -> Server | None:
             (server for server in servers if server.process.host.name == proxy.leads_to), None
         )
     return next(
-        (server for server in manager.store.accepting if not manager.superseded(server)), None
+        (server for server in manager.store.writable_masters if not manager.is_superseded(server)),
+        None,
     )

@@ -41,7 +41,7 @@ class Provider(ManagerOf[Store]):
         """Always ``promote``: only the total failover time is known."""
         return "promote"
 
-    def begin(self, runbook: Runbook) -> None:
+    def set_runbook(self, runbook: Runbook) -> None:
         """Start monitoring the master."""
         endpoint = self.ground.design.endpoint[self.store.name]
         assert endpoint.failover is not None
@@ -83,7 +83,7 @@ class ManagedFailover(Entity):
         Watch(
             kernel,
             f"{self.path}/lost",
-            lambda: self.master_lost,
+            lambda: self.is_master_lost,
             self._on_master_lost,
             initial=False,
         )
@@ -94,7 +94,7 @@ class ManagedFailover(Entity):
             self._restart_as_replicas,
             empty,
         )
-        Watch(kernel, f"{self.path}/astray", runbook.misconfigured, self._repair, empty)
+        Watch(kernel, f"{self.path}/astray", runbook.misconfigured_servers, self._repair, empty)
         if not readable:
             Watch(
                 kernel,
@@ -105,7 +105,7 @@ class ManagedFailover(Entity):
             )
 
     @computed
-    def master_lost(self) -> bool:
+    def is_master_lost(self) -> bool:
         """Whether a replica is reachable but no master is, writable or not."""
         successor = self.runbook.candidate()
         if self.runbook.planned or successor is None or not self._is_reachable(successor):

@@ -103,7 +103,7 @@ class EndpointSpec(StrictModel):
         for host in hosts:
             yield PlacedProgram(ENDPOINT, (), "endpoint", host)
 
-    def in_words(self, name: str) -> str:
+    def describe_failover_time(self, name: str) -> str:
         """Return a note on the stated failover time; empty if there is none."""
         if self.failover is None:
             return ""

@@ -55,7 +55,7 @@ class Heartbeats(LossyConnection):
         """Return the rate per second at which stalls start."""
         return self.exchanges_per_s * p_silence(self.loss.p, self._wait_s, self.shortest_s)
 
-    def length_s(self) -> float:
+    def draw_stall_length_s(self) -> float:
         """Sample the length in seconds of a stall that starts now."""
         drawn_s = silence_s(self.loss.p, self._wait_s, self.shortest_s, self.uniform())
         return min(drawn_s, max(_CLOSED_AFTER_S, self.shortest_s))

@@ -11,7 +11,7 @@ from sengu.models.etcd.member import Member
 
 def _committed_keys(member: Member) -> LeasedKeys:
     """Return the committed keys; raise OSError if the member has no leader."""
-    if not member.serves("read"):
+    if not member.can_serve("read"):
         raise OSError("etcdserver: no leader")
     return member.keys
 

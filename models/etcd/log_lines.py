@@ -21,7 +21,7 @@ _PEER_TIMEOUT_S: Final = 4.3
 def _iter_notices(member: Member) -> Iterator[Notice]:
     for peer in member.others if member.process.running else ():
         if not member.reaches(peer):
-            after_s = 0.0 if peer.process.refuses else _PEER_TIMEOUT_S
+            after_s = 0.0 if peer.process.refuses_connections else _PEER_TIMEOUT_S
             field = f"member={peer.host}"
             yield Notice(f"peer-inactive {field}", after_s, f"peer-active {field}")
 

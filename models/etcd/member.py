@@ -95,7 +95,7 @@ class Member(Entity):
             False,
         )
         Watch(kernel, f"{self.path}/quorum", self._lacks_quorum, self._on_quorum_change, False)
-        Watch(kernel, f"{self.path}/in-step", lambda: self.in_sync, self._on_sync_change, False)
+        Watch(kernel, f"{self.path}/in-step", lambda: self.is_in_sync, self._on_sync_change, False)
 
     # Current state -----------------------------------------------------------------------------
 
@@ -124,7 +124,7 @@ class Member(Entity):
         return max(leaders, key=lambda peer: peer.term, default=None)
 
     @computed
-    def in_sync(self) -> bool:
+    def is_in_sync(self) -> bool:
         """Whether it receives every change immediately, from a leader that it has accepted."""
         leader = self if self.role == "leader" else self.heartbeat_source
         return leader is not None and leader is self.known_leader and leader.has_quorum
@@ -134,7 +134,7 @@ class Member(Entity):
         """The keys that the member returns to a serializable read, and sends to watchers."""
         return self.keys.items if self.stale_items is None else self.stale_items
 
-    def serves(self, kind: str) -> bool:
+    def can_serve(self, kind: str) -> bool:
         """Return whether the member can serve a request that needs the leader.
 
         A leader renews leases even without a quorum, until it steps down.

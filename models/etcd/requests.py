@@ -51,9 +51,9 @@ class Connection:
         """Whether the member knows of a leader."""
         return self.member.known_leader is not None
 
-    def serves(self, kind: Kind) -> bool:
+    def can_serve(self, kind: Kind) -> bool:
         """Return whether the member can serve this kind of request now."""
-        return self.member.serves(kind)
+        return self.member.can_serve(kind)
 
     @property
     def is_open(self) -> bool:
@@ -69,16 +69,17 @@ class Connection:
         self.member_incarnation = None
 
     @property
-    def answers(self) -> bool:
+    def is_reachable(self) -> bool:
         """Whether the member's host is reachable in both directions."""
-        return self.network.route(self.client.host.name, self.member.host).answers
+        return self.network.route(self.client.host.name, self.member.host).is_responsive
 
     @property
-    def refused(self) -> bool:
+    def is_refused(self) -> bool:
         """Whether the member's host refuses connections."""
         client_host = self.client.host.name
         return (
-            call_outcome(self.network, client_host, self.process, arrives=self.answers) == "refused"
+            call_outcome(self.network, client_host, self.process, arrives=self.is_reachable)
+            == "refused"
         )
 
     def _round_trip_ns(self, first: str, second: str) -> int:
@@ -92,20 +93,20 @@ class Connection:
         if self.member_incarnation != process.incarnation:
             yield Wait(
                 kernel.now + min(limits.connect_ns, limits.total_ns),
-                lambda: self.refused or (self.answers and process.listening),
+                lambda: self.is_refused or (self.is_reachable and process.listening),
             )
-            if self.refused:
+            if self.is_refused:
                 return "refused"
-            if not (self.answers and process.listening):
+            if not (self.is_reachable and process.listening):
                 return "silent"
             self.open()
             held_ns = 0
         member_incarnation = process.incarnation
 
         def is_broken() -> bool:
-            return self.refused or process.incarnation != member_incarnation
+            return self.is_refused or process.incarnation != member_incarnation
 
-        yield Wait(until_ns, lambda: is_broken() or (self.answers and process.running))
+        yield Wait(until_ns, lambda: is_broken() or (self.is_reachable and process.running))
         arrived_ns = kernel.now
         if is_broken():
             return "refused"
@@ -140,7 +141,7 @@ class Connection:
                     yield Wait(min(limit_ns, kernel.now + election_ns), is_broken)
                 else:
                     yield Wait(limit_ns, lambda: is_broken() or member.known_leader is not None)
-            elif member.serves(kind):
+            elif member.can_serve(kind):
                 return True
             elif kind == "renew" and _is_refused_by_leader(member):
                 # The member retries immediately while the leader's host refuses connections.
@@ -168,4 +169,4 @@ class Connection:
 
 def _is_refused_by_leader(member: Member) -> bool:
     leader = member.known_leader
-    return leader is not None and leader is not member and leader.process.refuses
+    return leader is not None and leader is not member and leader.process.refuses_connections

@@ -175,7 +175,7 @@ class Cluster(Entity):
         """Return a member's view, or an empty view if it is not connected."""
         return self.members[address].view or _NO_VIEW
 
-    def stalls(self, view: View) -> bool:
+    def is_stalled(self, view: View) -> bool:
         """Return whether data between any two members of a view awaits retransmission."""
         pairs = map(frozenset, combinations(view.members, 2))
         return any(self.links[pair].stalls for pair in pairs)

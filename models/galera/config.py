@@ -218,13 +218,13 @@ def _set_provider_option(name: str, wanted: str) -> LineEdit:
     """Return an edit that replaces a provider option, or inserts it first."""
     old = re.compile(rf"{re.escape(name)}\s*=\s*[^;\"']+", re.IGNORECASE)
 
-    def change(line: str) -> str | None:
+    def edit_line(line: str) -> str | None:
         if old.search(line):
             return old.sub(wanted, line, count=1)
         begin = re.match(r"([^=]+=\s*[\"']?)", line)
         return f"{begin[1]}{wanted}; {line[begin.end() :]}" if begin else None
 
-    return change
+    return edit_line
 
 
 def _iter_commands(values: Values, deployment: Deployment | None) -> Iterator[str]:

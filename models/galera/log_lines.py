@@ -49,7 +49,7 @@ def _iter_notices(node: GaleraNode | Arbitrator) -> Iterator[Notice]:
         primary = "yes" if member.view.primary else "no"
         yield Notice(f"component primary={primary} members={len(member.view.members)}")
     for peer in member.cluster_state.missing:
-        if member.cluster.members[peer].process.refuses:
+        if member.cluster.members[peer].process.refuses_connections:
             yield Notice(f"nonlive member={peer}", ends="all-reachable")
             yield Notice(f"peer-refuses member={peer}", 1.0)
         else:

@@ -116,7 +116,9 @@ class Member(Entity):
         view, reachable_members = self.view, self.reachable_members
         if view is None or not view.primary or not {*view.members} <= {*reachable_members}:
             return False
-        return not (self.cluster.members[reachable_members[0]].merging or self.cluster.stalls(view))
+        return not (
+            self.cluster.members[reachable_members[0]].merging or self.cluster.is_stalled(view)
+        )
 
     # View changes ------------------------------------------------------------------------------
 

@@ -79,7 +79,7 @@ class GaleraManager(ManagerOf[GaleraStore]):
 
         A desynced node still accepts writes, and is synced again after its next start.
         """
-        for node in self.store.accepting:
+        for node in self.store.writable_masters:
             node.desynced = node.address != replica.address
         return True
 
@@ -87,10 +87,10 @@ class GaleraManager(ManagerOf[GaleraStore]):
         """Return the commands that desync the current writers."""
         sql = "SET GLOBAL wsrep_desync = ON"
         return tuple(
-            f'mysql -h {node.process.host.name} -e "{sql}"' for node in self.store.accepting
+            f'mysql -h {node.process.host.name} -e "{sql}"' for node in self.store.writable_masters
         )
 
     @property
-    def demotes(self) -> bool:
+    def demotes_second_master(self) -> bool:
         """Always true: when two primary components merge, the older one aborts and resyncs."""
         return True

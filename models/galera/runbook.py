@@ -19,9 +19,9 @@ class GaleraRunbook(RunbookOf[GaleraStore]):
 
     def promotable_replicas(self) -> list[GaleraNode]:
         """Return the running nodes other than the writer."""
-        return [node for node in self.store.spares if node not in self.store.accepting]
+        return [node for node in self.store.spares if node not in self.store.writable_masters]
 
-    def caught_up(self, server: Server) -> bool:
+    def has_caught_up(self, server: Server) -> bool:
         """Return whether the node is synced."""
         return self.store.servers[server.address].synced
 
@@ -66,7 +66,7 @@ class GaleraRunbook(RunbookOf[GaleraStore]):
             ]
         self.execute(partial(_bootstrap, first), *commands)
 
-    def misconfigured(self) -> tuple[str, ...]:
+    def misconfigured_servers(self) -> tuple[str, ...]:
         """Return no servers: a running node rejoins by itself."""
         return ()
 

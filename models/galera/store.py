@@ -70,7 +70,7 @@ class GaleraStore(BranchingStore[GaleraNode]):
         return (self.on_hosts[host] for host in self.spec.members)
 
     @computed
-    def accepting(self) -> tuple[GaleraNode, ...]:
+    def writable_masters(self) -> tuple[GaleraNode, ...]:
         """The first writable node of each component; two of them are a split brain."""
         components: dict[View | None, GaleraNode] = {}
         nodes = (self.on_hosts[host] for host in self.writers)
@@ -88,11 +88,11 @@ class GaleraStore(BranchingStore[GaleraNode]):
             if node.member.view == view and node.accepts_writes
         )
 
-    def in_sync(self, master: Server) -> list[GaleraNode]:
+    def in_sync_replicas(self, master: Server) -> list[GaleraNode]:
         """Return the other nodes that receive this one's writes."""
         return [node for node in self.co_writers(master) if node.address != master.address]
 
-    def promoted(self, address: str) -> bool:
+    def was_promoted(self, address: str) -> bool:
         """Return False: every node is a master, so none is ever promoted."""
         return False
 
@@ -126,11 +126,11 @@ class GaleraStore(BranchingStore[GaleraNode]):
         for node in self.servers.values():
             source = self._make_source_finder(node)
 
-            def offered(
+            def component_writes_per_s(
                 node: GaleraNode = node, source: Callable[[], GaleraNode | None] = source
             ) -> float:
                 return (
                     0.0 if source() else sum(offered_per_s(peer) for peer in self.co_writers(node))
                 )
 
-            WriteMeter(node, offered)
+            WriteMeter(node, component_writes_per_s)

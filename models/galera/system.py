@@ -15,7 +15,7 @@ from sengu.models.base.changes import (
     unused_site_name,
 )
 from sengu.models.base.evidence import Evidence, Level
-from sengu.models.base.system import HALTED, ProposedChange, System, by_name
+from sengu.models.base.system import HALTED, ProposedChange, System, label_by_name
 from sengu.models.galera.log_lines import GALERA_LOG
 
 if TYPE_CHECKING:
@@ -78,7 +78,7 @@ GALERA: Final = System(
             **HALTED,
         }
     },
-    marks={"suspects": by_name, "view": by_name},
+    marks={"suspects": label_by_name, "view": label_by_name},
     milestones={"suspected": "suspects", "removed": "view"},
     log=GALERA_LOG,
     changes=(propose_voter_move, propose_more_voters, propose_arbitrator, propose_supervisor),

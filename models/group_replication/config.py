@@ -60,7 +60,7 @@ def _locate(inventory: Inventory) -> None:
     if not seeds:
         _drop_spares(roster)
     group = locate_peers(inventory, "group-replication", [*roster.members("db")])
-    if len(group.known) < 2 and routed:
+    if len(group.known_hosts) < 2 and routed:
         doubt = "routes to a group with unknown members; add the output of `cluster.status()`"
         inventory.doubts.append(f"{inventory.place(routed[0])}: {doubt}")
     added = {line.words[2] for line in topology_lines(inventory.deployment, "server", "added")}

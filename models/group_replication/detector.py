@@ -183,7 +183,7 @@ class Detector(Entity):
 
     def _resume_checks(self) -> None:
         """Resume the expulsion checks, in phase with the real thread's 15 s schedule."""
-        if self.suspected_at and not self.checking.pending:
+        if self.suspected_at and not self.checking.is_pending:
             checks = Regular(self.checked_ns, EXPEL_PERIOD_NS)
             self.checking.set(checks.first_tick_after(self.kernel.now), self._check_suspects)
 
@@ -204,7 +204,7 @@ class Detector(Entity):
             self.terminating.clear()
         elif self.member.address in view.members:
             self.member.adopt(view)
-        elif not self.terminating.pending:
+        elif not self.terminating.is_pending:
             leave = partial(self._leave_group, "was-expelled")
             self.terminating.set(self.kernel.now + TERMINATE_DELAY_NS, leave)
 

@@ -83,13 +83,15 @@ class Group(Entity):
         def route() -> Route:
             return self.network.route(local.name, remote.name)
 
-        def cut() -> bool:
+        def is_blocked() -> bool:
             return not (local.running and remote.running and route().open)
 
         def now_ns() -> int:
             return self.kernel.now
 
-        sender = Sender(cut, now_ns, replaced_ns=lambda cut_ns: None, first_waits_s=_FIRST_RTO_S)
+        sender = Sender(
+            is_blocked, now_ns, replaced_ns=lambda cut_ns: None, first_waits_s=_FIRST_RTO_S
+        )
         return TcpDirection(self.kernel, f"{self.path}/{local.name}={remote.name}", route, sender)
 
     def settle(self, members: Iterable[str]) -> None:
@@ -104,7 +106,7 @@ class Group(Entity):
         """Reset the connections of a restarted member, clearing any retransmission backoff."""
         for pair, link in self.links.items():
             if member.address in pair and not link.sender.cut():
-                link.renew()
+                link.reset()
 
     def disconnect(self, member: GroupMember) -> None:
         """Close the connections to a member whose XCom exits, unless they have timed out."""
@@ -136,7 +138,7 @@ class Group(Entity):
             return False
         return not (remote.running and self.network.route(local.name, remote.name).open)
 
-    def reached(self, member: GroupMember) -> int:
+    def count_reachable(self, member: GroupMember) -> int:
         """Count the reachable members in a member's view, including the member itself."""
         view = member.view
         return (
@@ -148,7 +150,7 @@ class Group(Entity):
     def has_quorum(self, member: GroupMember) -> bool:
         """Return whether a member has the latest view and can reach a majority of the group."""
         agreed = self.agreed
-        return member.view == agreed and 2 * self.reached(member) > len(agreed.members)
+        return member.view == agreed and 2 * self.count_reachable(member) > len(agreed.members)
 
     def reaches_consensus(self, primary: GroupMember) -> bool:
         """Return whether the primary's writes reach a majority, or all members with ``AFTER``."""
@@ -158,7 +160,7 @@ class Group(Entity):
         reachable = [
             peer for peer in members if self.receives_heartbeats(primary, self.members[peer])
         ]
-        if primary.spec.waits_for_all and len(reachable) < len(members):
+        if primary.spec.waits_for_all_members and len(reachable) < len(members):
             return False
         return 2 * sum(not self.dialling[peer].busy for peer in reachable) > len(members)
 
@@ -222,7 +224,7 @@ class Group(Entity):
 
     # Operator actions --------------------------------------------------------------------------
 
-    def force(self, member: GroupMember) -> None:
+    def force_members(self, member: GroupMember) -> None:
         """Force a membership of the reachable servers (``group_replication_force_members``)."""
         view = member.view
         if view is not None:

@@ -108,7 +108,7 @@ class GroupManager(ManagerOf[GroupStore]):
     @property
     def is_promoting(self) -> bool:
         """Whether a switchover is in progress."""
-        return self.switching.pending
+        return self.switching.is_pending
 
     def request_switchover(self, replica: Server) -> bool:
         """Run ``group_replication_set_as_primary()``, which makes the old primary read-only.

@@ -103,7 +103,7 @@ class JoinProcedure(Entity):
 
     def _time_out(self) -> None:
         """End the attempt, unless the member is already being admitted."""
-        if self.step.pending:
+        if self.step.is_pending:
             return
         self.requesting = False
         if self.tries_left < 0:

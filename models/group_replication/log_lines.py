@@ -40,7 +40,7 @@ def _iter_notices(member: GroupMember) -> Iterator[Notice]:
                 else f"is-secondary of={member.view.primary}"
             )
         for peer in member.view.members:
-            if member.group.members[peer].process.refuses:
+            if member.group.members[peer].process.refuses_connections:
                 yield Notice(f"closed member={peer}")
 
 

@@ -133,7 +133,7 @@ class GroupMember(ConsensusData):
         if self.super_read_only:
             return "is read-only", "super_read_only"
         if not self.has_consensus:
-            waits_for_all = self.spec.waits_for_all and self.sees_majority
+            waits_for_all = self.spec.waits_for_all_members and self.sees_majority
             option = "group_replication_consistency" if waits_for_all else ""
             return "waits for the other members", option
         return super().refusal

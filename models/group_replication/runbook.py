@@ -31,7 +31,7 @@ class GroupRunbook(RunbookOf[GroupStore]):
         """Return the running secondaries."""
         return self.store.spares
 
-    def caught_up(self, server: Server) -> bool:
+    def has_caught_up(self, server: Server) -> bool:
         """Return whether the member is ONLINE; the group waits for pending transactions."""
         return self.store.servers[server.address].member_state == "ONLINE"
 
@@ -64,7 +64,7 @@ class GroupRunbook(RunbookOf[GroupStore]):
         servers = [server for server in self.store.servers.values() if _is_up(server)]
         members = [server for server in servers if server.view == self.group.agreed]
         if members:
-            self._force_members(max(members, key=self.group.reached))
+            self._force_members(max(members, key=self.group.count_reachable))
         elif servers:
             self._bootstrap(
                 max(servers, key=lambda server: (server.current_head().offset, server.address))
@@ -82,7 +82,7 @@ class GroupRunbook(RunbookOf[GroupStore]):
         listed = ",".join(f"$({_cli(member)} {query})" for member in reached)
         option = "SET GLOBAL group_replication_force_members"
         command = f"{_cli(first)} -e \"{option} = '{listed}'; {option} = ''\""
-        self.execute(partial(self.group.force, first), command)
+        self.execute(partial(self.group.force_members, first), command)
 
     def _bootstrap(self, first: GroupMember) -> None:
         """Bootstrap a new group from this server, which has the most transactions."""
@@ -90,7 +90,7 @@ class GroupRunbook(RunbookOf[GroupStore]):
         sql = f"STOP GROUP_REPLICATION; {option} = ON; START GROUP_REPLICATION; {option} = OFF"
         self.execute(partial(self.group.bootstrap, first), f'{_cli(first)} -e "{sql}"')
 
-    def misconfigured(self) -> tuple[str, ...]:
+    def misconfigured_servers(self) -> tuple[str, ...]:
         """Return the running servers that will not rejoin without an operator."""
         joining = self.group.joining
         return tuple(
@@ -111,7 +111,7 @@ class GroupRunbook(RunbookOf[GroupStore]):
         donor = self.store.servers.get(self.group.agreed.primary)
         if donor is None:
             return
-        for address in self.misconfigured():
+        for address in self.misconfigured_servers():
             server = self.store.servers[address]
             if self.store.branches.has_extra_records(server.current_head(), donor.current_head()):
                 source = f"'USER'@'{donor.process.host.name}':3306 IDENTIFIED BY 'PASSWORD'"

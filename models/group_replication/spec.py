@@ -132,7 +132,7 @@ class GroupReplicationSpec(StrictModel):
         return configured or ("READ_ONLY" if self.version == "8.0" else "OFFLINE_MODE")
 
     @property
-    def waits_for_all(self) -> bool:
+    def waits_for_all_members(self) -> bool:
         """Whether each write waits for every member."""
         return self.group_replication_consistency in ("AFTER", "BEFORE_AND_AFTER")
 

@@ -34,16 +34,16 @@ class GroupStore(BranchingStore[GroupMember]):
         self.group = Group(ground.kernel, name, servers)
         self.group.settle(f"mysql@{host}" for host in spec.members)
 
-    def in_sync(self, master: Server) -> list[GroupMember]:
+    def in_sync_replicas(self, master: Server) -> list[GroupMember]:
         """Return the members that receive this primary's writes."""
         primary = self.servers[master.address]
         return [member for member in self.spares if self.group.receives_heartbeats(primary, member)]
 
-    def promoted(self, address: str) -> bool:
+    def was_promoted(self, address: str) -> bool:
         """Return whether this server was elected in the newest view, even if still read-only."""
         return self.group.agreed.primary == address and self.servers[address].view is not None
 
-    def superseded(self, server: Server) -> bool:
+    def is_superseded(self, server: Server) -> bool:
         """Return whether the group has a different primary."""
         return self.group.agreed.primary != server.address
 

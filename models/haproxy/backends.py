@@ -97,7 +97,7 @@ class ServerLine:
         return address_of((*self.line.words, "", "", "")[_FIRST_OPTION[self.line.words[0]] - 1])
 
     @property
-    def count(self) -> int:
+    def server_count(self) -> int:
         """The number of servers; a template has a count or a range such as ``1-3``."""
         if self.line.words[0] == "server":
             return 1
@@ -117,7 +117,7 @@ class ServerLine:
         return None
 
     @property
-    def checked(self) -> bool:
+    def has_health_check(self) -> bool:
         """Whether HAProxy checks its health."""
         option = self.option("check", "no-check")
         return option is not None and option.words[0] == "check"
@@ -199,14 +199,14 @@ class Backend:
         return tuple(servers)
 
     @property
-    def checked(self) -> tuple[ServerLine, ...]:
+    def checked_servers(self) -> tuple[ServerLine, ...]:
         """The servers with a health check."""
-        return tuple(server for server in self.servers if server.checked)
+        return tuple(server for server in self.servers if server.has_health_check)
 
     @property
-    def count(self) -> int:
+    def server_count(self) -> int:
         """The number of servers."""
-        return sum(server.count for server in self.servers)
+        return sum(server.server_count for server in self.servers)
 
     @cached_property
     def check(self) -> Check:

@@ -136,7 +136,7 @@ def _relies_on_failover_manager(deployment: Deployment, backend: Backend) -> boo
     Such a section has at most one server: a floating address, or a slot that a script fills.
     """
     active = [server for server in backend.servers if not server.is_disabled]
-    is_single = sum(server.count for server in active) < 2
+    is_single = sum(server.server_count for server in active) < 2
     is_filled = not any(is_placeholder(word) for server in active for word in server.line.words)
     return backend.store == "mysql" and is_single and is_filled and is_managed(deployment)
 
@@ -226,7 +226,7 @@ def _bypass_reason(draft: Draft, files: Sequence[Config]) -> str:
         return f"it is not simulated in front of {proxy}"
     if draft.has_co_primaries:
         return "it routes to several sources"
-    if any(backend.store and not backend.checked for backend in backends(draft.deployment)):
+    if any(backend.store and not backend.checked_servers for backend in backends(draft.deployment)):
         return "it does not check the servers"
     names = ", ".join({draft.label(config.name): None for config in files if config.root.inside})
     return (

@@ -50,7 +50,7 @@ def iter_servers(backend: Backend) -> Iterator[Server]:
             names = [] if is_generic_host(host_of("".join(rest[:1]))) else [name]
             yield Server(host_aliases(rest[:1], names), [server.line], server.address.port)
         else:  # a template: HAProxy numbers its servers, and DNS gives their addresses
-            for number in range(1, server.count + 1):
+            for number in range(1, server.server_count + 1):
                 yield Server(
                     host_aliases((), [f"{name}{number}"]), [server.line], server.address.port
                 )
@@ -105,7 +105,7 @@ def route_clients(draft: Draft, sections: Iterable[Section]) -> None:
 def _can_route_writes(draft: Draft, section: Section) -> bool:
     """Return whether a section is checked and can route to the primary."""
     _, store, backend, _ = section
-    if not backend.checked or backend.check.passes == "readers":
+    if not backend.checked_servers or backend.check.passes == "readers":
         return False
     if backend.check.passes == "leader" or store not in draft.blocks.get("mysql", ()):
         return True

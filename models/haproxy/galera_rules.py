@@ -19,7 +19,7 @@ def _galera_backends(deployment: Deployment) -> Iterator[Backend]:
     """Yield the checked backends that have several Galera nodes."""
     if any(nodes(deployment)):
         for backend in backends(deployment):
-            if backend.store == "mysql" and backend.count > 1 and backend.checked:
+            if backend.store == "mysql" and backend.server_count > 1 and backend.checked_servers:
                 yield backend
 
 

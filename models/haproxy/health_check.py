@@ -89,19 +89,23 @@ class HealthCheck(Entity):
         self.options, self.spec = options, spec
         self.server, self.port = server, port
         self.waiting = Timer(kernel, f"{path}/end")
-        self.last_finding = result = self.finding
+        self.last_finding = result = self.current_result
         self.health = self.full_health if result == "passes" else 0
         phase_ns = kernel.stream(path, "phase").between(0, spec.inter)
         grid = Regular(phase_ns, self._interval_ns() + self._duration_ns(result))
         self.ticker = Ticker(kernel, f"{path}/begin", grid, self._should_check, self._start_check)
         Watch(
-            kernel, f"{path}/finding", lambda: self.finding, self._on_result_change, initial=result
+            kernel,
+            f"{path}/finding",
+            lambda: self.current_result,
+            self._on_result_change,
+            initial=result,
         )
 
     # State -------------------------------------------------------------------------------------
 
     @property
-    def up(self) -> bool:
+    def is_up(self) -> bool:
         """Whether the server gets new connections."""
         return self.health >= self.spec.rise
 
@@ -111,7 +115,7 @@ class HealthCheck(Entity):
         return self.spec.rise + self.spec.fall - 1
 
     @computed
-    def finding(self) -> CheckResult:
+    def current_result(self) -> CheckResult:
         """The result of a check that starts now."""
         port, host = self.port, self.process.host.name
         arrives = self.network.route(host, port.process.host.name).open
@@ -154,12 +158,12 @@ class HealthCheck(Entity):
         """Return whether a check would change anything. Most only confirm the known state."""
         if self.in_progress or not self.process.running:
             return False
-        if self.finding != "passes":
+        if self.current_result != "passes":
             return self.health > 0
         return self.health < self.full_health or self.weight < 1.0
 
     def _start_check(self) -> None:
-        finding = self.finding
+        finding = self.current_result
         if self._duration_ns(finding):
             self._wait(self.kernel.now, finding)
         else:
@@ -217,7 +221,7 @@ class HealthCheck(Entity):
 
     def _connect(self) -> None:
         """Handle a retransmitted SYN that gets through."""
-        finding = self.finding
+        finding = self.current_result
         if finding not in _TIMEOUTS:
             self._finish(finding)
         elif self.options.timeout_check is None:
@@ -229,13 +233,13 @@ class HealthCheck(Entity):
     def _finish(self, finding: CheckResult) -> None:
         """Count the result of a check, and schedule the next one."""
         self._clear_pending()
-        was_up = self.up
+        was_up = self.is_up
         if finding == "passes":
             counted = self.health + 1
             self.health = self.full_health if counted >= self.spec.rise else counted
         else:
             self.health = self.health - 1 if self.health > self.spec.rise else 0
-        if self.up != was_up:
+        if self.is_up != was_up:
             self._on_state_change(finding)
         elif self.weight < 1.0:
             self._ramp_up_weight()
@@ -244,10 +248,10 @@ class HealthCheck(Entity):
     def _on_state_change(self, finding: CheckResult) -> None:
         """Record that the server has been marked up or down."""
         self.up_since_ns = self.kernel.now
-        self.weight = 1.0 / _WEIGHT_STEPS if self.up and self.spec.slowstart else 1.0
-        if not self.up:
+        self.weight = 1.0 / _WEIGHT_STEPS if self.is_up and self.spec.slowstart else 1.0
+        if not self.is_up:
             self.times_down += 1
-        event = "UP" if self.up else "DOWN"
+        event = "UP" if self.is_up else "DOWN"
         self.process.record(event, server=self.server, reason=REASONS[finding])
 
     def _ramp_up_weight(self) -> None:
@@ -257,7 +261,9 @@ class HealthCheck(Entity):
 
     def _schedule(self, next_ns: int) -> None:
         """Schedule the next check at ``next_ns``, and later ones at the current interval."""
-        self.ticker.regrid(Regular(next_ns, self._interval_ns() + self._duration_ns(self.finding)))
+        self.ticker.regrid(
+            Regular(next_ns, self._interval_ns() + self._duration_ns(self.current_result))
+        )
 
     def _clear_pending(self) -> None:
         self.in_progress = False
@@ -289,7 +295,7 @@ class HealthCheck(Entity):
         """Read a reply that arrived during the pause, or time the check out."""
         now = self.kernel.now
         if self.in_progress:
-            finding = self.finding
+            finding = self.current_result
             if not (self.has_partial_reply or finding in _TIMEOUTS):
                 self._finish(finding)
             elif now >= self.ends_ns:

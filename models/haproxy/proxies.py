@@ -65,7 +65,7 @@ class Proxies:
     def retained_state(self) -> None:
         """Always None: health checks refresh all state, so nothing persists after an incident."""
 
-    def near(self, name: str, host: str) -> Listen:
+    def nearest_section(self, name: str, host: str) -> Listen:
         """Return the named section on ``host``, or else on the first host that has it."""
         sections = self.sections[name]
         return next(
@@ -80,7 +80,7 @@ def store_resolver(
     proxy = section.process
 
     def resolve() -> Resolution:
-        lines = section.used
+        lines = section.active_servers
         servers = tuple(store.servers[line.address] for line in lines)
         return Resolution(servers, shares=section.shares, relays=lines, proxy=proxy)
 
@@ -94,7 +94,7 @@ def backend_resolver(
     by_address = {instance.process.path: instance for instance in instances}
 
     def resolve() -> tuple[BackendShare, ...]:
-        pairs = zip(section.used, section.shares, strict=True)
+        pairs = zip(section.active_servers, section.shares, strict=True)
         return tuple(
             BackendShare(by_address[line.address], share, section.process) for line, share in pairs
         )
@@ -108,7 +108,7 @@ def _build_lane(haproxy: Haproxy) -> Lane:
     def state() -> str:
         return (
             "servers up"
-            if all(section.used for section in haproxy.sections.values())
+            if all(section.active_servers for section in haproxy.sections.values())
             else "no server"
         )
 

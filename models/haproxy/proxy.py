@@ -58,7 +58,7 @@ class CheckedServer(Relay):
         self.check = HealthCheck(process, network, options, spec, name, port)
 
     @property
-    def closings(self) -> int:
+    def close_count(self) -> int:
         """The number of times that ``shutdown-sessions`` has closed the server's connections."""
         return self.check.times_down if self.spec.on_marked_down else 0
 
@@ -87,15 +87,15 @@ class Listen(Entity):
         self.lines = lines
 
     @computed
-    def used(self) -> tuple[CheckedServer, ...]:
+    def active_servers(self) -> tuple[CheckedServer, ...]:
         """The servers that get new connections. Without any, connections are closed at once."""
-        up = [line for line in self.lines if line.check.up]
+        up = [line for line in self.lines if line.check.is_up]
         return tuple(line for line in up if not line.backup) or tuple(up[:1])
 
     @computed
     def shares(self) -> tuple[float, ...]:
         """The share of new connections that each of the used servers gets."""
-        weights = [line.check.weight for line in self.used]
+        weights = [line.check.weight for line in self.active_servers]
         return tuple(weight / sum(weights) for weight in weights)
 
 

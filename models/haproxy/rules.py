@@ -26,7 +26,7 @@ _TIMES: Final = ("inter", "fastinter", "fall")
 def _leader_backends(deployment: Deployment) -> Iterator[Backend]:
     """Yield the backends whose check passes only on the leader of a data store."""
     for backend in backends(deployment):
-        if backend.store and backend.checked and backend.check.passes == "leader":
+        if backend.store and backend.checked_servers and backend.check.passes == "leader":
             yield backend
 
 
@@ -65,7 +65,7 @@ def proxy_slower_than_lease(deployment: Deployment) -> Iterator[Breach]:
     for config in deployment.of(PATRONI_FILES)[:1]:
         ttl = timer(config, "ttl")
         for backend in _leader_backends(deployment):
-            server = backend.checked[0]
+            server = backend.checked_servers[0]
             times = (*map(server.option, _TIMES), backend.setting("timeout", "connect"))
             if backend.store != "postgresql" or not (
                 ttl.is_valid and all(map(is_filled_in, times))
@@ -90,7 +90,7 @@ def proxy_slower_than_lease(deployment: Deployment) -> Iterator[Breach]:
 def sessions_stay(deployment: Deployment) -> Iterator[Breach]:
     """Find leader backends without ``on-marked-down shutdown-sessions``."""
     for backend in _leader_backends(deployment):
-        for server in backend.checked:
+        for server in backend.checked_servers:
             if server.option("on-marked-down") is None and server.has_known_options:
                 values = f"{backend.name} has no on-marked-down"
                 line = server.above[0] if server.above else server.line
@@ -118,11 +118,11 @@ def writes_go_to_replicas(deployment: Deployment) -> Iterator[Breach]:
         if (
             backend.store in stores_with_leader
             or backend.check.passes != "anyone"
-            or not backend.checked
+            or not backend.checked_servers
         ):
             continue
         files = programs.get(backend.store or "", ())
-        if backend.count < 2 or not any(deployment.of(program) for program in files):
+        if backend.server_count < 2 or not any(deployment.of(program) for program in files):
             continue
         if READER_BACKEND.search(backend.name) or (
             backend.store == "redis" and is_multi_master(deployment)
@@ -203,7 +203,7 @@ def check_misses_patroni(deployment: Deployment) -> Iterator[Breach]:
         if check.passes == "unknown" and check.asks:
             values = f"{backend.name} requests {check.asks}"
             yield Breach(check.line.mark, values, _leader_check_advice(deployment, backend))
-        for server in backend.checked:
+        for server in backend.checked_servers:
             port = backend.port(server)
             if port.isdecimal() and port not in ports:
                 values = f"check port {port}, restapi.listen port {', '.join(sorted(ports))}"
@@ -223,11 +223,11 @@ def servers_not_checked(deployment: Deployment) -> Iterator[Breach]:
         unchecked = [
             server
             for server in backend.servers
-            if not server.checked
+            if not server.has_health_check
             and server.has_known_options
-            and not (backend.checked and server.option("backup"))
+            and not (backend.checked_servers and server.option("backup"))
         ]
-        if backend.store and backend.count > 1 and unchecked:
+        if backend.store and backend.server_count > 1 and unchecked:
             names = ", ".join(server.name for server in unchecked)
             has_leader, passes = backend.store in ("postgresql", "redis"), backend.check.passes
             leader = _leader_check(deployment, backend) if has_leader and passes == "anyone" else ""
@@ -267,7 +267,7 @@ def leader_out_of_reach(deployment: Deployment) -> Iterator[Breach]:
     machines = deployment.machines
     for backend in _leader_backends(deployment):
         servers = [server.address for server in backend.servers]
-        if any(server.count > 1 for server in backend.servers):
+        if any(server.server_count > 1 for server in backend.servers):
             continue
         for members in deployment.groups_of(backend.store):
             matches = {

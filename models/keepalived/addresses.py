@@ -93,6 +93,6 @@ def _build_lane(instance: VrrpInstance, group: str) -> Lane:
                 return "left behind"
             rivals = [other for other in instance.others if other.has_address]
             return "two have it" if rivals else "has the address"
-        return instance.process.halt or ("fault" if instance.role == "FAULT" else "backup")
+        return instance.process.halt_label or ("fault" if instance.role == "FAULT" else "backup")
 
     return Lane(instance.process.path, "keepalived", state, group)

@@ -32,7 +32,7 @@ def locate(
     """
     proxy = next(iter(inventory.groups_of(target)), None)
     stores = inventory.groups_of("redis", "postgresql", "mysql", "galera", "group-replication")
-    if proxy and (proxy.hosts[0] in inventory.instances or len(proxy.known) > 1):
+    if proxy and (proxy.hosts[0] in inventory.instances or len(proxy.known_hosts) > 1):
         members = _match_members(inventory, configs, sharing, proxy)
     elif target == "store" and len(stores) == 1:
         members = _match_members(inventory, configs, sharing, stores[0])

@@ -33,7 +33,7 @@ class Instance:
         return self.line.value
 
     @property
-    def router(self) -> str:
+    def router_id(self) -> str:
         """The instance's ``virtual_router_id``."""
         line = self.line.last("virtual_router_id")
         return line.value if line else ""
@@ -59,7 +59,7 @@ class Instance:
         )
 
     @property
-    def is_filled_in(self) -> bool:
+    def has_no_placeholders(self) -> bool:
         """Whether the election settings contain no placeholders."""
         words = ("state", "priority", "virtual_router_id", "advert_int")
         lines = (self.line.last(word) for word in words)
@@ -77,7 +77,7 @@ class Instance:
         """Return whether both instances manage the same address."""
         if self.addresses and other.addresses:
             return not self.addresses.isdisjoint(other.addresses)
-        return self.router == other.router
+        return self.router_id == other.router_id
 
     @cached_property
     def weights(self) -> dict[str, Directive]:

@@ -20,7 +20,7 @@ _MANUAL: Final = (
 
 
 def _comparable_instances(deployment: Deployment) -> list[Instance]:
-    return [instance for instance in instances(deployment) if instance.is_filled_in]
+    return [instance for instance in instances(deployment) if instance.has_no_placeholders]
 
 
 def _find_peers(instance: Instance, candidates: list[Instance]) -> list[Instance]:
@@ -189,9 +189,11 @@ def both_have_the_address(deployment: Deployment) -> Iterator[Breach]:
     comparable = _comparable_instances(deployment)
     for index, instance in enumerate(comparable):
         for other in _find_peers(instance, comparable[:index]):
-            if instance.addresses and instance.router != other.router:
-                values = f"{instance.name}: virtual_router_id {instance.router} and {other.router}"
-                line, router_id = instance.line.last("virtual_router_id"), other.router
+            if instance.addresses and instance.router_id != other.router_id:
+                values = (
+                    f"{instance.name}: virtual_router_id {instance.router_id} and {other.router_id}"
+                )
+                line, router_id = instance.line.last("virtual_router_id"), other.router_id
                 yield Breach((line or instance.line).mark, values, f"virtual_router_id {router_id}")
             elif _interval(instance) != _interval(other) and not _is_version_3(instance):
                 values = f"{instance.name}: advert_int {_interval(instance)} and {_interval(other)}"

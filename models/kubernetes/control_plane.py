@@ -33,7 +33,7 @@ def build_kubernetes(
     return start_etcd_cluster(ground, members, "kube-apiserver", spec.restart, "kubernetes", _NEVER)
 
 
-def answers(api: EtcdCluster, host: str) -> bool:
+def is_api_reachable(api: EtcdCluster, host: str) -> bool:
     """Return whether a working API server is reachable from ``host``.
 
     If ``host`` is empty, any working API server counts.

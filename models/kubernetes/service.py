@@ -62,7 +62,7 @@ class KubeProxy(Entity):
         Watch(self.kernel, f"{self.path}/served", self._api_state, self._track_api, initial="up")
 
     def _update(self, endpoint: str | None) -> None:
-        if not self.pause.pending:
+        if not self.pause.is_pending:
             self._sync()
 
     def _sync(self) -> None:

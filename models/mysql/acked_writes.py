@@ -88,7 +88,7 @@ class AckedWrites:
 
     # The authoritative server ------------------------------------------------------------------
 
-    def promoted(self, server: Transactions) -> None:
+    def make_authoritative(self, server: Transactions) -> None:
         """Make ``server`` authoritative. The writes that it lacks are lost."""
         self.count_losses()
         self.authoritative = server
@@ -113,7 +113,7 @@ class AckedWrites:
         lost = self._lost[stream]
         if self.authoritative is None or gtids is None:
             return lost
-        acked = self.counts[stream].at(self.kernel.now)
+        acked = self.counts[stream].value_at(self.kernel.now)
         surviving = min(acked, gtids.count(stream))
         if surviving == acked and not self.authoritative.skipped:
             return lost
@@ -128,7 +128,7 @@ class AckedWrites:
         return [stream for stream in self.counts if stream.kind == "acked"]
 
     @property
-    def lost(self) -> float:
+    def lost_count(self) -> float:
         """The number of acknowledged writes lost so far."""
         gtids = self._authoritative_set()
         return sum(_length(self._find_lost_intervals(stream, gtids)) for stream in self._streams())
@@ -149,9 +149,9 @@ class AckedWrites:
             self._listeners[source](count)
 
     @property
-    def acked(self) -> float:
+    def acked_count(self) -> float:
         """The number of writes acknowledged so far."""
-        return sum(self.counts[stream].at(self.kernel.now) for stream in self._streams())
+        return sum(self.counts[stream].value_at(self.kernel.now) for stream in self._streams())
 
     def count_missing(self, server: Transactions, others: Iterable[Transactions]) -> float:
         """Return the number of acknowledged writes that ``server`` has and the ``others`` lack."""
@@ -172,10 +172,10 @@ class AckedWrites:
         safe = at_risk = 0.0
         for stream in self._streams():
             lost = self._find_lost_intervals(stream, gtids)
-            present = min(gtids.count(stream), self.counts[stream].at(self.kernel.now))
+            present = min(gtids.count(stream), self.counts[stream].value_at(self.kernel.now))
             copied = min(present, max((other.count(stream) for other in sets), default=0.0))
             safe += copied - _length(lost, below=copied)
             at_risk += (present - _length(lost, below=present)) - (
                 copied - _length(lost, below=copied)
             )
-        return Balance(self.acked, safe, at_risk, self.lost)
+        return Balance(self.acked_count, safe, at_risk, self.lost_count)

@@ -27,7 +27,9 @@ def _set_read_only(target: MySqlTarget, setting: str) -> None:
 
 
 def _change_master(target: MySqlTarget, host: str) -> None:
-    target.server.change_master(target.other(target.runbook.store.server_on(host), host))
+    target.server.change_master(
+        target.require_other_server(target.runbook.store.server_on(host), host)
+    )
 
 
 _COMMANDS_5_7: Final = (

@@ -24,7 +24,7 @@ from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.base.files.programs import ConfiguredProgram, VersionMarkers
 from sengu.models.base.files.values import is_enabled, to_duration
-from sengu.models.mysql.images import in_container
+from sengu.models.mysql.images import read_container
 from sengu.models.mysql.sql import ALL
 from sengu.models.mysql.topology import topology_lines
 
@@ -122,11 +122,11 @@ def timeout_edit(line: Directive | None, above: Directive, name: str, written: s
     if _is_persisted(mark.source):
         return Edit(mark, manual_edit, f"SET PERSIST {wanted}")
 
-    def change(text: str) -> str | None:
+    def edit_line(text: str) -> str | None:
         changed, count = re.subn(r"""(?<=timeout)(\s*=\s*["']?)\d+""", rf"\g<1>{written}", text)
         return changed if count else None
 
-    return Edit(mark, change if line else insert_line_after(wanted), wanted)
+    return Edit(mark, edit_line if line else insert_line_after(wanted), wanted)
 
 
 def parse_servers(root: Directive) -> list[Directive]:
@@ -319,7 +319,7 @@ MYSQL_FILES: Final = ConfiguredProgram(
     in_parts=True,
     images=r"^(?!.*(?:router|orch|proxy|toolkit|mongo|postgres|workbench|operator$))"
     r"(?:mysql|maria|galera|percona|pxc|community-server)",
-    in_container=in_container,
+    in_container=read_container,
     started_as=("mysqld", "mysqld_safe", "mariadbd", "mariadbd-safe"),
     log=r"\[MY-\d+\]|mysqld|\[Note\]",
     known_options=KnownOptions("mysql"),

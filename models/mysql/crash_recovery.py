@@ -56,8 +56,8 @@ class CrashRecovery(Entity):
         elif power_lost and spec.commits_per_sync > 1:
             commits = self._draw_uniform("unsynced-commits") * spec.commits_per_sync
         own_count = self.server.own_count
-        acked, in_tables = own_count.at(now), own_count.at(data_ns)
-        logged = max(0.0, own_count.at(logged_ns) - commits)
+        acked, in_tables = own_count.value_at(now), own_count.value_at(data_ns)
+        logged = max(0.0, own_count.value_at(logged_ns) - commits)
         if self.server.truncate_logs(logged=logged, in_tables=in_tables):
             self.server.record_truncation(binlog=acked - logged, tables=acked - in_tables)
 
@@ -67,7 +67,7 @@ class CrashRecovery(Entity):
     def started(self) -> None:
         """Start recovery if the last run crashed; otherwise open the port at once."""
         if not self.crashed:
-            self.server.ready()
+            self.server.finish_startup()
             return
         stream = self.kernel.stream(self.server.path, "crash-recovery")
         drawn_ns = self.server.spec.crash_recovery.sample_ns(stream)
@@ -79,4 +79,4 @@ class CrashRecovery(Entity):
     def _on_recovered(self) -> None:
         self.running = False
         self.server.record("ready-for-connections")
-        self.server.ready()
+        self.server.finish_startup()

@@ -224,7 +224,7 @@ def is_complete(inventory: Inventory, group: Group, listed: Sequence[str]) -> bo
     """Return whether the files show all members, by declaration or in ``listed``."""
     has_list = bool(listed) and not any(map(is_placeholder, listed))
     is_declared = all(inventory.instances.keys() & inventory.aliases(host) for host in group.hosts)
-    return group.known == group.hosts and (has_list or is_declared)
+    return group.known_hosts == group.hosts and (has_list or is_declared)
 
 
 def is_server_specific(server: Directive) -> bool:

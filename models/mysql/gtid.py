@@ -120,7 +120,7 @@ class TransactionCount:
         """The current rate, in transactions per second."""
         return self._rates_per_s[-1]
 
-    def at(self, at_ns: int) -> float:
+    def value_at(self, at_ns: int) -> float:
         """Return the count at a past or present time, or 0 before the start."""
         step = bisect_right(self._since_ns, at_ns) - 1
         if step < 0:
@@ -132,7 +132,7 @@ class TransactionCount:
         """Change the rate from ``now_ns`` on."""
         if rate_per_s == self._rates_per_s[-1]:
             return
-        position = self.at(now_ns)
+        position = self.value_at(now_ns)
         if self._since_ns[-1] == now_ns:
             self._rates_per_s[-1] = rate_per_s
             return

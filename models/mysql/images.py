@@ -27,7 +27,7 @@ _VARIABLE: Final = re.compile(
 )
 
 
-def in_container(container: Container) -> Iterator[Directive]:
+def read_container(container: Container) -> Iterator[Directive]:
     """Yield the options of a MySQL container, unless none of them concerns replication."""
     flags = [*_options_from_variables(container), *container.flags(_SERVER)]
     bootstraps = {

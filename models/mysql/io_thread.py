@@ -93,7 +93,7 @@ class IoThread(Entity):
             self._on_attempt_change,
             idle,
         )
-        Watch(kernel, f"{self.path}/flows", lambda: self.flows, self._on_flow_change, False)
+        Watch(kernel, f"{self.path}/flows", lambda: self.is_receiving, self._on_flow_change, False)
         Watch(
             kernel, f"{self.path}/silent", lambda: self._is_silent, self._on_silence_change, False
         )
@@ -129,7 +129,7 @@ class IoThread(Entity):
         )
 
     @computed
-    def flows(self) -> bool:
+    def is_receiving(self) -> bool:
         """Whether the thread is receiving the master's events."""
         master = self.server.master
         return (
@@ -145,7 +145,7 @@ class IoThread(Entity):
 
     @property
     def _is_silent(self) -> bool:
-        return self.running == "Yes" and self.server.process.running and not self.flows
+        return self.running == "Yes" and self.server.process.running and not self.is_receiving
 
     @property
     def _is_broken(self) -> bool:

@@ -46,15 +46,15 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
             if not server.is_master and _is_up(server) and not server.process.latent_noticed
         ]
 
-    def in_sync(self) -> list[MySqlServer]:
+    def in_sync_replicas(self) -> list[MySqlServer]:
         """Return the promotable replicas that are receiving a master's writes."""
-        return [slave for slave in self.promotable_replicas() if self.store.group.in_sync(slave)]
+        return [slave for slave in self.promotable_replicas() if self.store.group.is_in_sync(slave)]
 
-    def caught_up(self, server: Server) -> bool:
+    def has_caught_up(self, server: Server) -> bool:
         """Return whether a replica has applied all of its master's transactions."""
         slave = self.store.servers[server.address]
         master, now = slave.master, self.kernel.now
-        if master is None or not slave.io_thread.flows or not slave.sql_running:
+        if master is None or not slave.io_thread.is_receiving or not slave.sql_running:
             return False
         if slave.sql_thread.wait_ns(now):
             return False
@@ -141,7 +141,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         return bool(self.store.spec.gtid_mode)
 
     def _catch_up_commands(self, master: MySqlServer) -> list[str]:
-        """Return the commands that wait for catch-up; :meth:`caught_up` simulates their effect."""
+        """Return the commands that wait for catch-up; `has_caught_up` simulates them."""
         old = self.stopped
         if old is None or old is master or not _is_up(old):
             return []
@@ -201,13 +201,13 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
             )
         ]
 
-    def misconfigured(self) -> tuple[str, ...]:
+    def misconfigured_servers(self) -> tuple[str, ...]:
         """Return the detached servers, and the monitors that need a restart."""
         master = self.store.authoritative
         if master is None or not _is_up(master):
             return ()
         servers = [server.address for server in self._detached_servers(master)]
-        return (*servers, *self.manager.needs_restart(master))
+        return (*servers, *self.manager.programs_to_restart(master))
 
     def reconfigure(self) -> None:
         """Clone detached servers from the master, publish the replica's name, restart monitors.
@@ -237,7 +237,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
             if self.store.spec.read_only == "replicas":
                 master.set_read_only(False, written=True)
             self._publish_slave(master)
-        if detached or self.manager.needs_restart(master):
+        if detached or self.manager.programs_to_restart(master):
             self.manager.restart(master)
 
     def _choose_surviving_master(self) -> None:

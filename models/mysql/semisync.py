@@ -41,7 +41,13 @@ class SemiSync(Entity):
         self.timeout = Alarm(kernel, f"{self.path}/timeout")
         self.on = self.enabled
         if self.enabled:
-            Watch(kernel, f"{self.path}/acked", lambda: self.acked, self._on_acked, initial=False)
+            Watch(
+                kernel,
+                f"{self.path}/acked",
+                lambda: self.has_enough_acks,
+                self._on_acked,
+                initial=False,
+            )
             Watch(
                 kernel,
                 f"{self.path}/waits",
@@ -81,9 +87,9 @@ class SemiSync(Entity):
         return sum(map(bool, slaves)) >= self.server.spec.rpl_semi_sync_master_wait_for_slave_count
 
     @property
-    def acked(self) -> bool:
+    def has_enough_acks(self) -> bool:
         """Whether enough replicas are currently acknowledging transactions."""
-        return self._meets_wait_count(slave.io_thread.flows for slave in self._slaves)
+        return self._meets_wait_count(slave.io_thread.is_receiving for slave in self._slaves)
 
     @property
     def _has_too_few_slaves(self) -> bool:
@@ -94,9 +100,9 @@ class SemiSync(Entity):
         return self.on and not self._meets_wait_count(connected)
 
     @property
-    def blocks(self) -> bool:
+    def blocks_commits(self) -> bool:
         """Whether a commit would wait now."""
-        return self.enabled and self.on and not self.acked
+        return self.enabled and self.on and not self.has_enough_acks
 
     @property
     def _is_waiting(self) -> bool:
@@ -104,7 +110,7 @@ class SemiSync(Entity):
         server = self.server
         is_serving = server.process.running and not server.recovery.running
         has_commit = server.attempted_per_s > 0.0 or self.waits_since_ns >= 0
-        return self.blocks and is_serving and has_commit
+        return self.blocks_commits and is_serving and has_commit
 
     @property
     def _logs_replicated_writes(self) -> bool:
@@ -112,7 +118,7 @@ class SemiSync(Entity):
         spec = self.server.spec
         waits_forever = spec.rpl_semi_sync_master_timeout == "infinite"
         is_slave = self.server.master is not None
-        return is_slave and spec.gtid_mode and not (waits_forever or self.acked)
+        return is_slave and spec.gtid_mode and not (waits_forever or self.has_enough_acks)
 
     def _on_applying(self, applies: bool) -> None:
         if applies:
@@ -140,7 +146,7 @@ class SemiSync(Entity):
             self.timeout.arm(self.kernel.now + limit_ns)
 
     def _fall_back(self, due: bool) -> None:
-        if due and self.blocks:
+        if due and self.blocks_commits:
             self.on = False
             self.server.record("Rpl_semi_sync_master_status", value="OFF")
 

@@ -97,7 +97,7 @@ class MySqlServer(Transactions):
         return "read-only" if self.is_master and self.read_only else self.role
 
     @property
-    def errant_inputs(self) -> Hashable:
+    def errant_check_state(self) -> Hashable:
         """The state that determines which of its transactions are errant."""
         written = self.attempted_per_s > 0
         return self.master, self.process.incarnation, self.read_only, written, self.sql_running
@@ -110,12 +110,12 @@ class MySqlServer(Transactions):
         A server promoted with a latent fault, such as configuration drift, rejects writes until
         that is repaired.
         """
-        return (self.is_master or self.attempted_per_s > 0.0) and self.acknowledges
+        return (self.is_master or self.attempted_per_s > 0.0) and self.acknowledges_writes
 
     @property
-    def acknowledges(self) -> bool:
+    def acknowledges_writes(self) -> bool:
         """Whether a write to it would be acknowledged, whatever its role."""
-        refuses = self.recovery.running or self.read_only or self.semisync.blocks
+        refuses = self.recovery.running or self.read_only or self.semisync.blocks_commits
         return self.process.running and not (refuses or self.process.latent_noticed)
 
     @property
@@ -123,7 +123,7 @@ class MySqlServer(Transactions):
         """The reason why a running master acknowledges no writes, and the responsible option."""
         if self.read_only:
             return "is read-only", "super_read_only" if self.spec.super_read_only else "read_only"
-        if self.semisync.blocks:
+        if self.semisync.blocks_commits:
             return "waits for a replica to acknowledge", "rpl_semi_sync_master_timeout"
         return super().refusal
 
@@ -158,7 +158,7 @@ class MySqlServer(Transactions):
         self.stop_receiving()
         self.sql_thread.stop(self.received, self.kernel.now)
         self.sql_running = False
-        if self.io_thread.flows:
+        if self.io_thread.is_receiving:
             self.start_receiving()
 
     def change_master(self, master: MySqlServer) -> None:
@@ -171,7 +171,7 @@ class MySqlServer(Transactions):
             raise ValueError(f"{self.address} cannot be its own master")
         was_authoritative = self.acked_writes.authoritative is self
         if was_authoritative:
-            self.acked_writes.promoted(master._root_master())
+            self.acked_writes.make_authoritative(master._root_master())
         self.stop_slave()
         self.purge_relay_log()
         was_master = self.master is None
@@ -200,7 +200,7 @@ class MySqlServer(Transactions):
         self.stop_slave()
         self.purge_relay_log()
         self.master = None
-        self.acked_writes.promoted(self)
+        self.acked_writes.make_authoritative(self)
         self.process.reveal_latent_faults()
         self._on_role_changed()
 
@@ -212,7 +212,7 @@ class MySqlServer(Transactions):
         self.change_master(other)
         before = self.received_gtids()
         self.start_slave()
-        if not self.io_thread.flows:
+        if not self.io_thread.is_receiving:
             return NEVER_NS
         own_host, other_host = self.process.host.name, other.process.host.name
         takes_ns = (
@@ -233,11 +233,11 @@ class MySqlServer(Transactions):
         waits_ns = self.sql_thread.wait_ns(self.kernel.now)
         return max(waits_ns, self.sql_lag_ns()) if self.receiving else waits_ns
 
-    def missing_sources(self, other: MySqlServer) -> int:
+    def count_missing_sources(self, other: MySqlServer) -> int:
         """Count the sources from which ``other`` has applied more transactions."""
         return len(other.executed_gtids().sources_ahead_of(self.executed_gtids()))
 
-    def errant_sources(self, others: tuple[MySqlServer, ...]) -> int:
+    def count_errant_sources(self, others: tuple[MySqlServer, ...]) -> int:
         """Count the sources of errant transactions, which none of ``others`` has.
 
         This server's current master is not counted.
@@ -282,7 +282,7 @@ class MySqlServer(Transactions):
 
     # Writes ------------------------------------------------------------------------------------
 
-    def accept_rate(self, rate_per_s: float) -> None:
+    def set_write_rate(self, rate_per_s: float) -> None:
         """Acknowledge writes at this rate from now on."""
         self.own_count.set_rate(self.kernel.now, rate_per_s)
         if self.acked_writes.authoritative is self:
@@ -322,7 +322,7 @@ class MySqlServer(Transactions):
         self._record_role()
         self.recovery.started()
 
-    def ready(self) -> None:
+    def finish_startup(self) -> None:
         """Open the port and start the replication threads, unless ``skip_slave_start`` is set.
 
         The option is ignored at the first start, because an operator started the threads before the
@@ -340,7 +340,7 @@ class MySqlServer(Transactions):
         for other in self.group:
             if other.master is self:
                 other.stop_receiving()
-        self.accept_rate(0.0)
+        self.set_write_rate(0.0)
         self.io_thread.stop()
         self.sql_thread.stop(self.received, self.kernel.now)
         self.recovery.stopped()
@@ -382,8 +382,8 @@ class WriteMeter:
 
     def _rates(self) -> Rates:
         attempted = self.attempted_per_s()
-        return Rates(attempted, attempted if self.server.acknowledges else 0.0)
+        return Rates(attempted, attempted if self.server.acknowledges_writes else 0.0)
 
     def _set_rates(self, rates: Rates) -> None:
         self.server.attempted_per_s = rates.attempted_per_s
-        self.server.accept_rate(rates.accepted_per_s)
+        self.server.set_write_rate(rates.accepted_per_s)

@@ -76,7 +76,7 @@ def client_input(command: Command) -> Text:
     return (*(line for word in words for line in lines_at(*word)), *statements)
 
 
-def in_script(command: Command) -> Iterator[Directive]:
+def read_client_command(command: Command) -> Iterator[Directive]:
     """Yield the settings that a MySQL client command applies to the server it connects to."""
     named = host_aliases([command.option("-h", "--host")]).addresses
     host = next(iter(named), command.host or command.variables.get("HOSTNAME", ""))

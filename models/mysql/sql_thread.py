@@ -28,12 +28,12 @@ class SqlThread:
         self._since_ns = now_ns
         self._backlog_ns = max(lag_ns, 0)
 
-    def forget(self) -> None:
+    def clear_backlog(self) -> None:
         """Drop the backlog, because the relay log has been purged."""
         self._applied = None
         self._backlog_ns = 0
 
-    def executed(self, received: GtidSet, now_ns: int) -> GtidSet:
+    def executed_gtids(self, received: GtidSet, now_ns: int) -> GtidSet:
         """Return which of the ``received`` transactions have been applied by now."""
         if self._applied is None:
             return received
@@ -55,7 +55,7 @@ class SqlThread:
         """Stop at the current position."""
         if not self.running:
             return
-        executed, backlog_ns = self.executed(received, now_ns), self.wait_ns(now_ns)
+        executed, backlog_ns = self.executed_gtids(received, now_ns), self.wait_ns(now_ns)
         self.running = False
         if backlog_ns:
             self.fall_behind(executed, backlog_ns, now_ns)

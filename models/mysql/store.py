@@ -31,7 +31,7 @@ class MySqlGroup:
 
     def settle(self, master: MySqlServer) -> None:
         """Start all servers, with the others as in-sync replicas of ``master``."""
-        self.acked_writes.promoted(master)
+        self.acked_writes.make_authoritative(master)
         master.process.start()
         for server in self.servers.values():
             if server is not master:
@@ -39,10 +39,10 @@ class MySqlGroup:
                 server.process.start()
         master.semisync.settle()
 
-    def in_sync(self, slave: MySqlServer) -> bool:
+    def is_in_sync(self, slave: MySqlServer) -> bool:
         """Return whether a replica is receiving from a master that accepts writes."""
         master = slave.master
-        return slave.io_thread.flows and master is not None and master.accepts_writes
+        return slave.io_thread.is_receiving and master is not None and master.accepts_writes
 
     def make_authoritative(self, master: MySqlServer) -> None:
         """Make an old master authoritative again, after operators have sent clients back to it."""
@@ -102,30 +102,32 @@ class MySqlStore(StoreOf[MySqlServer]):
         )
 
     @property
-    def registered_as(self) -> str | None:
+    def consul_node(self) -> str | None:
         """The name under which the talk's scripts publish the master in Consul."""
         return self.spec.published.master_name if self.spec.published is not None else None
 
-    def in_sync(self, master: Server) -> list[MySqlServer]:
+    def in_sync_replicas(self, master: Server) -> list[MySqlServer]:
         """Return the replicas that are receiving this master's writes."""
         servers = self.servers.values()
-        return [slave for slave in servers if slave.master is master and self.group.in_sync(slave)]
+        return [
+            slave for slave in servers if slave.master is master and self.group.is_in_sync(slave)
+        ]
 
     @property
-    def lost(self) -> float:
+    def lost_writes(self) -> float:
         """The number of acknowledged writes lost so far."""
-        return self.group.acked_writes.lost
+        return self.group.acked_writes.lost_count
 
     def count_exclusive_writes(self, server: Server, others: Collection[Server]) -> float:
         """Return the number of acknowledged writes that ``server`` has and the ``others`` lack."""
         other_servers = [self.servers[other.address] for other in others]
         return self.group.acked_writes.count_missing(self.servers[server.address], other_servers)
 
-    def promoted(self, address: str) -> bool:
+    def was_promoted(self, address: str) -> bool:
         """Return whether this server is the authoritative one."""
         return self.authoritative is self.servers[address]
 
-    def superseded(self, server: Server) -> bool:
+    def is_superseded(self, server: Server) -> bool:
         """Return whether another master is authoritative.
 
         A replica that clients have adopted does not supersede its master.

@@ -18,7 +18,7 @@ from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.servers import Server
 from sengu.models.base.files.shell.files import lines_at
-from sengu.models.mysql.sql import CREATES, HOST, in_script, read_sql
+from sengu.models.mysql.sql import CREATES, HOST, read_client_command, read_sql
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
@@ -112,7 +112,7 @@ TOPOLOGY_FILES: Final = ConfiguredProgram(
         rf"|(?i:{CREATES.replace('(cluster', '(?:cluster')})",
         re.MULTILINE,
     ),
-    in_script=in_script,
+    in_script=read_client_command,
     known_options=KnownOptions("mysql", "sql.toml"),
     release=lambda root: next(root.each("version"), None),
     before=_server_lists,

@@ -71,7 +71,7 @@ class Transactions(Server):
     # Current state -----------------------------------------------------------------------------
 
     def _add_own_stream(self, gtids: GtidSet, at_ns: int) -> GtidSet:
-        return gtids.with_count(self.own, self.own_count.at(at_ns))
+        return gtids.with_count(self.own, self.own_count.value_at(at_ns))
 
     def received_gtids(self) -> GtidSet:
         """Return all its transactions, whether applied or still in the relay log."""
@@ -90,7 +90,7 @@ class Transactions(Server):
     def executed_gtids(self) -> GtidSet:
         """Return ``gtid_executed``: the transactions in its tables."""
         now = self.kernel.now
-        executed = self.sql_thread.executed(self.received, now)
+        executed = self.sql_thread.executed_gtids(self.received, now)
         if self.receiving and self.master is not None and self._applies_immediately:
             lag_ns = self.steady_io_ns + self.steady_sql_ns
             executed = executed.union(self.master.offered_gtids_at(now - lag_ns))
@@ -136,7 +136,7 @@ class Transactions(Server):
             return
         io_ns = 0 if master.semisync.fastest_replica() is self else self.io_lag_ns()
         sql_ns = self.sql_lag_ns()
-        executed = self.sql_thread.executed(self.received, now)
+        executed = self.sql_thread.executed_gtids(self.received, now)
         if self._applies_immediately:
             executed = executed.union(master.offered_gtids_at(now - io_ns - sql_ns))
         self.received = self.received.union(master.offered_gtids_at(now - io_ns))
@@ -152,13 +152,13 @@ class Transactions(Server):
     def purge_relay_log(self) -> None:
         """Drop the transactions that were received but not applied."""
         self.received = self.executed_gtids()
-        self.sql_thread.forget()
+        self.sql_thread.clear_backlog()
 
     def replace_all(self, gtids: GtidSet, skipped: tuple[tuple[Stream, float], ...]) -> None:
         """Replace all data with ``gtids``, as a restore does, and continue numbering from there."""
         self._begin_stream(self.acked_writes.highest_number(gtids, self.address))
         self.received, self.log_ends, self.skipped = gtids, (), skipped
-        self.sql_thread.forget()
+        self.sql_thread.clear_backlog()
 
     def keep_unacked(self, count: float) -> None:
         """Add ``count`` committed transactions that were never acknowledged to a client."""
@@ -178,7 +178,7 @@ class Transactions(Server):
 
         Return whether any transactions were lost.
         """
-        acked, old = self.own_count.at(self.kernel.now), self.own
+        acked, old = self.own_count.value_at(self.kernel.now), self.own
         if logged >= acked and in_tables >= acked:
             return False
         self._begin_stream(self.acked_writes.number_before[old] + logged)

@@ -70,7 +70,7 @@ class Router(RoutingProxy):
             kernel,
             f"{self.path}/refresh",
             Regular(phase_ns, spec.ttl),
-            self._would_refresh_matter,
+            self._needs_refresh,
             self._start_refresh,
         )
         if spec.use_gr_notifications:
@@ -115,7 +115,7 @@ class Router(RoutingProxy):
             and self.refresh.primary != self.routed_to
         )
 
-    def _would_refresh_matter(self) -> bool:
+    def _needs_refresh(self) -> bool:
         """Return whether a refresh would change the route, or last long enough to see a change."""
         is_slow = self.process.running and not self.is_refreshing and self.refresh.duration_ns > 0
         return self._is_outdated() or (is_slow and self.refresh.has_quorum)
@@ -148,7 +148,7 @@ class Router(RoutingProxy):
         self.record_route()
 
     @property
-    def routes_to(self) -> tuple[str, ...]:
+    def target_addresses(self) -> tuple[str, ...]:
         """The primary that the router currently routes to, if any."""
         return (self.routed_to,) if self.routed_to else ()
 

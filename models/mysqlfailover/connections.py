@@ -77,7 +77,7 @@ class Link(Entity):
         self.incarnation = 0
 
     @property
-    def current(self) -> bool:
+    def is_current(self) -> bool:
         """Whether the link is connected to the current mysqld process."""
         process = self.server.process
         return process.alive and self.incarnation == process.incarnation
@@ -105,7 +105,7 @@ class Connections:
 
     # Current state ---------------------------------------------------------------------------
 
-    def carries(self, server: MySqlServer) -> bool:
+    def is_reachable(self, server: MySqlServer) -> bool:
         """Return whether packets reach the server's host, and replies come back."""
         host = server.process.host
         return host.running and self.network.route(self.host, host.name).open
@@ -114,7 +114,7 @@ class Connections:
         """Return the outcome of a connection attempt now. An unknown name counts as a refusal."""
         if not self.resolves(server):
             return "refused"
-        arrives, listening = self.carries(server), server.listening
+        arrives, listening = self.is_reachable(server), server.listening
         outcome = call_outcome(
             self.network, self.host, server.process, arrives=arrives, listening=listening
         )
@@ -122,9 +122,9 @@ class Connections:
             return "denied" if server.refuses_logins else "open"
         return outcome
 
-    def answers(self, link: Link) -> bool:
+    def is_responsive(self, link: Link) -> bool:
         """Return whether a query on this connection gets an immediate reply."""
-        return link.current and link.server.process.running and self.carries(link.server)
+        return link.is_current and link.server.process.running and self.is_reachable(link.server)
 
     # Blocking operations ---------------------------------------------------------------------
 
@@ -144,13 +144,13 @@ class Connections:
             return False
         if outcome == "hung":
             return (yield from self._await_greeting(link, opened_ns))
-        deadline_ns = opened_ns + self.attempt(link, opened_ns).fails_ns
+        deadline_ns = opened_ns + self.plan_attempt(link, opened_ns).fails_ns
         yield Wait(deadline_ns, lambda: self.connect_outcome(server) != "silent")
         return (yield from self.resume_connect(link, opened_ns))
 
     def resume_connect(self, link: Link, opened_ns: int) -> Work[bool]:
         """Continue a connection attempt that began at ``opened_ns``, from its next SYN."""
-        tries_ns, fails_ns = self.attempt(link, opened_ns)
+        tries_ns, fails_ns = self.plan_attempt(link, opened_ns)
         now, deadline_ns = self.kernel.now, opened_ns + fails_ns
         syns = [opened_ns + after_ns for after_ns in tries_ns if opened_ns + after_ns >= now]
         yield Wait(min([*syns, deadline_ns]))
@@ -159,14 +159,14 @@ class Connections:
             return False
         return (yield from self._handshake(link, opened_ns))
 
-    def probes_ns(self, link: Link) -> tuple[int, ...]:
+    def probe_times_ns(self, link: Link) -> tuple[int, ...]:
         """Return the times at which a silent server is probed, in ns after the connect began.
 
         These are each retransmitted SYN, the failure of the connect, each echo of the ping that
         follows, and the end of that ping.
         """
         # The ARP entry is gone, so the schedule does not depend on the start time.
-        tries_ns, deadline_ns = self.attempt(link, opened_ns=0)
+        tries_ns, deadline_ns = self.plan_attempt(link, opened_ns=0)
         syns = [after_ns for after_ns in tries_ns if 0 < after_ns < deadline_ns]
         return (*syns, *(deadline_ns + echo * NS_PER_S for echo in range(ECHOES + 1)))
 
@@ -186,15 +186,15 @@ class Connections:
         )
         tries_ns = [asked_ns + after_ns for after_ns in self._retransmissions_ns]
         deadline_ns = deadline_ns if limit_ns is None else min(deadline_ns, limit_ns)
-        while not self.carries(server):
-            yield Wait(deadline_ns, lambda: self.carries(server))
+        while not self.is_reachable(server):
+            yield Wait(deadline_ns, lambda: self.is_reachable(server))
             retries_ns = [at_ns for at_ns in tries_ns if at_ns >= self.kernel.now]
             yield Wait(min([*retries_ns, deadline_ns]))
             if self.kernel.now >= deadline_ns:
                 self._expire_arp_entry(link)
                 link.close()
                 return False
-        answered = link.current
+        answered = link.is_current
         if not answered:
             yield from self._wait_round_trip(link)
         elif not server.process.running:
@@ -214,7 +214,7 @@ class Connections:
         for _ in range(sent, ECHOES):
             if self.network.refuses(self.host, host.name) or not self.resolves(server):
                 return replied
-            replied = replied or (self.spec.ping_answered and self.carries(server))
+            replied = replied or (self.spec.ping_answered and self.is_reachable(server))
             yield Wait(self.kernel.now + NS_PER_S)
         return replied
 
@@ -230,7 +230,7 @@ class Connections:
             link.record_reply(self.kernel.now)
             yield Wait(self.kernel.now + out.delay_ns + back.delay_ns)
 
-    def attempt(self, link: Link, opened_ns: int) -> Attempt:
+    def plan_attempt(self, link: Link, opened_ns: int) -> Attempt:
         """Return the schedule of a connection attempt to a silent server, begun at ``opened_ns``.
 
         On the local network, Linux sends SYNs while it has an ARP entry. The first SYN after the
@@ -303,7 +303,7 @@ class Connections:
 
         def has_ended() -> bool:
             gone = process.incarnation != incarnation or not process.alive
-            return bool(host.down) or (self.carries(server) and (gone or process.running))
+            return bool(host.down) or (self.is_reachable(server) and (gone or process.running))
 
         yield Wait(limit_ns, has_ended)
         if host.down:

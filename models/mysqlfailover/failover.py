@@ -127,7 +127,7 @@ def _prepare_candidate(tool: MysqlFailover, new: MySqlServer) -> Work[None]:
 
 
 def _catch_up(tool: MysqlFailover, new: MySqlServer, slave: MySqlServer) -> Work[None]:
-    sources = new.missing_sources(slave)
+    sources = new.count_missing_sources(slave)
     if not sources:
         return
     yield from _query(tool, new, "catch-up")

@@ -47,12 +47,12 @@ def run_script(
     number = tool.scripts
     tool.script_code = None
 
-    def done(code: int) -> None:
+    def on_exit(code: int) -> None:
         if number == tool.scripts:
             tool.script_code = code
 
     tool.record(name, old=old.address, new="" if new is None else new.address)
-    hook(old, new, done)
+    hook(old, new, on_exit)
     yield Wait(None, lambda: tool.script_code is not None)
     code = _exit_code(tool)
     threshold = tool.spec.script_threshold

@@ -110,7 +110,7 @@ class Loop:
         """Send COM_PING and SHOW DATABASES on the open connection (``is_alive``, ``server.py``)."""
         tool = self.tool
         link = tool.master_link
-        if not tool.connections.answers(link):
+        if not tool.connections.is_responsive(link):
             tool.phase = "suspects"
         answered = yield from tool.connections.ask(link)
         if answered:
@@ -280,7 +280,7 @@ class Loop:
         connections = self.tool.connections
         (slave,) = self.tool.slaves
         link = self.tool.link(slave)
-        pings_since_ns = probe_ns - connections.attempt(link, begun_ns).fails_ns
+        pings_since_ns = probe_ns - connections.plan_attempt(link, begun_ns).fails_ns
         if pings_since_ns < 0:
             yield from self._ping_if_due(
                 link, (yield from connections.resume_connect(link, begun_ns))

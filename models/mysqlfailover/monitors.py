@@ -70,7 +70,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         A hung monitor counts because it will resume. A monitor does not count if it has exited, is
         in mode fail, or can still log in to the master that it monitors.
         """
-        phases = {tool.phase for tool in self.programs if _could_act(tool)}
+        phases = {tool.phase for tool in self.programs if _can_fail_over(tool)}
         if "failing-over" in phases:
             return "promote"
         if "suspects" in phases:
@@ -117,7 +117,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
 
     # For operators --------------------------------------------------------------------------------
 
-    def needs_restart(self, master: Server) -> tuple[str, ...]:
+    def programs_to_restart(self, master: Server) -> tuple[str, ...]:
         """Return the reachable monitors that would not fail over from this master."""
         return tuple(
             tool.process.path
@@ -164,7 +164,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         )
 
 
-def _could_act(tool: MysqlFailover) -> bool:
+def _can_fail_over(tool: MysqlFailover) -> bool:
     """Return whether this monitor is failing over, or could still start a failover."""
     if not tool.process.alive:
         return False

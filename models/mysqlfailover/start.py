@@ -42,7 +42,7 @@ def unregister_slaves(tool: MysqlFailover) -> None:
     if tool.mode == "fail":
         return
     for slave in tool.slaves:
-        if tool.connections.answers(tool.link(slave)):
+        if tool.connections.is_responsive(tool.link(slave)):
             slave.failover_console = ""
 
 
@@ -67,7 +67,7 @@ def start_up(tool: MysqlFailover) -> Work[None]:
     yield from discover(tool)
     for name in tool.command_line.candidates:
         link = tool.link(tool.servers[name])
-        if not link.current and not (yield from connections.connect(link)):
+        if not link.is_current and not (yield from connections.connect(link)):
             raise ProgramExit("candidate-unreachable")
     unregister_slaves(tool)
     tool.record("registering", server=tool.master.address)

@@ -6,7 +6,7 @@ from typing import Final
 
 from sengu.models.base.changes import propose_host_move, propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
-from sengu.models.base.system import Fields, System, by_name
+from sengu.models.base.system import Fields, System, label_by_name
 from sengu.models.mysqlfailover.log_lines import MYSQLFAILOVER_LOG
 
 
@@ -42,14 +42,14 @@ MYSQLFAILOVER: Final = System(
     },
     beliefs={"monitor": "mysqlfailover"},
     marks={
-        "master-may-be-down": by_name,
-        "master-is-confirmed-down": by_name,
-        "no-candidate-found": by_name,
-        "candidate-unreachable": by_name,
-        "script-failed": by_name,
-        "exec-before": by_name,
-        "exec-after": by_name,
-        "failover-complete": by_name,
+        "master-may-be-down": label_by_name,
+        "master-is-confirmed-down": label_by_name,
+        "no-candidate-found": label_by_name,
+        "candidate-unreachable": label_by_name,
+        "script-failed": label_by_name,
+        "exec-before": label_by_name,
+        "exec-after": label_by_name,
+        "failover-complete": label_by_name,
         "exit": _label_exit,
     },
     milestones={

@@ -139,7 +139,9 @@ class MysqlFailover(Entity):
 
     def needs_ping(self, slave: MySqlServer) -> bool:
         """Return whether the health report pings a replica: one that is dead or misconfigured."""
-        return not self.connections.answers(self.link(slave)) or slave.master is not self.master
+        return (
+            not self.connections.is_responsive(self.link(slave)) or slave.master is not self.master
+        )
 
     def responds_normally(self, slave: MySqlServer) -> bool:
         """Return whether a query to a replica has the usual result and duration."""
@@ -148,7 +150,7 @@ class MysqlFailover(Entity):
             "refused",
             "denied",
         )
-        return dead or self.connections.answers(link)
+        return dead or self.connections.is_responsive(link)
 
     def stays_silent(self, slave: MySqlServer) -> bool:
         """Return whether a replica is unresponsive, and each cycle's probe takes the same time.
@@ -181,13 +183,13 @@ class MysqlFailover(Entity):
         ``find_errant_transactions`` compares replicas with each other, so a sole replica is never
         errant. Guards must not call this, because the applied transactions depend on the time.
         """
-        live = [slave for slave in self.slaves if self.connections.answers(self.link(slave))]
+        live = [slave for slave in self.slaves if self.connections.is_responsive(self.link(slave))]
         if len(live) < 2:
             return ()
         return tuple(
             slave.address
             for slave in live
-            if slave.errant_sources(tuple(other for other in live if other is not slave))
+            if slave.count_errant_sources(tuple(other for other in live if other is not slave))
         )
 
     def is_healthy(self) -> bool:
@@ -195,7 +197,7 @@ class MysqlFailover(Entity):
         link = self.master_link
         return (
             self.hooks.exec_fail_check is None
-            and link.current
+            and link.is_current
             and self.connections.connect_outcome(self.master) == "open"
             and all(
                 self.responds_normally(slave) or self.stays_silent(slave) for slave in self.slaves
@@ -221,7 +223,7 @@ class MysqlFailover(Entity):
         probes_ns: tuple[int, ...] = ()
         report_slaves_ns = round(times.report_slaves * own_factor * slowest)
         if pinged and self.stays_silent(pinged[0]):
-            probes_ns = self.connections.probes_ns(self.link(pinged[0]))
+            probes_ns = self.connections.probe_times_ns(self.link(pinged[0]))
             report_slaves_ns = round(times.report_slaves * own_factor)
         else:
             report_slaves_ns += len(pinged) * PINGTIME_NS
@@ -267,7 +269,7 @@ class MysqlFailover(Entity):
 
     def _slave_states(self) -> tuple[object, ...]:
         return tuple(
-            (slave.errant_inputs, self.connections.answers(self.link(slave)))
+            (slave.errant_check_state, self.connections.is_responsive(self.link(slave)))
             for slave in self.slaves
         )
 
@@ -374,11 +376,11 @@ class MysqlFailover(Entity):
         if self.spec.reconnects_to_unregister:
             return self.connections.connect_outcome(self.master) == "open"
         if self.busy:
-            connected = self.master_link.current
+            connected = self.master_link.is_current
         else:
             grid = self._build_grid()
             connected = grid.step_at(self.kernel.now) < len(grid.offsets_ns) - 1
-        return connected and self.connections.answers(self.master_link)
+        return connected and self.connections.is_responsive(self.master_link)
 
     def resumed(self, paused_ns: int) -> None:
         """Continue after a pause, handling any missed tick at once."""

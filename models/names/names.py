@@ -44,7 +44,7 @@ class Names:
         self._cached: dict[tuple[str, str, str], CachedName] = {}
 
     @property
-    def rewrites(self) -> int:
+    def hosts_file_writes(self) -> int:
         """The number of hosts-file writes on all hosts."""
         return sum(template.rewrites for template in self.templates.values())
 
@@ -57,7 +57,7 @@ class Names:
         """Return the C library's resolver of a host."""
         return self.resolvers[host]
 
-    def cached(self, process: Process, name: str, runtime: Runtime) -> CachedName:
+    def cached_name(self, process: Process, name: str, runtime: Runtime) -> CachedName:
         """Return ``name`` as cached by a process's runtime. Call this while the world is built."""
         key = process.path, name, runtime
         if key not in self._cached:

@@ -38,7 +38,7 @@ class Choice(NamedTuple):
         """Return the most up-to-date replica; ties go to the same site, then the best rule."""
 
         def rank(replica: MySqlServer) -> tuple[int, bool, int]:
-            ahead = sum(bool(replica.missing_sources(other)) for other in replicas)
+            ahead = sum(bool(replica.count_missing_sources(other)) for other in replicas)
             return (
                 ahead,
                 self._is_cross_site(replica, self.dead),

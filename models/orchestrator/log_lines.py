@@ -20,7 +20,7 @@ GIVES_UP_S: Final = 13.0
 
 def _iter_notices(node: Orchestrator) -> Iterator[Notice]:
     for server, probe in node.probes.items() if node.process.running else ():
-        if not probe.answers:
+        if not probe.is_responsive:
             refused = probe.outcome == "refused"
             event = f"{'refused' if refused else 'no-answer'} server={server.address}"
             yield Notice(event, 3.0 if refused else GIVES_UP_S)

@@ -162,7 +162,7 @@ class Orchestrator(Entity):
         self.grace_period.arm(self.kernel.now + _GRACE_NS)
         self.may_restart.arm(self.kernel.now + _RESTART_INTERVAL_NS)
         for probe in self._replicas:
-            if probe.answers:
+            if probe.is_responsive:
                 probe.server.io_thread.stop()
                 probe.server.io_thread.start()
 
@@ -170,9 +170,9 @@ class Orchestrator(Entity):
     def _should_make_writable(self) -> bool:
         cluster = self.cluster
         is_enabled = self.spec.recover_non_writeable_master and not (
-            cluster.paused or cluster.planned
+            cluster.paused or cluster.is_downtime_planned
         )
-        return is_enabled and cluster.unblocked.due and self.probes[cluster.source].answers
+        return is_enabled and cluster.unblocked.due and self.probes[cluster.source].is_responsive
 
     def _make_writable(self) -> None:
         """Apply ``checkAndRecoverNonWriteableMaster``, a recovery that blocks the next one."""
@@ -217,7 +217,7 @@ class Orchestrator(Entity):
         if len(probes) > 1:
             yield from self._stop_replicas_gracefully(probes)
         replicas = [
-            probe.server for probe in probes if probe.answers and probe.server.master is dead
+            probe.server for probe in probes if probe.is_responsive and probe.server.master is dead
         ]
         chosen = yield from self._regroup(dead, replicas)
         yield self._sleep(_STATEMENTS)
@@ -225,7 +225,7 @@ class Orchestrator(Entity):
             chosen = None
         applies = ordered or self.spec.apply_mysql_promotion_after_master_failover
         self.cluster.record_recovery(dead, started_ns)
-        if chosen is None or not self.probes[chosen].answers:
+        if chosen is None or not self.probes[chosen].is_responsive:
             self.process.record("no-replica-promoted", server=dead.address)
         elif applies:
             self._promote(chosen)
@@ -233,7 +233,7 @@ class Orchestrator(Entity):
 
     def _stop_replicas_gracefully(self, replicas: Sequence[Probe]) -> Work[None]:
         """Stop the IO threads, and wait a limited time for the relay logs to be applied."""
-        reached = [probe.server for probe in replicas if probe.answers]
+        reached = [probe.server for probe in replicas if probe.is_responsive]
         for server in reached:
             server.start_slave()
             server.io_thread.stop()
@@ -246,33 +246,33 @@ class Orchestrator(Entity):
             yield self._sleep(_SILENT_REPLICA)
         yield until
         for probe in replicas:
-            if probe.answers:
+            if probe.is_responsive:
                 probe.server.stop_slave()
 
     def _regroup(self, dead: MySqlServer, replicas: list[MySqlServer]) -> Work[MySqlServer | None]:
         """Repoint the replicas to the candidate, except those that have more transactions."""
-        choice = self.cluster.choice(dead)
+        choice = self.cluster.candidate_selection(dead)
         furthest = choice.find_most_advanced(replicas)
         if furthest is None:
             return None
         others = [
             replica
             for replica in replicas
-            if replica is not furthest and not furthest.missing_sources(replica)
+            if replica is not furthest and not furthest.count_missing_sources(replica)
         ]
         chosen = choice.find_replacement(furthest, others)
         if chosen is not furthest:
             yield Wait(self.kernel.now + min(chosen.fetch_from(furthest), _MAX_TAKEOVER_LAG_NS))
             chosen.change_master(dead)
         for server in (furthest, *others):
-            if server is not chosen and self.probes[server].answers:
+            if server is not chosen and self.probes[server].is_responsive:
                 server.change_master(chosen)
                 server.start_slave()
         return chosen
 
     def _may_promote(self, dead: MySqlServer, chosen: MySqlServer) -> Work[bool]:
         """Return whether the promotion may proceed (``overrideMasterPromotion``)."""
-        if not self.cluster.choice(dead).allows(chosen):
+        if not self.cluster.candidate_selection(dead).allows(chosen):
             return False
         behind_ns = chosen.sql_thread.wait_ns(self.kernel.now)
         if behind_ns and self.spec.delay_master_promotion_if_sql_thread_not_up_to_date:
@@ -292,7 +292,7 @@ class Orchestrator(Entity):
         probe = self.probes[old]
         if probe.outcome == "hung":
             yield Wait(self.kernel.now + TCP_TIMEOUT_NS, lambda: probe.outcome != "hung")
-        if probe.answers:
+        if probe.is_responsive:
             old.set_read_only(True)
 
     # A takeover --------------------------------------------------------------------------------
@@ -309,21 +309,25 @@ class Orchestrator(Entity):
         else:
             return
         if not (
-            self.probes[old].answers and self.probes[chosen].answers and chosen.io_thread.flows
+            self.probes[old].is_responsive
+            and self.probes[chosen].is_responsive
+            and chosen.io_thread.is_receiving
         ):
             return
         self.process.record("graceful-master-takeover", server=chosen.address)
         old.set_read_only(True)
         yield Wait(self.kernel.now + chosen.io_lag_ns() + chosen.fetch_from(old))
         yield self._sleep(_STATEMENTS)
-        if not self.probes[chosen].answers:
+        if not self.probes[chosen].is_responsive:
             return  # and the source stays read-only
         others = [
-            probe.server for probe in self._replicas if probe.answers and probe.server is not chosen
+            probe.server
+            for probe in self._replicas
+            if probe.is_responsive and probe.server is not chosen
         ]
         self._promote(chosen)
         for server in (*others, old):
-            if self.probes[server].answers:
+            if self.probes[server].is_responsive:
                 server.change_master(chosen)
                 server.start_slave()
 

@@ -96,7 +96,9 @@ class Orchestrators(ManagerOf[MySqlStore]):
         alarm = Alarm(self.kernel, f"{self.path}/lag/{server.address}")
 
         def is_stalled() -> bool:
-            return server.master is not None and not (server.io_thread.flows and server.sql_running)
+            return server.master is not None and not (
+                server.io_thread.is_receiving and server.sql_running
+            )
 
         def on_stall_change(stalled: bool) -> None:
             alarm.disarm()
@@ -162,11 +164,11 @@ class Orchestrators(ManagerOf[MySqlStore]):
         return "" if self.unblocked.due else "recovery-blocked"
 
     @property
-    def planned(self) -> bool:
+    def is_downtime_planned(self) -> bool:
         """Whether operators have announced a planned write stop."""
         return self.runbook is not None and self.runbook.planned
 
-    def choice(self, dead: MySqlServer) -> Choice:
+    def candidate_selection(self, dead: MySqlServer) -> Choice:
         """Return the candidate selection for this source."""
         return Choice(self.spec, self.sites, dead)
 
@@ -206,7 +208,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
             node.process.running and node.process.host.name != without for node in self.programs
         )
         enough = 2 * remaining > len(self.programs) if self.spec.raft_enabled else remaining > 0
-        allowed = self.choice(self.source).allows(self.store.servers[replica.address])
+        allowed = self.candidate_selection(self.source).allows(self.store.servers[replica.address])
         applies = self.spec.apply_mysql_promotion_after_master_failover
         return self.by_hand or (enough and allowed and applies and not self.blocker)
 
@@ -218,7 +220,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
             return "promote"
         if not self._is_leader_working:
             return "elect" if self._is_leaderless() else "repair"
-        if self.blocker or leader.probes[self.source].answers:
+        if self.blocker or leader.probes[self.source].is_responsive:
             return "repair"
         analysis = leader.analysis
         return (
@@ -275,7 +277,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
 
     # For operators --------------------------------------------------------------------------------
 
-    def begin(self, runbook: Runbook) -> None:
+    def set_runbook(self, runbook: Runbook) -> None:
         """Store the runbook, which reports when planned work is in progress."""
         self.runbook = runbook
 
@@ -317,18 +319,22 @@ class Orchestrators(ManagerOf[MySqlStore]):
         """Have the on-call operator run a blocked failover manually (``-c recover``)."""
 
         def is_failover_blocked() -> bool:
-            if self.store.accepting or self.planned or not self._is_leader_working:
+            if (
+                self.store.writable_masters
+                or self.is_downtime_planned
+                or not self._is_leader_working
+            ):
                 return False
             return bool(self.blocker) and self.leader.analysis in DEAD and not self.is_promoting
 
-        def order(operator: Operator) -> bool:
+        def request_recovery(operator: Operator) -> bool:
             if is_failover_blocked():
                 operator.record("orders-recovery", server=self.source.address)
                 self.leader.recover(ordered=True)
             return False
 
         if on_call is not None and not self.by_hand:
-            on_call.add_alert(f"{PROMOTE}/{self.store.name}", is_failover_blocked, order)
+            on_call.add_alert(f"{PROMOTE}/{self.store.name}", is_failover_blocked, request_recovery)
         return ()
 
 

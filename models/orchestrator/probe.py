@@ -85,13 +85,13 @@ class Probe(Entity):
         )
 
     @property
-    def answers(self) -> bool:
+    def is_responsive(self) -> bool:
         """Whether the server would accept a statement now."""
         return self.outcome == "answered"
 
     @property
     def _reading(self) -> Reading:
-        if not self.answers:
+        if not self.is_responsive:
             return self.last_reading._replace(valid=False)
         server = self.server
         io = server.io_thread.running

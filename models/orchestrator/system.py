@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move
 from sengu.models.base.evidence import Evidence, Level
-from sengu.models.base.system import HALTED, ProposedChange, System, by_name
+from sengu.models.base.system import HALTED, ProposedChange, System, label_by_name
 from sengu.models.mysql.system import FAST_DETECTION
 from sengu.models.orchestrator.log_lines import ORCHESTRATOR_LOG
 from sengu.sim.clock import from_seconds
@@ -79,7 +79,7 @@ ORCHESTRATOR: Final = System(
             *("DeadMasterAndSomeReplicas", "DeadMasterAndReplicas", "recovery-blocked"),
             *("no-filter-matches", "no-replica-promoted", "graceful-master-takeover"),
         ),
-        by_name,
+        label_by_name,
     ),
     log=ORCHESTRATOR_LOG,
     changes=(propose_advised_settings, propose_voter_move, propose_more_voters, propose_supervisor),

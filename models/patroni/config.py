@@ -32,7 +32,7 @@ from sengu.models.patroni.config_hosts import (
     locate,
     member_lines,
 )
-from sengu.models.patroni.config_variables import from_command, spilo_settings
+from sengu.models.patroni.config_variables import read_container, spilo_settings
 from sengu.models.patroni.system import PATRONICTL
 from sengu.models.patroni.timers import DEFAULTS_S
 from sengu.models.postgresql.config import SERVER
@@ -329,6 +329,6 @@ PATRONI_FILES: Final = ConfiguredProgram(
     edits=_iter_edits,
     written=_to_configs,
     commands=_iter_commands,
-    from_command=from_command,
+    from_command=read_container,
     in_container=spilo_settings,
 )

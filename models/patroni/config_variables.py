@@ -20,7 +20,7 @@ _OTHER_PROGRAMS: Final = "haproxy|etcd|confd|consul|pgbouncer|psql|patronictl"
 _LIST_PUNCTUATION: Final = re.compile(r"[\s'\"\[\]]+")
 
 
-def from_command(container: Container) -> Iterator[Directive]:
+def read_container(container: Container) -> Iterator[Directive]:
     """Yield the settings in a container's variables, each a whole file or a single setting."""
     variables = container.variables
     yield from (variables[name] for name in _WHOLE_FILE if name in variables)

@@ -53,7 +53,13 @@ class ConsulDcs(Dcs):
         self.api = api
         self.retry_timeout_ns = retry_timeout_ns
         path = f"{self.path}/hears"
-        Watch(self.kernel, path, lambda: self.api.works, self._on_connectivity_change, initial=True)
+        Watch(
+            self.kernel,
+            path,
+            lambda: self.api.can_commit,
+            self._on_connectivity_change,
+            initial=True,
+        )
 
     # Cached state ------------------------------------------------------------------------------
 
@@ -66,12 +72,12 @@ class ConsulDcs(Dcs):
         self.stale_items = None if is_connected else self.keys.items
 
     def _is_healthy(self) -> bool:
-        return self.api.works
+        return self.api.can_commit
 
     @property
-    def conditions(self) -> Hashable:
+    def connectivity_state(self) -> Hashable:
         """The state that determines whether a call succeeds."""
-        return self.api.works
+        return self.api.can_commit
 
     # Requests ----------------------------------------------------------------------------------
 
@@ -80,10 +86,10 @@ class ConsulDcs(Dcs):
         self.request_count += 1
         number, results = self.request_count, list[T]()
 
-        def done(status: int | None) -> None:
+        def on_response(status: int | None) -> None:
             self.response = number, status
 
-        self.api.write(lambda: results.append(apply()), done)
+        self.api.write(lambda: results.append(apply()), on_response)
         limit_ns = self.kernel.now + self.retry_timeout_ns // 3
         yield Wait(limit_ns, lambda: self.response[0] == number)
         if self.response != (number, 200):

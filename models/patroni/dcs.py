@@ -100,7 +100,7 @@ class Dcs(Entity):
         raise NotImplementedError
 
     @computed
-    def works(self) -> bool:
+    def is_available(self) -> bool:
         """Whether every call would succeed immediately, and ``items`` is up to date."""
         return self.session > 0 and self.process.running and self._is_healthy()
 
@@ -109,7 +109,7 @@ class Dcs(Entity):
         raise NotImplementedError
 
     @property
-    def conditions(self) -> Hashable:
+    def connectivity_state(self) -> Hashable:
         """The state that determines whether a call succeeds, such as which servers answer."""
         raise NotImplementedError
 
@@ -145,7 +145,7 @@ class Dcs(Entity):
     def connect(self) -> Work[None]:
         """Wait indefinitely until a lease is granted."""
         draws = self.kernel.stream(self.path, "connect")
-        attempts = RetrySkipper(self.kernel, draws, lambda: self.conditions)
+        attempts = RetrySkipper(self.kernel, draws, lambda: self.connectivity_state)
         while not self.session:
             try:
                 yield from self._refresh()

@@ -64,17 +64,17 @@ class Etcd3(Dcs):
     def _is_healthy(self) -> bool:
         member = self.client.endpoint
         return (
-            member.answers
+            member.is_reachable
             and member.process.running
-            and member.serves("write")
+            and member.can_serve("write")
             and self.cache.watched is member
             and self.cache.stale_items is None
         )
 
     @property
-    def conditions(self) -> Hashable:
+    def connectivity_state(self) -> Hashable:
         """The state that determines whether a call succeeds."""
-        return self.client.conditions
+        return self.client.connectivity_state
 
     # Process lifecycle -------------------------------------------------------------------------
 

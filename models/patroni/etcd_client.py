@@ -93,10 +93,15 @@ class EtcdClient(Entity):
         return self.members[self.endpoint_index]
 
     @property
-    def conditions(self) -> tuple[object, ...]:
+    def connectivity_state(self) -> tuple[object, ...]:
         """The state that decides whether a request is served. Observable."""
         return tuple(
-            (member.answers, member.refused, member.process.running, member.serves("write"))
+            (
+                member.is_reachable,
+                member.is_refused,
+                member.process.running,
+                member.can_serve("write"),
+            )
             for member in self.members
         )
 

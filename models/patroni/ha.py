@@ -87,16 +87,16 @@ class Ha:
     def skip_failures(self) -> Work[None]:
         """Skip repeated, identical cycles of a non-leader that cannot reach the DCS."""
         patroni = self.patroni
-        if patroni.dcs.works or patroni.holds_lock or patroni.executor.action:
-            self.attempts.succeeded()
+        if patroni.dcs.is_available or patroni.holds_lock or patroni.executor.action:
+            self.attempts.record_success()
         elif (yield from self.attempts.skip_failures()):
             patroni.next_run_ns = patroni.kernel.now
 
     def _retry_conditions(self) -> Hashable:
         patroni, server = self.patroni, self.patroni.server
-        alive = server.process.alive, server.process.running, server.ready
+        alive = server.process.alive, server.process.running, server.is_ready
         pending = patroni.woken, patroni.executor.action
-        return pending, patroni.dcs.conditions, patroni.known, alive
+        return pending, patroni.dcs.connectivity_state, patroni.cached_cluster, alive
 
     def load(self) -> Work[None]:
         """Read all keys; raise DcsError if the DCS is unreachable."""
@@ -332,7 +332,7 @@ class Ha:
         patroni.record("demoting-self", mode=demotion)
         patroni.rewind.schedule_check()
         if READS_ARCHIVE_COMMAND.applies_to(patroni.spec.version):
-            yield patroni.control.work(_READ_ARCHIVE_COMMAND_NS)
+            yield patroni.control.scaled_wait(_READ_ARCHIVE_COMMAND_NS)
         if demotion == "graceful":
             released = yield from self._stop_gracefully(checkpoint=True)
         else:
@@ -358,7 +358,7 @@ class Ha:
         if mode == "immediate":
             patroni.executor.try_run("starting after demotion", patroni.control.follow(leader))
             return None
-        if patroni.rewind.needed(leader):
+        if patroni.rewind.check_if_needed(leader):
             return False
         started = yield from patroni.control.follow(leader)
         return started if DEMOTES_IN_CYCLE.applies_to(patroni.spec.version) else None
@@ -393,7 +393,11 @@ class Ha:
     def _stop_server(self) -> Work[None]:
         patroni = self.patroni
         # Use the state that the skipped cycles would have read.
-        leads, self.cluster, patroni.dcs.seen = patroni.is_leader, patroni.known, patroni.dcs.items
+        leads, self.cluster, patroni.dcs.seen = (
+            patroni.is_leader,
+            patroni.cached_cluster,
+            patroni.dcs.items,
+        )
         released = False
         if leads:
             released = yield from self._stop_gracefully(checkpoint=False)
@@ -550,7 +554,11 @@ class Recovery:
         """Start a rewind or reinitialisation if the server has diverged; return its message."""
         patroni, ha = self.patroni, self.ha
         leader: PostgresqlServer | None = ha.leader_server()
-        if leader is None or not patroni.rewind.needed(leader) or patroni.rewind.is_backing_off:
+        if (
+            leader is None
+            or not patroni.rewind.check_if_needed(leader)
+            or patroni.rewind.is_backing_off
+        ):
             return ""
         if patroni.spec.postgresql.use_pg_rewind:
             member = ha.cluster.members.get(ha.cluster.leader)
@@ -611,7 +619,9 @@ class Race:
         if not others:
             return []
         has_pool = SHARES_THREAD_POOL.applies_to(patroni.spec.version)
-        yield patroni.control.work(_POLL_DELAY_NS if has_pool else _POLL_DELAY_WITHOUT_POOL_NS)
+        yield patroni.control.scaled_wait(
+            _POLL_DELAY_NS if has_pool else _POLL_DELAY_WITHOUT_POOL_NS
+        )
         outcomes = [patroni.call_outcome(other) for other in others]
         statuses = [
             other.api.member_status()
@@ -620,7 +630,7 @@ class Race:
         ]
         if "silent" in outcomes or "hung" in outcomes:
             yield Wait(started_ns + _POLL_TIMEOUT_NS)
-        yield patroni.control.work(_READ_RESPONSES_NS)
+        yield patroni.control.scaled_wait(_READ_RESPONSES_NS)
         return [status for status in statuses if status is not None]
 
     def is_failover_possible(
@@ -680,7 +690,7 @@ class Race:
             return False
         if cluster.switchover is not None:
             return (yield from self._is_switchover_target(cluster))
-        if patroni.spec.watchdog.mode == "required" and not patroni.spec.watchdog.usable:
+        if patroni.spec.watchdog.mode == "required" and not patroni.spec.watchdog.is_usable:
             return False
         names = set(known) | set(cluster.members)
         if patroni.spec.synchronous_mode and cluster.sync.leader:
@@ -816,14 +826,14 @@ class Requests:
     @property
     def accepts_switchover(self) -> bool:
         """Whether a switchover to this member would be accepted (``is_eligible``)."""
-        patroni, sync = self.patroni, self.patroni.known.sync
+        patroni, sync = self.patroni, self.patroni.cached_cluster.sync
         is_synchronous = patroni.spec.synchronous_mode and bool(sync.leader)
         return not patroni.tags.is_barred and (not is_synchronous or sync.includes(patroni.name))
 
     @property
     def is_switchover_pending(self) -> bool:
         """Whether this member sees a pending switchover."""
-        return self.patroni.process.running and self.patroni.known.switchover is not None
+        return self.patroni.process.running and self.patroni.cached_cluster.switchover is not None
 
     def switch_over(self, candidate: str = "") -> None:
         """Request a switchover from this leader to ``candidate``, or to any member."""
@@ -847,7 +857,7 @@ class Requests:
     def reinitialize(self) -> None:
         """Replace the server's data with a copy of the leader's (``reinit``)."""
         patroni = self.patroni
-        leader = patroni.members.get(patroni.known.leader)
+        leader = patroni.members.get(patroni.cached_cluster.leader)
         if leader is not None and leader is not patroni:
             patroni.executor.try_run("reinitialize", patroni.rewind.copy(leader.server))
 

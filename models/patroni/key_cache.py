@@ -40,7 +40,7 @@ class KeyCache(Entity):
         self.ttl_ns = ttl_ns
         self.thread = Thread(f"{self.path}/thread", client.process, lambda reason: None)
         draws = self.kernel.stream(self.path, "attempts")
-        self.attempts = RetrySkipper(self.kernel, draws, lambda: client.conditions)
+        self.attempts = RetrySkipper(self.kernel, draws, lambda: client.connectivity_state)
 
     @property
     def items(self) -> Items:
@@ -53,7 +53,7 @@ class KeyCache(Entity):
     def is_watch_live(self) -> bool:
         """Whether the watch is delivering changes."""
         member = self.watched
-        return member is not None and member.process.running and member.answers
+        return member is not None and member.process.running and member.is_reachable
 
     def started(self) -> None:
         """Start the watch."""
@@ -77,7 +77,7 @@ class KeyCache(Entity):
                 yield Wait(self.kernel.now + NS_PER_S)
                 yield from self.attempts.skip_failures()
             else:
-                self.attempts.succeeded()
+                self.attempts.record_success()
                 self._watch(self._make_end_check())
                 return
 
@@ -94,14 +94,14 @@ class KeyCache(Entity):
         assert member is not None
         incarnation = member.process.incarnation
 
-        def ended() -> bool:
+        def has_ended() -> bool:
             return (
                 self.client.changes != changes
                 or member.process.incarnation != incarnation
-                or member.refused
+                or member.is_refused
             )
 
-        return ended
+        return has_ended
 
     def _watch(self, ended: Callable[[], bool]) -> None:
         """Sleep until the connection ends or stalls."""

@@ -129,7 +129,13 @@ class Patroni(Entity):
             self._on_cluster_change,
             initial=no_leader,
         )
-        Watch(kernel, f"{path}/known", lambda: self.known, self.ha.record_skipped_state, Cluster())
+        Watch(
+            kernel,
+            f"{path}/known",
+            lambda: self.cached_cluster,
+            self.ha.record_skipped_state,
+            Cluster(),
+        )
         process.program = self
 
     # Current state -----------------------------------------------------------------------------
@@ -140,21 +146,21 @@ class Patroni(Entity):
         return self.holds_lock and not self.lock_expiry.due
 
     @computed
-    def known(self) -> Cluster:
+    def cached_cluster(self) -> Cluster:
         """The member's cached view of the cluster."""
         return read_cluster(self.dcs.items)
 
     @computed
     def is_idle(self) -> bool:
         """Whether a cycle that starts now would change nothing."""
-        server, cluster = self.server, self.known
-        if not (self.process.running and self.dcs.works) or self.executor.action:
+        server, cluster = self.server, self.cached_cluster
+        if not (self.process.running and self.dcs.is_available) or self.executor.action:
             return False
         if cluster.switchover is not None or cluster.members.get(self.name) != self.as_member():
             return False
         if self.paused and not server.process.alive:
             return cluster.leader != self.name and not self.rewind.starts_server
-        if not server.process.running or not server.ready:
+        if not server.process.running or not server.is_ready:
             return False
         if cluster.leader and self.rewind.is_needed:
             return False
@@ -204,7 +210,7 @@ class Patroni(Entity):
 
     def _reaches_server(self, server: PostgresqlServer) -> bool:
         route = self.network.route(self.process.host.name, server.process.host.name)
-        return route.tcp and server.process.running and server.ready
+        return route.tcp and server.process.running and server.is_ready
 
     # The leader key ----------------------------------------------------------------------------
 
@@ -224,12 +230,12 @@ class Patroni(Entity):
         self.rewind.status = "not-need"
         incarnation, at_ns = self.process.incarnation, self.kernel.now + _CHECKPOINT_NS
 
-        def done() -> None:
+        def on_checkpoint_done() -> None:
             if self.process.incarnation == incarnation and self.process.alive:
                 self.rewind.status = "checkpoint"
                 self.wake_up()
 
-        self.kernel.call_at(at_ns, self.checkpoint_rank, done)
+        self.kernel.call_at(at_ns, self.checkpoint_rank, on_checkpoint_done)
 
     # The loop ----------------------------------------------------------------------------------
 
@@ -240,7 +246,7 @@ class Patroni(Entity):
         yield from self.dcs.connect()
         self.control.adopt()
         self.synchronous.on_restart()
-        yield self.control.work(_ADOPT_SERVER_NS)
+        yield self.control.scaled_wait(_ADOPT_SERVER_NS)
         self.serves = True
         self.next_run_ns = self.kernel.now
         yield from self._run_cycles()
@@ -264,7 +270,7 @@ class Patroni(Entity):
             yield Wait(self.kernel.now + from_seconds(0.001))
             return
         until_ns = self.next_run_ns
-        if WAITS_FOR_LEADER.applies_to(self.spec.version) and self.known.leader not in (
+        if WAITS_FOR_LEADER.applies_to(self.spec.version) and self.cached_cluster.leader not in (
             "",
             self.name,
         ):
@@ -279,7 +285,7 @@ class Patroni(Entity):
 
     def _next_status_ns(self) -> int | None:
         """Return when the next status update of an idle leader arrives, or None."""
-        leader = self.members.get(self.known.leader)
+        leader = self.members.get(self.cached_cluster.leader)
         if leader is None or leader is self or not leader.renews_implicitly or leader.grid is None:
             return None
         return (
@@ -294,7 +300,7 @@ class Patroni(Entity):
 
     def _wake_conditions(self) -> tuple[object, object]:
         """Return the values that wake the loop: the leader and, on replicas, its status."""
-        cluster = self.known
+        cluster = self.cached_cluster
         return cluster.leader, None if cluster.leader == self.name else cluster.status
 
     def _on_cluster_change(self, conditions: tuple[object, object]) -> None:

@@ -93,7 +93,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         return f"{lost}, so no Patroni can hold the leader key"
 
     @property
-    def isolation(self) -> str:
+    def partition_note(self) -> str:
         """A description of a partition between the initial primary's Patroni and the DCS."""
         patroni, servers = self.of(self.store.first_master), self.dcs_cluster.servers
         host = patroni.process.host.name
@@ -156,12 +156,12 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         """All Patroni processes of the cluster."""
         return tuple(self.patronis.values())
 
-    def listens(self, program: Patroni) -> bool:
+    def is_listening(self, program: Patroni) -> bool:
         """Return whether the member's REST API is listening."""
         return program.api.listening
 
     @property
-    def demotes(self) -> bool:
+    def demotes_second_master(self) -> bool:
         """True: a Patroni without the leader key demotes its server."""
         return True
 
@@ -177,13 +177,17 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         It reads the member keys, which are written at the end of each cycle.
         """
         for patroni in self.patronis.values():
-            listed = patroni.known.members.get(patroni.name) if patroni.process.running else None
+            listed = (
+                patroni.cached_cluster.members.get(patroni.name)
+                if patroni.process.running
+                else None
+            )
             if listed is None or listed.phase != "running" or listed.role not in _STABLE_ROLES:
                 return False
         # No failover is possible until there is a synchronous standby again.
         running = [patroni for patroni in self.patronis.values() if patroni.process.running]
         waits = bool(self.spec.synchronous_mode) and len(running) > 1
-        return not waits or all(patroni.known.sync.standbys for patroni in running)
+        return not waits or all(patroni.cached_cluster.sync.standbys for patroni in running)
 
     def may_promote(self, server: Server) -> bool:
         """Return whether the member's tags allow its promotion."""
@@ -224,7 +228,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
             self._start_manually()
             return
         patroni = self.of(replica)
-        if patroni.process.running and not patroni.known.leader:
+        if patroni.process.running and not patroni.cached_cluster.leader:
             patroni.requests.fail_over()
 
     def _start_manually(self) -> None:
@@ -264,7 +268,7 @@ def _build_lane(patroni: Patroni) -> Lane:
             return "starting"
         if patroni.executor.action:
             return "acting"
-        if not patroni.dcs.works:
+        if not patroni.dcs.is_available:
             return "no DCS"
         return "leader" if patroni.is_leader else "replica"
 

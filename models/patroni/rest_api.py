@@ -72,14 +72,14 @@ class RestApi(Entity):
         """Whether ``/primary`` returns 200."""
         patroni = self.patroni
         if patroni.paused and not patroni.reads_dcs:
-            return patroni.server.ready and not patroni.server.in_recovery
+            return patroni.server.is_ready and not patroni.server.in_recovery
         return patroni.is_leader
 
     def _is_ok(self, path: str, options: dict[str, list[str]]) -> bool:
         patroni = self.patroni
         if path == "/liveness":
             return True
-        running = patroni.control.phase == "running" and patroni.server.ready
+        running = patroni.control.phase == "running" and patroni.server.is_ready
         if path == "/readiness":
             return patroni.is_leader or (running and self._is_caught_up(options))
         # As in Patroni, these match on a substring of the path.
@@ -97,7 +97,7 @@ class RestApi(Entity):
     def _has_synchronous_role(self, path: str, options: dict[str, list[str]]) -> bool:
         """Return whether the server has the synchronous role that the endpoint selects."""
         patroni, replica = self.patroni, self._is_replica(options)
-        named = patroni.name in patroni.known.sync.standbys
+        named = patroni.name in patroni.cached_cluster.sync.standbys
         if path in _ASYNC:
             return replica and not named
         by_quorum = patroni.spec.synchronous_mode == "quorum"
@@ -114,7 +114,7 @@ class RestApi(Entity):
         If the query has a ``lag`` parameter, the standby must also be streaming.
         """
         patroni = self.patroni
-        running = patroni.control.phase == "running" and patroni.server.ready
+        running = patroni.control.phase == "running" and patroni.server.is_ready
         eligible = running and patroni.server.in_recovery and not patroni.tags.noloadbalance
         return eligible and ("lag" not in options or self._is_caught_up(options))
 
@@ -140,7 +140,7 @@ class RestApi(Entity):
         """Return the answer of ``/patroni`` in a leader race; None if PostgreSQL is unavailable."""
         patroni = self.patroni
         server = patroni.server
-        if not server.ready:
+        if not server.is_ready:
             return None
         position = server.position()
         priority = patroni.tags.failover_priority

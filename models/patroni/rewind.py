@@ -74,7 +74,7 @@ class Rewind(Entity):
     def reset(self) -> None:
         """Return to the initial state."""
         self.status = "initial"
-        self.attempts.succeeded()
+        self.attempts.record_success()
 
     def schedule_check(self) -> None:
         """Schedule a divergence check against the next leader (``trigger_check_diverged_lsn``)."""
@@ -82,15 +82,15 @@ class Rewind(Entity):
         if allowed and self.status != "need":
             self.status = "check"
 
-    def needed(self, leader: PostgresqlServer | None) -> bool:
+    def check_if_needed(self, leader: PostgresqlServer | None) -> bool:
         """Run the divergence check if it is due; return whether a repair is needed."""
         if leader is None or leader is self.control.server:
             return False
         if self.status == "check" and self.reaches(leader) and not leader.in_recovery:
-            diverged = self.control.server.diverged(leader)
+            diverged = self.control.server.has_diverged_from(leader)
             self.status = "need" if diverged else "not-need"
             if not diverged:
-                self.attempts.succeeded()
+                self.attempts.record_success()
         return self.status == "need"
 
     def execute(self, leader: PostgresqlServer, *, after_checkpoint: bool) -> Work[bool | None]:
@@ -102,14 +102,14 @@ class Rewind(Entity):
         yield Wait(control.kernel.now + control.server.rewind(leader))
         if not self.reaches(leader):
             self.status = "need"
-        elif control.server.diverged(leader):
+        elif control.server.has_diverged_from(leader):
             self.status = "failed"
-            if wait_ns := self.attempts.count():
+            if wait_ns := self.attempts.record_failure():
                 self.next_attempt.arm(self.kernel.now + wait_ns)
                 self.failed_with = self._retry_conditions()
         else:
             self.status = "success"
-            self.attempts.succeeded()
+            self.attempts.record_success()
         return False
 
     def copy(self, leader: PostgresqlServer) -> Work[bool | None]:

@@ -67,7 +67,7 @@ class ServerControl(Entity):
         """Take over an existing server, as a newly started Patroni does."""
         if self.server.process.alive:
             self.role = "replica" if self.server.in_recovery else "primary"
-            self.enter("running" if self.server.ready else "starting")
+            self.enter("running" if self.server.is_ready else "starting")
         else:
             self.role = "replica"
             self.enter("stopped")
@@ -80,9 +80,9 @@ class ServerControl(Entity):
         """
         if not self.server.process.alive:
             return False
-        return not self.server.in_recovery if self.server.ready else self.role == "primary"
+        return not self.server.in_recovery if self.server.is_ready else self.role == "primary"
 
-    def work(self, duration_ns: int) -> Wait:
+    def scaled_wait(self, duration_ns: int) -> Wait:
         """Return a wait of this duration, scaled by the host's slowdown."""
         return Wait(self.kernel.now + round(duration_ns * self.server.process.host.slow_factor))
 
@@ -91,7 +91,7 @@ class ServerControl(Entity):
         process = self.server.process
         while process.alive and not process.running:
             yield Wait(None, lambda: process.running or not process.alive)
-        return process.alive and self.server.ready
+        return process.alive and self.server.is_ready
 
     # Start -------------------------------------------------------------------------------------
 
@@ -105,9 +105,9 @@ class ServerControl(Entity):
         self.role = "replica" if standby else "primary"
         self.enter("starting")
         limit_ns = self.kernel.now + (timeout_ns or _START_TIMEOUT_NS)
-        yield self.work(_SPAWN_NS)
+        yield self.scaled_wait(_SPAWN_NS)
         self.server.start(standby=standby, primary=primary)
-        yield self.work(_PORT_OPENS_NS)
+        yield self.scaled_wait(_PORT_OPENS_NS)
         while self.check_for_startup():
             if self.kernel.now >= limit_ns:
                 return None if timeout_ns is None else False
@@ -120,7 +120,7 @@ class ServerControl(Entity):
             return False
         if not self.server.process.alive:
             self.enter("start failed")
-        elif self.server.ready:
+        elif self.server.is_ready:
             self.enter("running")
         return self.phase == "starting"
 
@@ -152,7 +152,7 @@ class ServerControl(Entity):
         process = self.server.process
         if process.alive:
             if checkpoint:
-                yield self.work(_CHECKPOINT_NS)
+                yield self.scaled_wait(_CHECKPOINT_NS)
             self.enter("stopping")
             self.server.stop(mode)
             if on_shutdown is not None or self.waits_for_close:
@@ -171,7 +171,7 @@ class ServerControl(Entity):
         """Promote the server, and poll once a second, for up to ``wait_ns``, until it is done."""
         if self.role in ("promoted", "primary"):
             return True
-        yield self.work(_PG_CTL_NS)
+        yield self.scaled_wait(_PG_CTL_NS)
         self.server.promote()
         self.role = "promoted"
         self.record("promoted")

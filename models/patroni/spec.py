@@ -67,7 +67,7 @@ class WatchdogSpec(StrictModel):
     """The watchdog resets the host this long before the ttl expires."""
 
     @property
-    def usable(self) -> bool:
+    def is_usable(self) -> bool:
         """Whether Patroni enables the watchdog."""
         return self.mode != "off" and bool(self.device)
 

@@ -61,10 +61,10 @@ class SynchronousMode:
     def _is_applied(self, sync: Sync) -> bool:
         return self.patroni.server.synchronous_standby_names == self._standby_names(sync.standbys)
 
-    def pick(self, cluster: Cluster) -> tuple[str, ...]:
+    def pick_standbys(self, cluster: Cluster) -> tuple[str, ...]:
         """Choose the synchronous standbys among the streaming members."""
         patroni = self.patroni
-        streaming = {standby.process.host.name for standby in patroni.server.streaming}
+        streaming = {standby.process.host.name for standby in patroni.server.streaming_standbys}
         eligible = (
             name
             for name, member in cluster.members.items()
@@ -90,7 +90,7 @@ class SynchronousMode:
         patroni = self.patroni
         if not patroni.spec.synchronous_mode:
             return True
-        wanted = self._sync_key_for(self.pick(cluster))
+        wanted = self._sync_key_for(self.pick_standbys(cluster))
         checks_postgresql = CHECKS_STANDBY_NAMES.applies_to(patroni.spec.version)
         return cluster.sync == wanted and (not checks_postgresql or self._is_applied(wanted))
 
@@ -105,7 +105,7 @@ class SynchronousMode:
         patroni = self.patroni
         if not patroni.spec.synchronous_mode or self.is_settled(cluster):
             return
-        picked, revision = self.pick(cluster), cluster.sync_revision
+        picked, revision = self.pick_standbys(cluster), cluster.sync_revision
         common = self._sync_key_for(tuple(name for name in cluster.sync.standbys if name in picked))
         if common != cluster.sync and not (
             revision := (yield from self._write_sync_key(common, revision))
@@ -143,7 +143,10 @@ class SynchronousMode:
         self.opted_out = True
         if (yield from patroni.dcs.touch_member(patroni.as_member())):
             until_ns = patroni.kernel.now + 2 * patroni.spec.timers.loop_wait_ns
-            while patroni.name in patroni.known.sync.standbys and patroni.kernel.now < until_ns:
+            while (
+                patroni.name in patroni.cached_cluster.sync.standbys
+                and patroni.kernel.now < until_ns
+            ):
                 yield Wait(patroni.kernel.now + _TAKES_EFFECT_NS)
 
     def on_restart(self) -> None:
@@ -200,7 +203,7 @@ class QuorumCommit(SynchronousMode):
         """Update the voters and the standbys that commits wait for."""
         if self.is_settled(cluster):
             return
-        current, picked, revision = cluster.sync, self.pick(cluster), cluster.sync_revision
+        current, picked, revision = cluster.sync, self.pick_standbys(cluster), cluster.sync_revision
         retained = self._sync_key_for(tuple(name for name in current.standbys if name in picked))
         if retained != current:
             if retained.standbys:

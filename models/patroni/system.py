@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import propose_supervisor, round_trip_ns
 from sengu.models.base.evidence import Evidence, Level
-from sengu.models.base.system import HALTED, Fields, ProposedChange, System, by_name
+from sengu.models.base.system import HALTED, Fields, ProposedChange, System, label_by_name
 from sengu.models.patroni.log_lines import PATRONI_LOG
 from sengu.models.patroni.versions import HAS_QUORUM_COMMIT, RELEASES
 from sengu.sim.clock import NS_PER_S
@@ -59,7 +59,7 @@ def propose_default_lease(design: DesignSpec, system: System) -> Iterator[Propos
 def propose_watchdog(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose a watchdog, which resets the primary's host if its Patroni hangs."""
     for name, group in design.patroni.items():
-        if not (group.watchdog.usable or design.hosts[design.postgresql[name].primary].pod):
+        if not (group.watchdog.is_usable or design.hosts[design.postgresql[name].primary].pod):
             device = f"patroni.{name}.watchdog={{mode: required, device: /dev/watchdog}}"
             text = "Enable Patroni's watchdog on each database host (mode: required)"
             hosts = design.postgresql[name].hosts
@@ -109,9 +109,9 @@ PATRONI: Final = System(
     beliefs={"patroni": "Patroni"},
     marks={
         "demoting-self": _label_demotion,
-        "acquired-lock": by_name,
-        "promoted": by_name,
-        "watchdog-resets-host": by_name,
+        "acquired-lock": label_by_name,
+        "promoted": label_by_name,
+        "watchdog-resets-host": label_by_name,
     },
     milestones={
         "demote_decided": "demoting-self",

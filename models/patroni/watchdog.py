@@ -43,7 +43,7 @@ class Watchdog(Entity):
 
     def activate(self) -> bool:
         """Arm the watchdog before a promotion; return False if it is required but unusable."""
-        usable = self.spec.watchdog.usable and self.timeout_ns >= self.spec.timers.loop_wait_ns
+        usable = self.spec.watchdog.is_usable and self.timeout_ns >= self.spec.timers.loop_wait_ns
         if usable and not self.active:
             self.active = True
             self.keep_alive(self.kernel.now)

@@ -19,7 +19,7 @@ def _promote(target: PostgresqlTarget) -> bool:
 
 
 def _follow(target: PostgresqlTarget, host: str) -> None:
-    target.server.follow(target.other(target.runbook.store.server_on(host), host))
+    target.server.follow(target.require_other_server(target.runbook.store.server_on(host), host))
 
 
 def _set_read_only(target: PostgresqlTarget, setting: str) -> None:
@@ -35,7 +35,7 @@ POSTGRESQL_COMMANDS: Final = (
     ),
     Command(
         "SELECT count(*) FROM pg_stat_replication",
-        lambda target: len(target.server.streaming),
+        lambda target: len(target.server.streaming_standbys),
         "the number of connected standbys",
     ),
     Command("SELECT pg_promote()", _promote, "`True`; it becomes the primary", acts=True),

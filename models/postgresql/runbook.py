@@ -28,13 +28,13 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
         path = f"{self.path}/old-primary"
         Watch(store.kernel, path, lambda: self._may_promote, self._promote_successor, initial=False)
 
-    def in_sync(self) -> list[PostgresqlServer]:
+    def in_sync_replicas(self) -> list[PostgresqlServer]:
         """Return the eligible standbys that are streaming from a primary."""
         return [
             standby
             for server in self.store.servers.values()
-            if server.ready and not server.in_recovery and server.process.running
-            for standby in self.store.in_sync(server)
+            if server.is_ready and not server.in_recovery and server.process.running
+            for standby in self.store.in_sync_replicas(server)
             if self._is_eligible(standby)
         ]
 
@@ -44,7 +44,7 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
             return super().candidate()
         spec = self.store.first_master.spec
         order = [spec.primary, *spec.replicas]
-        eligible = self.in_sync() or self.promotable_replicas()
+        eligible = self.in_sync_replicas() or self.promotable_replicas()
         return min(
             eligible, key=lambda standby: order.index(standby.process.host.name), default=None
         )
@@ -62,13 +62,13 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
         return [
             server
             for server in self.store.servers.values()
-            if server.ready and server.in_recovery and server.process.running
+            if server.is_ready and server.in_recovery and server.process.running
             if self.manager.may_promote(server)
         ]
 
-    def caught_up(self, server: Server) -> bool:
+    def has_caught_up(self, server: Server) -> bool:
         """Return whether the standby is still receiving from its primary."""
-        return self.store.servers[server.address].receiver.flows
+        return self.store.servers[server.address].receiver.is_streaming
 
     def stop_writes(self) -> None:
         """Set ``default_transaction_read_only`` on the primary, until it becomes a standby.
@@ -124,7 +124,7 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
 
     def restore_service(self) -> None:
         """Re-enable writes on the primary, or have the manager appoint one if there is none."""
-        if self.store.accepting:
+        if self.store.writable_masters:
             return
         self.resume_writes()
         # A primary in synchronous mode may wait for a standby that cannot follow it.
@@ -136,16 +136,16 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
 
         If none accepts writes, consider those that are only waiting for a synchronous standby.
         """
-        servers = [*self.store.accepting] or [
+        servers = [*self.store.writable_masters] or [
             server
             for server in self.store.servers.values()
-            if server.process.running and server.ready and not server.read_only
+            if server.process.running and server.is_ready and not server.read_only
         ]
-        if len(servers) > 1 and self.manager.demotes:
+        if len(servers) > 1 and self.manager.demotes_second_master:
             return None
         return max(servers, key=lambda server: server.timeline, default=None)
 
-    def misconfigured(self) -> tuple[str, ...]:
+    def misconfigured_servers(self) -> tuple[str, ...]:
         """Return the running servers that cannot follow the primary.
 
         Without a manager that repoints servers, this includes any that follows a different one.
@@ -153,7 +153,7 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
         primary = self._surviving_primary()
         if primary is None:
             return ()
-        demotes = self.manager.demotes
+        demotes = self.manager.demotes_second_master
         return tuple(
             server.address
             for server in self.store.servers.values()
@@ -166,7 +166,7 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
         primary = self._surviving_primary()
         if primary is None:
             return
-        for address in self.misconfigured():
+        for address in self.misconfigured_servers():
             server = self.store.servers[address]
             if not self.manager.rebuild(server):
                 server.rebuild(primary)

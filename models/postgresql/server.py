@@ -104,14 +104,14 @@ class PostgresqlServer(ReplicatedData):
     # Externally visible state ------------------------------------------------------------------
 
     @property
-    def ready(self) -> bool:
+    def is_ready(self) -> bool:
         """Whether the server accepts connections (``pg_isready``); still true while it hangs."""
         return self.phase == "open"
 
     @property
     def listening(self) -> bool:
         """Whether clients can connect; not while it starts or shuts down (error 57P03)."""
-        return self.ready
+        return self.is_ready
 
     @property
     def is_master(self) -> bool:
@@ -162,7 +162,7 @@ class PostgresqlServer(ReplicatedData):
         """The timeline ID: one more than the number of promotions in its history."""
         source: PostgresqlServer = self
         visited: list[PostgresqlServer] = []
-        while source.primary is not None and source.receiver.flows and source not in visited:
+        while source.primary is not None and source.receiver.is_streaming and source not in visited:
             visited.append(source)
             source = source.primary
         return source.own_timeline
@@ -173,17 +173,17 @@ class PostgresqlServer(ReplicatedData):
         names = self.synchronous_standby_names
         if not names or self.spec.synchronous_commit in ("local", "off"):
             return True
-        receiving = {sender.standby.address for sender in self.senders if sender.flows}
+        receiving = {sender.standby.address for sender in self.senders if sender.is_streaming}
         counted = receiving if "*" in names else receiving & set(names)
         return len(counted) >= self.synchronous_number
 
     @property
     def streams(self) -> bool:
         """Whether the server is streaming from its primary (``pg_stat_wal_receiver``)."""
-        return self.receiver.flows
+        return self.receiver.is_streaming
 
     @computed
-    def streaming(self) -> tuple[PostgresqlServer, ...]:
+    def streaming_standbys(self) -> tuple[PostgresqlServer, ...]:
         """The standbys in its ``pg_stat_replication``, including unresponsive ones."""
         return tuple(sender.standby for sender in self.senders if sender.connected)
 
@@ -238,7 +238,7 @@ class PostgresqlServer(ReplicatedData):
     @property
     def _is_shutdown_complete(self) -> bool:
         """Whether a fast shutdown is complete."""
-        waits = any(sender.connected and not sender.flows for sender in self.senders)
+        waits = any(sender.connected and not sender.is_streaming for sender in self.senders)
         return self.phase == "stopping" and self.checkpointed and self.process.running and not waits
 
     def _finish_shutdown(self, is_complete: bool) -> None:
@@ -306,7 +306,7 @@ class PostgresqlServer(ReplicatedData):
             if not self.in_recovery:
                 self._switch_segment()
                 self.add_checkpoint()
-        return self.takes_ns(self.spec.crash_recovery)
+        return self.draw_duration_ns(self.spec.crash_recovery)
 
     def _switch_segment(self) -> None:
         """Skip to the next WAL segment, which puts its position up to 16 MB ahead.
@@ -323,12 +323,12 @@ class PostgresqlServer(ReplicatedData):
     def rewind(self, primary: PostgresqlServer) -> int:
         """Run ``pg_rewind``, which discards what ``primary`` lacks; return its duration in ns."""
         self._copy_data_from(primary)
-        return self.takes_ns(self.spec.rewind_time)
+        return self.draw_duration_ns(self.spec.rewind_time)
 
     def copy(self, primary: PostgresqlServer) -> int:
         """Replace its data with a base backup; return the duration in ns."""
         self._copy_data_from(primary)
-        return self.takes_ns(self.spec.copy_time)
+        return self.draw_duration_ns(self.spec.copy_time)
 
     def rebuild(self, primary: PostgresqlServer) -> None:
         """Rebuild the server manually: stop it, copy ``primary``, and start it as a standby."""
@@ -365,7 +365,7 @@ class PostgresqlServer(ReplicatedData):
         """Return the position of its data, including WAL that is buffered in its socket."""
         return self.socket.head
 
-    def diverged(self, primary: PostgresqlServer) -> bool:
+    def has_diverged_from(self, primary: PostgresqlServer) -> bool:
         """Return whether the server has WAL that ``primary`` lacks, and so cannot follow it.
 
         A shutdown checkpoint is enough: "new timeline 2 forked off current database system timeline
@@ -381,7 +381,7 @@ class PostgresqlServer(ReplicatedData):
 
     def count_losses(self, old_head: Head, survivors: list[Head]) -> float:
         """Count the writes in ``old_head`` that no survivor has; less than 0.5 counts as none."""
-        is_loss = self.branches.missing(old_head, survivors) >= 0.5
+        is_loss = self.branches.count_missing_writes(old_head, survivors) >= 0.5
         return self.branches.discard(old_head, survivors) if is_loss else 0.0
 
     def discard_unflushed(self) -> None:
@@ -477,4 +477,4 @@ class PostgresqlServer(ReplicatedData):
 
     def _schedule(self, duration: Distribution, call: Callable[[], object]) -> None:
         """Schedule the next phase change, replacing any pending one."""
-        self.change.set(self.kernel.now + self.takes_ns(duration), call)
+        self.change.set(self.kernel.now + self.draw_duration_ns(duration), call)

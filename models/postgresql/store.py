@@ -61,13 +61,13 @@ class PostgresqlStore(BranchingStore[PostgresqlServer]):
         super().__init__(ground.kernel, name, group.servers, first, branches)
         group.settle(first)
 
-    def in_sync(self, master: Server) -> list[PostgresqlServer]:
+    def in_sync_replicas(self, master: Server) -> list[PostgresqlServer]:
         """Return the standbys that are streaming from this primary."""
         senders = self.servers[master.address].senders
-        return [sender.standby for sender in senders if sender.flows]
+        return [sender.standby for sender in senders if sender.is_streaming]
 
     @property
-    def left_behind(self) -> tuple[str, ...]:
+    def diverged_servers(self) -> tuple[str, ...]:
         """The running servers that have diverged and cannot follow the primary."""
         servers = self.servers.values()
         return tuple(
@@ -76,14 +76,14 @@ class PostgresqlStore(BranchingStore[PostgresqlServer]):
             if server.process.running and server.receiver.refused_by
         )
 
-    def promoted(self, address: str) -> bool:
+    def was_promoted(self, address: str) -> bool:
         """Return whether this server is running as the primary of the newest timeline."""
         server = self.servers[address]
         return (
             server.process.alive and server.is_master and server.timeline == self._newest_timeline
         )
 
-    def superseded(self, server: Server) -> bool:
+    def is_superseded(self, server: Server) -> bool:
         """Return whether another server has been promoted since this one was."""
         return self.servers[server.address].timeline < self._newest_timeline
 
@@ -100,7 +100,7 @@ class PostgresqlStore(BranchingStore[PostgresqlServer]):
             self.servers.values(),
             key=lambda server: (server.timeline, server.is_master, server.process.running),
         )
-        diverged = (server for server in self.servers.values() if server.diverged(newest))
+        diverged = (server for server in self.servers.values() if server.has_diverged_from(newest))
         self.branches.count_stranded(
             (server.current_head() for server in diverged), newest.current_head()
         )

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import propose_fewer_replicas, propose_replica, propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
-from sengu.models.base.system import HALTED, ProposedChange, System, writes_lost
+from sengu.models.base.system import HALTED, ProposedChange, System, label_lost_writes
 from sengu.models.postgresql.log_lines import POSTGRESQL_LOG
 
 if TYPE_CHECKING:
@@ -68,7 +68,7 @@ POSTGRESQL: Final = System(
             **HALTED,
         }
     },
-    marks={"writes-lost": writes_lost},
+    marks={"writes-lost": label_lost_writes},
     log=POSTGRESQL_LOG,
     changes=(propose_replica, propose_fewer_replicas, propose_restart_without_patroni),
 )

@@ -53,7 +53,13 @@ class WalReceiver(Entity):
         )
         self.stream = WalStream(kernel, self)
         server.socket.fill_while(lambda: self._is_receiving)
-        Watch(kernel, f"{self.path}/flows", lambda: self.flows, self._on_flow_change, initial=False)
+        Watch(
+            kernel,
+            f"{self.path}/flows",
+            lambda: self.is_streaming,
+            self._on_flow_change,
+            initial=False,
+        )
         Watch(
             kernel, f"{self.path}/broken", lambda: self._is_broken, self._on_broken, initial=False
         )
@@ -63,7 +69,7 @@ class WalReceiver(Entity):
         return Regular(first_ns, self.server.spec.wal_retrieve_retry_interval)
 
     @computed
-    def flows(self) -> bool:
+    def is_streaming(self) -> bool:
         """Whether the standby is reading the primary's WAL."""
         return self.server.process.running and self._is_receiving
 
@@ -82,7 +88,7 @@ class WalReceiver(Entity):
 
     def _is_reachable(self, primary: PostgresqlServer) -> bool:
         local, remote = self.server.process.host.name, primary.process.host.name
-        return self.server.network.route(local, remote).answers
+        return self.server.network.route(local, remote).is_responsive
 
     @property
     def _is_broken(self) -> bool:
@@ -97,7 +103,7 @@ class WalReceiver(Entity):
 
     def _on_flow_change(self, flows: bool) -> None:
         # A Patroni that was blocked on this hung server may have repointed it in the meantime.
-        if flows and self.flows:
+        if flows and self.is_streaming:
             self.silence.disarm()
             self.server.start_receiving()
         else:
@@ -134,7 +140,7 @@ class WalReceiver(Entity):
     def _connect(self) -> None:
         primary = self.server.primary
         assert primary is not None
-        if self.server.diverged(primary):
+        if self.server.has_diverged_from(primary):
             self.refused_by = (primary, primary.timeline)
             self.server.record("diverged", primary=primary.address)
         else:

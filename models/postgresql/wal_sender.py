@@ -48,22 +48,28 @@ class WalSender(Entity):
             self._on_path_change,
             initial=True,
         )
-        Watch(kernel, f"{self.path}/flows", lambda: self.flows, self._on_flow_change, initial=False)
+        Watch(
+            kernel,
+            f"{self.path}/flows",
+            lambda: self.is_streaming,
+            self._on_flow_change,
+            initial=False,
+        )
         Watch(
             kernel, f"{self.path}/closed", lambda: self._is_closed, self._on_closed, initial=False
         )
 
     @computed
-    def flows(self) -> bool:
+    def is_streaming(self) -> bool:
         """Whether the standby receives this primary's WAL and acknowledges it."""
         receiver = self.standby.receiver
-        replies = receiver.flows and receiver.stream.replies.carries
+        replies = receiver.is_streaming and receiver.stream.replies.carries
         return replies and self.standby.primary is self.primary
 
     @property
     def _is_closed(self) -> bool:
         """Whether the primary has detected the end of the connection."""
-        if not self.connected or self.flows:
+        if not self.connected or self.is_streaming:
             return False
         if not self.primary.process.alive or self.silence.due:
             return True

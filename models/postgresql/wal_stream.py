@@ -42,8 +42,8 @@ class WalStream(Entity):
 
     def renew(self) -> None:
         """Reset both directions, because the connection has ended or is new."""
-        self.changes.renew()
-        self.replies.renew()
+        self.changes.reset()
+        self.replies.reset()
 
     def _route(self) -> Route | None:
         server, primary = self.receiver.server, self.receiver.server.primary

@@ -100,7 +100,7 @@ class ProxySql(RoutingProxy):
         self.monitor = Monitor.of(spec, store.first_master)
         every_ns = self.monitor.interval_ns
         grid = Regular(kernel.stream(self.path, "phase").between(0, every_ns), every_ns)
-        Ticker(kernel, f"{self.path}/check", grid, self._would_check_matter, self._check)
+        Ticker(kernel, f"{self.path}/check", grid, self._needs_check, self._check)
 
     # Health checks -----------------------------------------------------------------------------
 
@@ -111,7 +111,7 @@ class ProxySql(RoutingProxy):
             return "fit" if _is_writer(node) else "unfit"
         return "unfit" if outcome == "refused" and self.monitor.max_writers else "silent"
 
-    def _would_check_matter(self) -> bool:
+    def _needs_check(self) -> bool:
         """Return whether a check would change anything."""
         if not self.process.running:
             return False
@@ -159,7 +159,7 @@ class ProxySql(RoutingProxy):
             self.record_route()
 
     @property
-    def routes_to(self) -> tuple[str, ...]:
+    def target_addresses(self) -> tuple[str, ...]:
         """The servers that currently receive writes."""
         return self.writers
 

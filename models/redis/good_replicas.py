@@ -54,13 +54,13 @@ class Acknowledgements(Entity):
         )
 
     @property
-    def good(self) -> bool:
+    def is_good_replica(self) -> bool:
         """Whether the replica counts towards ``min-replicas-to-write``."""
         return self.connected and not self.lag.due
 
     @property
     def _is_acknowledging(self) -> bool:
-        return self.link.server.master is self.master and self.link.acknowledges
+        return self.link.server.master is self.master and self.link.acks_reach_master
 
     @property
     def _is_closed(self) -> bool:
@@ -110,7 +110,7 @@ def count_good_replicas(master: RedisServer, links: tuple[Replication, ...]) -> 
     replicas = tuple(Acknowledgements(master, link) for link in links if link.server is not master)
 
     def count() -> int:
-        return sum(replica.good for replica in replicas)
+        return sum(replica.is_good_replica for replica in replicas)
 
     def store(good: int) -> None:
         master.good_replicas = good

@@ -57,7 +57,7 @@ class Instance(Entity):
             if other.server.master is server and other.link.phase in ("syncing", "streaming")
         )
         master = server.master.address if server.master is not None else ""
-        return Info(server.role, master, self.link.up, self.process.incarnation, replicas)
+        return Info(server.role, master, self.link.is_up, self.process.incarnation, replicas)
 
     @property
     def loading(self) -> bool:

@@ -69,9 +69,13 @@ class Replication(Entity):
         self.acks = self._create_direction(
             "acks", Sender(self._are_acks_blocked, self._next_ack_ns, self._drop_time_ns)
         )
-        Watch(kernel, f"{self.path}/broken", lambda: self.broken, self._on_broken, initial=False)
+        Watch(kernel, f"{self.path}/broken", lambda: self.is_broken, self._on_broken, initial=False)
         Watch(
-            kernel, f"{self.path}/flows", lambda: self.flows, self._on_flow_changed, initial=False
+            kernel,
+            f"{self.path}/flows",
+            lambda: self.is_receiving,
+            self._on_flow_changed,
+            initial=False,
         )
         server.socket.fill_while(lambda: self._is_connected and self.data.carries)
         server.role_listeners = (*server.role_listeners, self._on_role_changed)
@@ -90,7 +94,7 @@ class Replication(Entity):
     # Current state ---------------------------------------------------------------------------
 
     @property
-    def up(self) -> bool:
+    def is_up(self) -> bool:
         """Whether INFO shows ``master_link_status:up``."""
         return self.phase == "streaming"
 
@@ -102,7 +106,7 @@ class Replication(Entity):
         return self.server.network.route(self.server.process.host.name, master.process.host.name)
 
     @property
-    def reachable(self) -> bool:
+    def is_master_reachable(self) -> bool:
         """Whether a new connection to the master would succeed now."""
         master, route = self.server.master, self._route
         return (
@@ -123,12 +127,12 @@ class Replication(Entity):
         )
 
     @property
-    def flows(self) -> bool:
+    def is_receiving(self) -> bool:
         """Whether the master's writes are reaching this replica."""
         return self._is_streaming and self.data.carries
 
     @property
-    def acknowledges(self) -> bool:
+    def acks_reach_master(self) -> bool:
         """Whether the replica's ACKs, one per second, reach the master."""
         return self._is_streaming and self.acks.carries
 
@@ -146,7 +150,7 @@ class Replication(Entity):
         return is_open and master.process.running and self._is_same_stream
 
     @property
-    def broken(self) -> bool:
+    def is_broken(self) -> bool:
         """Whether the replica knows that the connection is lost, by a reset or a timeout."""
         if self.phase not in ("syncing", "streaming"):
             return False
@@ -155,10 +159,10 @@ class Replication(Entity):
         master = self.server.master
         if master is None or not self.server.process.running:
             return False
-        return self._notices_close and not (master.process.alive and self._is_same_stream)
+        return self._can_detect_close and not (master.process.alive and self._is_same_stream)
 
     @property
-    def _notices_close(self) -> bool:
+    def _can_detect_close(self) -> bool:
         """Whether the replica can detect that the connection has ended.
 
         A restarted master sends nothing by itself. It resets the connection when the replica's next
@@ -174,7 +178,7 @@ class Replication(Entity):
     def _can_connect(self) -> bool:
         master = self.server.master
         return (
-            self.reachable
+            self.is_master_reachable
             and master is not None
             and not master.loading
             and not self.server.loading
@@ -266,7 +270,7 @@ class Replication(Entity):
 
     def _on_sync_done(self) -> None:
         master = self.server.master
-        arrives = self.reachable and self.data.carries and self._is_same_stream
+        arrives = self.is_master_reachable and self.data.carries and self._is_same_stream
         if master is None or not arrives:
             self._disconnect("connecting")
             return
@@ -280,8 +284,8 @@ class Replication(Entity):
         self.server.resumable = self.server.has_offset = True
         self.server.record("link-up", how=resync)
         # The watch on `flows` does not fire if writes from another master were arriving until now.
-        if self.flows:
-            self.server.follow()
+        if self.is_receiving:
+            self.server.start_receiving()
 
     # Disconnecting ---------------------------------------------------------------------------
 
@@ -302,13 +306,13 @@ class Replication(Entity):
             self.since_ns = self.kernel.now
             if phase != "off":
                 self.server.record("link-down")
-        self.server.freeze()
+        self.server.stop_receiving()
         self.phase = phase
 
     def _on_flow_changed(self, flows: bool) -> None:
         if flows:
             self.silence.disarm()
-            self.server.follow()
+            self.server.start_receiving()
             return
         self.server.receive_in_flight()
         if self.phase == "streaming":
@@ -360,8 +364,8 @@ class Replication(Entity):
     # TCP directions ----------------------------------------------------------------------------
 
     def _renew_connection(self) -> None:
-        self.data.renew()
-        self.acks.renew()
+        self.data.reset()
+        self.acks.reset()
 
     def _is_blocked(self, receiver: RedisServer | None) -> bool:
         """Return whether a connection exists but data cannot reach the receiver's host."""

@@ -86,17 +86,17 @@ class RedisRunbook(RunbookOf[RedisStore]):
             and not server.process.latent_noticed
         ]
 
-    def in_sync(self) -> list[RedisServer]:
+    def in_sync_replicas(self) -> list[RedisServer]:
         """Return the promotable replicas that are receiving their master's stream."""
         return [
             server
             for server in self.promotable_replicas()
-            if self.store.links[server.address].flows
+            if self.store.links[server.address].is_receiving
         ]
 
-    def caught_up(self, server: Server) -> bool:
+    def has_caught_up(self, server: Server) -> bool:
         """Return whether a replica is still receiving the master's stream."""
-        return self.store.links[server.address].flows
+        return self.store.links[server.address].is_receiving
 
     def stop_writes(self) -> None:
         """Make the master reject writes until it is demoted, using min-replicas-to-write.
@@ -178,7 +178,7 @@ class RedisRunbook(RunbookOf[RedisStore]):
 
         Each Sentinel runs its script once, and the script fails if Consul has no leader.
         """
-        name, masters = self.store.spec.published, self.store.accepting
+        name, masters = self.store.spec.published, self.store.writable_masters
         if name is None or self.consul is None or len(masters) != 1:
             return False
         return dict(self.consul.catalogue.external).get(name) != masters[0].process.host.name
@@ -186,16 +186,20 @@ class RedisRunbook(RunbookOf[RedisStore]):
     def restore_service(self) -> None:
         """Correct the master's name."""
         if self.is_name_stale() and self.store.spec.published and self.consul is not None:
-            host = self.store.accepting[0].process.host.name
+            host = self.store.writable_masters[0].process.host.name
             api = self.consul.http(host)
             api.register_node(self.store.spec.published, host, lambda status: None)
 
-    def misconfigured(self) -> tuple[str, ...]:
+    def misconfigured_servers(self) -> tuple[str, ...]:
         """Return the other running masters, unless a manager demotes them.
 
         While the chosen master is not running, another master is the only one and is left alone.
         """
-        if self.manager.demotes or self.chosen is None or not self.chosen.process.running:
+        if (
+            self.manager.demotes_second_master
+            or self.chosen is None
+            or not self.chosen.process.running
+        ):
             return ()
         return tuple(
             server.address
@@ -205,7 +209,7 @@ class RedisRunbook(RunbookOf[RedisStore]):
 
     def reconfigure(self) -> None:
         """Make the other masters replicas of the chosen one."""
-        for address in self.misconfigured():
+        for address in self.misconfigured_servers():
             if self.chosen is not None:
                 self._repoint(self.store.servers[address], self.chosen)
 

@@ -144,7 +144,7 @@ class RedisServer(ReplicatedData):
     def replicaof_no_one(self) -> None:
         """Handle SLAVEOF NO ONE, CONFIG REWRITE and CLIENT KILL, as Sentinel sends them."""
         if self.role == "slave":
-            self.freeze()
+            self.stop_receiving()
             self.head = self.history.fork(self.head, keeps_offset=self.has_offset)
             self.role, self.master, self.has_offset = "master", None, True
             self.process.reveal_latent_faults()
@@ -154,7 +154,7 @@ class RedisServer(ReplicatedData):
         """Handle SLAVEOF, CONFIG REWRITE and CLIENT KILL, as Sentinel sends them."""
         if self.role == "slave" and self.master is master:
             return
-        self.freeze()
+        self.stop_receiving()
         self.role, self.master = "slave", master
         # Before 4.0 it drops its cached master (``replicationSetMaster`` in 3.2.13).
         self.has_offset &= RESYNCS_AFTER_FAILOVER.applies_to(self.spec.version)
@@ -177,7 +177,7 @@ class RedisServer(ReplicatedData):
 
     # The data set ----------------------------------------------------------------------------
 
-    def freeze(self) -> None:
+    def stop_receiving(self) -> None:
         """Stop following the master, keeping the data received so far."""
         if self.follows or self.is_master:
             self.in_sync_ns = self.kernel.now
@@ -191,11 +191,11 @@ class RedisServer(ReplicatedData):
         """Stop following a master that has gone silent, after receiving the writes in flight."""
         if self.follows:
             received = self.current_head()
-            self.head = Head(received.branch, received.offset + self.in_flight())
+            self.head = Head(received.branch, received.offset + self.in_flight_writes())
             self.head_since_ns = self.in_sync_ns = self.kernel.now
             self.follows = False
 
-    def follow(self) -> None:
+    def start_receiving(self) -> None:
         """Follow the master's position from now on, minus the writes in flight."""
         assert self.master is not None
         self.head, self.head_since_ns = self.master.current_head(), self.kernel.now
@@ -221,7 +221,7 @@ class RedisServer(ReplicatedData):
             if other.socket.source is self:
                 other.socket.switch_to(None)
             if other.follows and other.master is self:
-                other.freeze()
+                other.stop_receiving()
                 if graceful and WAITS_FOR_REPLICAS.applies_to(self.spec.version):
                     other.head = own_head
 
@@ -266,7 +266,7 @@ class RedisServer(ReplicatedData):
         age_s = 0.0 if graceful else self._age_on_disk_s(rate_per_s)
         written = own_head.offset - rate_per_s * age_s
         # A dump that was loaded or received remains until a newer one is written.
-        if written >= self.history.common(self.saved_head, own_head):
+        if written >= self.history.count_shared_writes(self.saved_head, own_head):
             self.saved_head = Head(own_head.branch, written)
             self.saved_at_ns = max(self.saved_at_ns, self.kernel.now - from_seconds(age_s), 0)
 
@@ -339,7 +339,7 @@ class RedisServer(ReplicatedData):
         graceful = self.stopping or not self.process.enabled
         self.stopping = False
         self.stop_timer.clear()
-        self.freeze()
+        self.stop_receiving()
         own_head = self.head
         self._detach_replicas(own_head, graceful=graceful)
         self._save(own_head, graceful=graceful)

@@ -65,7 +65,7 @@ class RedisStore(BranchingStore[RedisServer]):
         return ground.design.redis[name]
 
     @property
-    def registered_as(self) -> str | None:
+    def consul_node(self) -> str | None:
         """The name under which the Sentinels publish the master in Consul."""
         return self.spec.published
 
@@ -83,12 +83,12 @@ class RedisStore(BranchingStore[RedisServer]):
         for link in links:
             link.links = links
 
-    def in_sync(self, master: Server) -> list[RedisServer]:
+    def in_sync_replicas(self, master: Server) -> list[RedisServer]:
         """Return the replicas that are receiving this master's stream."""
         links = self.links.values()
-        return [link.server for link in links if link.flows and link.server.master is master]
+        return [link.server for link in links if link.is_receiving and link.server.master is master]
 
-    def promoted(self, address: str) -> bool:
+    def was_promoted(self, address: str) -> bool:
         """Return whether a server is alive and configured as a master."""
         server = self.servers[address]
         return server.process.alive and server.saved_role == "master"

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import propose_fewer_replicas, propose_replica, propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
-from sengu.models.base.system import HALTED, ProposedChange, System, writes_lost
+from sengu.models.base.system import HALTED, ProposedChange, System, label_lost_writes
 from sengu.models.redis.log_lines import REDIS_LOG
 
 if TYPE_CHECKING:
@@ -79,7 +79,7 @@ REDIS: Final = System(
             **HALTED,
         }
     },
-    marks={"writes-lost": writes_lost},
+    marks={"writes-lost": label_lost_writes},
     log=REDIS_LOG,
     changes=(
         propose_replica,

@@ -231,7 +231,7 @@ class Bus(Entity):
 
     def _migrate(self, node: Node, now: int) -> bool:
         """Migrate a replica to an orphaned master after the delay; return whether one is due."""
-        shard_index = node.orphan
+        shard_index = node.orphaned_shard
         if shard_index is None:
             node.orphan_seen_ns = -1
             return False

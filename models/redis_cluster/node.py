@@ -330,9 +330,9 @@ class Node(Entity):
         self.epoch = max(self.epoch, sender.epoch)
         claimed, known = sender.owners[sender.shard_index], self.owners[sender.shard_index]
         if claimed.epoch > known.epoch and claimed.node is sender:
-            self.accept(sender.shard_index, claimed)
+            self.update_slot_owner(sender.shard_index, claimed)
         elif claimed.epoch < known.epoch:
-            sender.accept(sender.shard_index, known)
+            sender.update_slot_owner(sender.shard_index, known)
         for entry in sender.gossip():
             if entry.node is not self:
                 self._process_gossip(entry, sender, now)
@@ -437,7 +437,7 @@ class Node(Entity):
     # Migration ---------------------------------------------------------------------------------
 
     @property
-    def orphan(self) -> int | None:
+    def orphaned_shard(self) -> int | None:
         """The orphaned shard that this replica should migrate to, if any.
 
         Source: ``clusterHandleSlaveMigration``. Among the shards with the most replicas, the
@@ -494,7 +494,7 @@ class Node(Entity):
 
     # Elections ---------------------------------------------------------------------------------
 
-    def accept(self, shard_index: int, owner: Owner) -> None:
+    def update_slot_owner(self, shard_index: int, owner: Owner) -> None:
         """Record a new owner of a shard's slots (``clusterUpdateSlotsConfigWith``)."""
         if owner.epoch <= self.owners[shard_index].epoch:
             return
@@ -532,7 +532,7 @@ class Node(Entity):
         if self.link.since_ns >= 0:
             since_ns = self.link.since_ns
         else:
-            since_ns = self.kernel.now if self.link.flows else self.server.in_sync_ns
+            since_ns = self.kernel.now if self.link.is_receiving else self.server.in_sync_ns
         age_ns = self.kernel.now - since_ns
         if age_ns > timeout_ns:
             age_ns -= timeout_ns
@@ -660,7 +660,7 @@ class Node(Entity):
         self.server.replicaof_no_one()
         # If it becomes a replica again, ``repl_down_since`` restarts at 0.
         self.link.was_linked = False
-        self.accept(self.shard_index, owner)
+        self.update_slot_owner(self.shard_index, owner)
         for view in self.others:
             if view.is_reachable:
-                view.node.accept(self.shard_index, owner)
+                view.node.update_slot_owner(self.shard_index, owner)

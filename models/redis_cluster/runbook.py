@@ -25,13 +25,13 @@ class ShardRunbook(RedisRunbook):
         assert isinstance(manager, ShardManager)
         self.nodes = manager
 
-    def misconfigured(self) -> tuple[str, ...]:
+    def misconfigured_servers(self) -> tuple[str, ...]:
         """Return the master if it shares a host, and the original master can take over."""
-        master, first = self.nodes.elected.node.server, self.store.first_master
-        can_fail_back = first is not master and self.store.links[first.address].flows
+        master, first = self.nodes.elected_owner.node.server, self.store.first_master
+        can_fail_back = first is not master and self.store.links[first.address].is_receiving
         return (master.address,) if can_fail_back and self.nodes.master_shares_host else ()
 
     def reconfigure(self) -> None:
         """Fail back to the original master."""
-        if self.misconfigured():
+        if self.misconfigured_servers():
             self.nodes.request_switchover(self.store.first_master)

@@ -52,7 +52,7 @@ class ClusterServer(RedisServer):
 
     def discard_data(self, history: History) -> None:
         """Drop all data, before replicating another shard with this history."""
-        self.freeze()
+        self.stop_receiving()
         self.discard(EMPTY)
         self.history, self.resumable = history, False
         self.saved_head, self.saved_at_ns, self.backlog_from = EMPTY, -1, 0.0
@@ -78,7 +78,7 @@ class Shard(RedisStore):
     servers: Mapping[str, RedisServer] = state(_NO_SERVERS)  # type: ignore[misc]
     links: Mapping[str, Replication] = state(_NO_LINKS)  # type: ignore[misc]
 
-    def held_ns(self, every_ns: int) -> int:
+    def write_block_ns(self, every_ns: int) -> int:
         """Return how long a client stays paused if it wrote during a CLUSTER FAILOVER."""
         waited_ns = self.kernel.now - self.paused_ns
         if not leaves_writers_paused(self.spec.version) or waited_ns > _PAUSE_NS:

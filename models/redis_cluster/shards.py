@@ -36,7 +36,7 @@ class ShardManager(ManagerOf[Shard]):
         return {node.name: node for node in self.bus.nodes if node.shard_index == self.shard_index}
 
     @computed
-    def elected(self) -> Owner:
+    def elected_owner(self) -> Owner:
         """The owner of the slots according to the latest election."""
         return max(
             (node.owners[self.shard_index] for node in self.bus.nodes), key=lambda node: node.epoch
@@ -45,7 +45,7 @@ class ShardManager(ManagerOf[Shard]):
     @property
     def master_shares_host(self) -> bool:
         """Whether the master shares its host with another master of the cluster."""
-        host = self.elected.node.server.process.host
+        host = self.elected_owner.node.server.process.host
         masters = (node.server for node in self.bus.nodes if node.server.is_master)
         return sum(master.process.host is host for master in masters) > 1
 
@@ -91,9 +91,9 @@ class ShardManager(ManagerOf[Shard]):
         """The value of ``cluster-node-timeout``, in ns."""
         return self.bus.spec.cluster_node_timeout
 
-    def superseded(self, server: Server) -> bool:
+    def is_superseded(self, server: Server) -> bool:
         """Return whether another server of the shard has since been elected."""
-        return self.elected.node.server is not server
+        return self.elected_owner.node.server is not server
 
     @property
     def retained_state(self) -> Mapping[str, object]:
@@ -122,7 +122,7 @@ class ShardManager(ManagerOf[Shard]):
     # For operators --------------------------------------------------------------------------------
 
     @property
-    def demotes(self) -> bool:
+    def demotes_second_master(self) -> bool:
         """True: a master that learns of a newer one becomes its replica."""
         return True
 
@@ -137,7 +137,7 @@ class ShardManager(ManagerOf[Shard]):
         """
         self.bus.wake()
         node = self.nodes[replica.address]
-        if self.elected.node.is_responsive:
+        if self.elected_owner.node.is_responsive:
             self.bus.request_switchover(node)
         else:
             node.take_over()
@@ -145,9 +145,11 @@ class ShardManager(ManagerOf[Shard]):
 
     def switchover_commands(self, replica: Server) -> tuple[str, ...]:
         """Return the failover commands; a host with several nodes needs the port."""
-        host, old = replica.process.host.name, self.elected.node.server.process.host.name
+        host, old = replica.process.host.name, self.elected_owner.node.server.process.host.name
         command = (
-            "CLUSTER FAILOVER" if self.elected.node.is_responsive else "CLUSTER FAILOVER TAKEOVER"
+            "CLUSTER FAILOVER"
+            if self.elected_owner.node.is_responsive
+            else "CLUSTER FAILOVER TAKEOVER"
         )
         cli, comment = f"redis-cli -h {host}", ""
         if sum(node.server.process.host.name == host for node in self.bus.nodes) > 1:

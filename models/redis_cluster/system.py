@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from sengu.models.base.evidence import Evidence, Level
-from sengu.models.base.system import System, by_name
+from sengu.models.base.system import System, label_by_name
 
 REDIS_CLUSTER: Final = System(
     singular="Redis Cluster",
@@ -34,8 +34,8 @@ REDIS_CLUSTER: Final = System(
     },
     beliefs={"cluster-bus": "Cluster node"},
     marks={
-        "failing": by_name,
-        "election-started": by_name,
-        "election-won": by_name,
+        "failing": label_by_name,
+        "election-started": label_by_name,
+        "election-won": label_by_name,
     },
 )

@@ -98,7 +98,7 @@ class SystemResolver(Entity):
         self.nscd = {}
 
     @property
-    def resolv_conf_lost(self) -> int:
+    def resolv_conf_faults(self) -> int:
         """The number of active faults that have overwritten resolv.conf."""
         return self.host.resolv_conf_lost
 
@@ -122,7 +122,7 @@ class SystemResolver(Entity):
             ordered = self._sort_addresses(from_file) if sorts else from_file
             shares = (1.0,) + (0.0,) * (len(ordered) - 1)
             return NameAnswer("found", ordered, shares, is_ordered=True)
-        if self.dns is None or self.resolv_conf_lost:
+        if self.dns is None or self.resolv_conf_faults:
             return NOT_FOUND
         reply = self.dns(name)
         if reply.status == "noerror":

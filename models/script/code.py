@@ -20,7 +20,7 @@ from types import CodeType, ModuleType
 from typing import Any, Final
 
 from sengu.models.base.errors import SenguError
-from sengu.models.script.static_checks import find_unsimulated_calls, may_remember_elsewhere
+from sengu.models.script.static_checks import find_unsimulated_calls, may_have_external_state
 
 PREFIX: Final = "sha256:"
 
@@ -77,7 +77,7 @@ class Code:
     @cached_property
     def may_remember_elsewhere(self) -> bool:
         """Whether the code may store state that a fingerprint does not capture."""
-        return may_remember_elsewhere(self.tree)
+        return may_have_external_state(self.tree)
 
     def load(self, function: str, builtins: ModuleType = builtins) -> Callable[..., Any]:
         """Execute the code in a fresh namespace, and return one of its functions.

@@ -153,7 +153,7 @@ class ScriptEnvironment(simpy.Environment):
 
     def catch_up(self) -> None:
         """Process all events that are due, then sleep or schedule the next one."""
-        self._script.guard(lambda: self._process_until(self._kernel.now))
+        self._script.run_user_code(lambda: self._process_until(self._kernel.now))
         if not self._try_sleep():
             self._schedule_next()
 
@@ -196,14 +196,14 @@ class ScriptEnvironment(simpy.Environment):
         now_ns = self._now_ns
         planned = sorted(self._queue)
 
-        def memory() -> bytes | None:
+        def fingerprint_state() -> bytes | None:
             self._processes = [process for process in self._processes if process.is_alive]
             events = [event for *_, event in planned]
             snapshot = waits, events, self._processes, self._memory, self._user_attributes()
             return fingerprint(snapshot, now_ns, self._memory.get("__name__", ""))
 
         waits = tuple(int(at_ns) - now_ns for at_ns, *_ in planned)
-        return bool(waits) and self._rounds.has_repeated(waits, memory)
+        return bool(waits) and self._rounds.has_repeated(waits, fingerprint_state)
 
     def wake(self) -> None:
         """Wake up: skip the complete rounds, and replay the partial one."""

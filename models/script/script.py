@@ -113,7 +113,7 @@ class Script(Entity):
             self.over = True
             self.process.exit()
 
-    def guard(self, step: Callable[[], None]) -> None:
+    def run_user_code(self, step: Callable[[], None]) -> None:
         """Run user code, and handle any uncaught exception.
 
         An OSError could occur in production too, so it only crashes the process, and its supervisor

@@ -53,7 +53,7 @@ class _Imported(NamedTuple):
     is_module: bool
 
 
-def may_remember_elsewhere(tree: ast.Module) -> bool:
+def may_have_external_state(tree: ast.Module) -> bool:
     """Return whether the code may open files, or store state in an imported module."""
     nodes = list(ast.walk(tree))
     imported = list(_find_imports(nodes))

@@ -18,7 +18,7 @@ SENTINEL_COMMANDS: Final = (
     Command("PING", lambda sentinel: "PONG", '`"PONG"`'),
     Command(
         "SENTINEL get-master-addr-by-name <name>",
-        lambda sentinel, name: sentinel.answer.partition("@")[2],
+        lambda sentinel, name: sentinel.reported_master.partition("@")[2],
         "the host of the master",
     ),
     Command(

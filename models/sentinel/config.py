@@ -38,7 +38,7 @@ from sengu.models.sentinel.blockers import (
     shared_ids,
     unresolved_masters,
 )
-from sengu.models.sentinel.container_settings import in_container, in_script
+from sengu.models.sentinel.container_settings import read_cli_settings, read_container_settings
 from sengu.models.sentinel.tuning import TUNED, commands, edits
 
 if TYPE_CHECKING:
@@ -67,14 +67,14 @@ class MonitoredMaster:
     lines: list[Directive] = field(default_factory=list)
     files: list[Config] = field(default_factory=list)
 
-    def each(self, *words: str) -> list[Directive]:
+    def find_all(self, *words: str) -> list[Directive]:
         """Return the directives with one of these names."""
         return [line for line in self.lines if line.words[1] in words]
 
     @property
     def replicas(self) -> list[Directive]:
         """The lines of the replicas that a Sentinel has discovered."""
-        return self.each("known-replica", "known-slave")
+        return self.find_all("known-replica", "known-slave")
 
     @property
     def servers(self) -> Iterator[list[Server]]:
@@ -175,7 +175,7 @@ def _locate_sentinels(inventory: Inventory, watch: MonitoredMaster, servers: lis
             f"{missing} more Sentinels than the {len(machines)} in the files (without them, the "
             f"quorum of {quorum} cannot be reached)"
         )
-    peers = watch.each("known-sentinel")
+    peers = watch.find_all("known-sentinel")
     evidence = inventory.origin(*peers[:1]) or inventory.label(watch.files[0].name)
     named = [inventory.host(host, evidence) for host in machines if host]
     # Assume that a Sentinel without an address runs beside Redis, unless all others run apart.
@@ -303,7 +303,7 @@ def _sentinel_machines(inventory: Inventory, watch: MonitoredMaster) -> list[str
         # Containers may all announce the address of the Docker host.
         aliases = host_aliases(config.hosts[:1]) if config.instance else next(own_aliases(config))
         by_id[key] = inventory.machine(aliases)
-    for line in watch.each("known-sentinel"):
+    for line in watch.find_all("known-sentinel"):
         host, port, peer_id = [*line.words[3:], "", "", ""][:3]
         address = "" if is_generic_host(host) else inventory.machines.name(host)
         by_id[peer_id or f"{host}:{port}"] = address
@@ -382,8 +382,8 @@ SENTINEL_FILES: Final = ConfiguredProgram(
     re.compile(r"^[ \t]*(sentinel[ \t]+[\w-]+)", re.MULTILINE | re.IGNORECASE),
     ("include",),
     images="sentinel|redis|valkey",
-    in_container=in_container,
-    in_script=in_script,
+    in_container=read_container_settings,
+    in_script=read_cli_settings,
     started_as=("redis-sentinel", "valkey-sentinel"),
     log=r"\d+:X \d|sentinel\[| [+-](?:sdown|odown|switch-master) ",
     known_options=KnownOptions("sentinel"),

@@ -22,7 +22,7 @@ _VARIABLES: Final = {
 """For each setting, the suffix of its variable and its default in Bitnami's image."""
 
 
-def in_container(container: Container) -> Iterator[Directive]:
+def read_container_settings(container: Container) -> Iterator[Directive]:
     """Yield the file that an image generates, as Bitnami's ``redis-sentinel-env.sh`` does.
 
     Other images use similar variable names, but their defaults are unknown.
@@ -53,7 +53,7 @@ def in_container(container: Container) -> Iterator[Directive]:
     yield Directive((), container.mark, tuple(lines))
 
 
-def in_script(command: Command) -> Iterator[Directive]:
+def read_cli_settings(command: Command) -> Iterator[Directive]:
     """Translate ``SENTINEL MONITOR`` and ``SENTINEL SET`` commands to directives."""
     words = command.arguments if command.name.endswith("-cli") else []
     start = next((index for index, word in enumerate(words) if word.lower() == "sentinel"), None)

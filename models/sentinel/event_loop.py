@@ -46,11 +46,11 @@ class EventLoop(Entity):
     def send(self, target_host: str, rank: int, deliver: Callable[[], object]) -> None:
         """Send a message as soon as the thread is free."""
         source_host = self.process.host.name
-        self._when_free(lambda: self.network.send(source_host, target_host, rank, deliver))
+        self._call_when_idle(lambda: self.network.send(source_host, target_host, rank, deliver))
 
     def receive(self, handle: Callable[[], object]) -> None:
         """Handle an incoming message as soon as the process runs and the thread is free."""
-        self._when_free(lambda: self.process.deliver(handle))
+        self._call_when_idle(lambda: self.process.deliver(handle))
 
     def make_visible(self, change: Callable[[], object]) -> None:
         """Make a change visible once the thread is free, unless the process dies first."""
@@ -59,7 +59,7 @@ class EventLoop(Entity):
         else:
             self.receive(change)
 
-    def _when_free(self, action: Callable[[], object]) -> None:
+    def _call_when_idle(self, action: Callable[[], object]) -> None:
         if self.kernel.now >= self.busy_until_ns:
             action()
         else:

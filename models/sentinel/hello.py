@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.sentinel.link import Link
-from sengu.models.sentinel.timers import HELLO_NS, TURNAROUND_NS, every
+from sengu.models.sentinel.timers import HELLO_NS, TURNAROUND_NS, periodic_ticks
 from sengu.sim.engine import Kernel
 from sengu.sim.grid import Grid, Ticks
 from sengu.sim.state import Entity, hidden
@@ -58,7 +58,9 @@ class HelloChannel(Entity):
         # Test the cheapest condition first: the peers are almost always up to date.
         outdated_peers = self.sentinel.outdated_peers
         return (
-            bool(outdated_peers) and self.link.answering and any(map(self._reaches, outdated_peers))
+            bool(outdated_peers)
+            and self.link.is_responsive
+            and any(map(self._reaches, outdated_peers))
         )
 
     def _publish(self) -> None:
@@ -139,4 +141,4 @@ class HelloChannel(Entity):
         self.publish.retire()
 
     def _build_grid(self, ticks: Ticks) -> Grid:
-        return every(HELLO_NS, self.phase_ns, ticks)
+        return periodic_ticks(HELLO_NS, self.phase_ns, ticks)

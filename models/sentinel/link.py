@@ -38,7 +38,7 @@ from sengu.models.sentinel.timers import (
     REOPENED_EVERY_NS,
     TICK_GAPS_NS,
     TURNAROUND_NS,
-    every,
+    periodic_ticks,
     ping_period_ns,
 )
 from sengu.sim.alarm import Alarm
@@ -111,7 +111,7 @@ class Link(Entity):
         super().__init__(kernel, path)
         self.own, self.peer, route = ends
         self.tcp = TcpConnection(kernel, f"{path}/carrier", route, self.peer, self._current_ticks)
-        self.tcp.waiting_since = self._waiting_since
+        self.tcp.waiting_since = self._oldest_unanswered_ns
         self.tcp.opened = self._first_attempt_ns
         self.tcp.on_resumed = self._on_tcp_resumed
         self.down_after_ns = down_after_ns
@@ -155,7 +155,7 @@ class Link(Entity):
         return "reset" if self.peer.host.running else "silent"
 
     @property
-    def answering(self) -> bool:
+    def is_responsive(self) -> bool:
         """Whether a command sent now gets an immediate reply."""
         return self.condition == "answering"
 
@@ -168,7 +168,7 @@ class Link(Entity):
 
     def pong_age_ns(self) -> int:
         """Return the age of the last valid PONG in ns, or 0 while the peer is answering."""
-        if self.answering:
+        if self.is_responsive:
             return 0
         if self.silenced is None:
             return self.kernel.now
@@ -179,7 +179,7 @@ class Link(Entity):
 
     # Lifecycle -------------------------------------------------------------------------------
 
-    def renew(self) -> None:
+    def reset(self) -> None:
         """Reset the link for a new instance record. It connects at the next tick.
 
         A PING counts as pending from the start (``createInstanceLink`` and
@@ -214,19 +214,21 @@ class Link(Entity):
         self.reconnect.regrid(self._reconnect_grid(ticks))
 
     def _ping_grid(self, ticks: Ticks) -> Grid:
-        return every(self.ping_period_ns + self.ping_drift_ns, self.ping_phase_ns, ticks)
+        return periodic_ticks(self.ping_period_ns + self.ping_drift_ns, self.ping_phase_ns, ticks)
 
     def _reconnect_grid(self, ticks: Ticks) -> Grid:
         # 7.0.15 tries at most once a second; 2.8.19 and 3.0.0 at every tick.
         if self.every_tick:
             return ticks
-        return every(RECONNECT_NS + self.reconnect_drift_ns, self.reconnect_phase_ns, ticks)
+        return periodic_ticks(
+            RECONNECT_NS + self.reconnect_drift_ns, self.reconnect_phase_ns, ticks
+        )
 
     def _current_ticks(self) -> Ticks:
         assert self.ticks is not None
         return self.ticks
 
-    def _waiting_since(self, cut_ns: int) -> int | None:
+    def _oldest_unanswered_ns(self, cut_ns: int) -> int | None:
         """Return the send time of the oldest unanswered command, or None."""
         first_ns = max(self.pending_ns, self.info_since_ns)
         return first_ns if first_ns >= 0 else None
@@ -484,9 +486,9 @@ class LateAnswers(LossyConnection):
         """Return the instant just before the next PING, so that the stall affects that PING."""
         return self.pings.grid.first_tick_after(drawn_ns) - 1
 
-    def length_s(self) -> float:
+    def draw_stall_length_s(self) -> float:
         """Draw the time in seconds until the first reply, on this or a later connection."""
-        answered_s = super().length_s()
+        answered_s = super().draw_stall_length_s()
         age_s = to_seconds(self.kernel.now - self.opened_ns)
         opened_s = max(self.shortest_s, _CLOSED_AFTER_S - age_s) + _REOPENING_S
         # With near-total loss this could loop forever, but TCP gives up after 15 min.

@@ -71,7 +71,7 @@ class SentinelMover(Entity):
         A Sentinel that is down still counts, since it returns with its host.
         """
         running = self._running_sentinels()
-        masters = {sentinel.answer for sentinel in running}
+        masters = {sentinel.reported_master for sentinel in running}
         if len(masters) != 1:
             return ""
         host = masters.pop().partition("@")[2]
@@ -100,7 +100,7 @@ class SentinelMover(Entity):
         leaving = next(
             sentinel for sentinel in self._running_sentinels() if sentinel.process.host.name == host
         )
-        master = leaving.answer
+        master = leaving.reported_master
         self.group.remove(leaving)
         self.moved += 1
         program = f"{self.store.name}-moved{self.moved}"
@@ -116,7 +116,7 @@ class SentinelMover(Entity):
         return (
             self.reset_wanted
             and all(
-                link.up or (link.server.role == "master" and not link.server.master)
+                link.is_up or (link.server.role == "master" and not link.server.master)
                 for link in self.store.links.values()
             )
             and sum(server.role == "master" for server in self.store.servers.values()) == 1
@@ -141,7 +141,9 @@ def rejoin_second_master(on_call: OnCall, store: RedisStore, group: SentinelGrou
 
     def rejoin(operator: Operator) -> bool:
         """Send SLAVEOF to every other master, once all Sentinels agree on the current one."""
-        answers = {sentinel.answer for sentinel in group.members if sentinel.process.running}
+        answers = {
+            sentinel.reported_master for sentinel in group.members if sentinel.process.running
+        }
         if len(answers) != 1:
             operator.record("cannot-rejoin", reason="the Sentinels disagree")
             return True

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.sentinel.link import Link
-from sengu.models.sentinel.timers import ANSWER_VALID_NS, ASK_NS, MEAN_WAIT_NS, every
+from sengu.models.sentinel.timers import ANSWER_VALID_NS, ASK_NS, MEAN_WAIT_NS, periodic_ticks
 from sengu.sim.alarm import Alarm
 from sengu.sim.engine import Kernel
 from sengu.sim.grid import Grid, Ticks
@@ -105,7 +105,7 @@ class PeerView(Entity):
     @property
     def _is_polling(self) -> bool:
         sentinel = self.sentinel
-        return sentinel.master_sdown and not sentinel.tilt and self.link.answering
+        return sentinel.master_sdown and not sentinel.tilt and self.link.is_responsive
 
     def _would_reply_change(self) -> bool:
         """Return whether a request now would change the recorded reply or obtain a vote."""
@@ -113,7 +113,7 @@ class PeerView(Entity):
             return False
         if self.peer.reports_down(self.sentinel.master) != self.says_down:
             return True
-        return self.sentinel.failing_over and self.vote_epoch < self.sentinel.current_epoch
+        return self.sentinel.is_failing_over and self.vote_epoch < self.sentinel.current_epoch
 
     def _is_request_due(self) -> bool:
         return not self.awaiting_reply and self._would_reply_change()
@@ -141,7 +141,7 @@ class PeerView(Entity):
         sender, peer = self.sentinel, self.peer
         own_host, peer_host = sender.process.host.name, peer.process.host.name
         own_loop, peer_loop = sender.event_loop, peer.event_loop
-        candidate = sender.name if sender.failing_over else ""
+        candidate = sender.name if sender.is_failing_over else ""
         master, epoch = sender.master, sender.current_epoch
 
         def handle_request() -> None:
@@ -190,7 +190,7 @@ class PeerView(Entity):
     # Lifecycle -------------------------------------------------------------------------------
 
     def _build_grid(self, ticks: Ticks) -> Grid:
-        return every(ASK_NS + self._answer_lag_ns(), self.ask_phase_ns, ticks)
+        return periodic_ticks(ASK_NS + self._answer_lag_ns(), self.ask_phase_ns, ticks)
 
     def _answer_lag_ns(self) -> int:
         """Return the time from the first request, repeated each tick, to the last reply, in ns."""
@@ -210,9 +210,9 @@ class PeerView(Entity):
             part.retire()
         self.stale.disarm()
 
-    def renew(self) -> None:
+    def reset(self) -> None:
         """Reset the record: disconnected, and without a reply."""
-        self.link.renew()
+        self.link.reset()
         self.sentinel.get_channel(self).restart_schedule(self.kernel.now)
         self.sdown = self.awaiting_reply = False
         self.forget_answer()

@@ -22,7 +22,7 @@ from sengu.models.sentinel.timers import (
     SILENT_SUBSCRIPTION_NS,
     TURNAROUND_NS,
     WRONG_ROLE_GRACE_NS,
-    every,
+    periodic_ticks,
 )
 from sengu.sim.alarm import Alarm
 from sengu.sim.clock import NS_PER_S
@@ -104,7 +104,7 @@ class RedisView(Entity):
         self.period_changes = Watch(
             kernel,
             f"{path}/info-period",
-            lambda: self.polls_fast,
+            lambda: self.is_fast_polling,
             self._on_period_changed,
             initial=False,
         )
@@ -129,7 +129,7 @@ class RedisView(Entity):
     def meets_sdown_condition(self) -> bool:
         """Whether PONG is overdue, or a master has the wrong role or loads for too long."""
         return self.link.is_ping_overdue or (
-            self.is_master and (self.wrong_role.due or self.reboot.loads_too_long)
+            self.is_master and (self.wrong_role.due or self.reboot.is_loading_overdue)
         )
 
     @computed
@@ -138,7 +138,7 @@ class RedisView(Entity):
         return self.meets_sdown_condition != self.sdown
 
     @property
-    def polls_fast(self) -> bool:
+    def is_fast_polling(self) -> bool:
         """Whether INFO is sent every second instead of every 10 s.
 
         This applies to replicas while the master is ODOWN or a failover is in progress. Since 3.2.2
@@ -148,7 +148,7 @@ class RedisView(Entity):
             return False
         link_down = self.seen is not None and self.seen.role == "slave" and not self.seen.link_up
         fast_by_link = link_down and ASKS_FOR_LINK.applies_to(self.sentinel.spec.version)
-        return self.sentinel.odown or self.sentinel.failing_over or fast_by_link
+        return self.sentinel.odown or self.sentinel.is_failing_over or fast_by_link
 
     def has_info_within(self, limit_ns: int) -> bool:
         """Return whether the last INFO reply is at most ``limit_ns`` old."""
@@ -187,14 +187,18 @@ class RedisView(Entity):
     # INFO ------------------------------------------------------------------------------------
 
     def _build_grid(self, ticks: Ticks) -> Grid:
-        return every(FAST_INFO_NS if self.polls_fast else INFO_NS, self.info_phase_ns, ticks)
+        return periodic_ticks(
+            FAST_INFO_NS if self.is_fast_polling else INFO_NS, self.info_phase_ns, ticks
+        )
 
     def _has_update(self) -> bool:
         """Return whether an INFO reply would report a change or could trigger a reconfiguration."""
-        return self.link.answering and (self.instance.info != self.seen or self.misconfigured)
+        return self.link.is_responsive and (
+            self.instance.info != self.seen or self.is_misconfigured
+        )
 
     @property
-    def misconfigured(self) -> bool:
+    def is_misconfigured(self) -> bool:
         """Whether this replica reports that it is a master, or follows the wrong master."""
         if self.seen is None or self.is_master:
             return False
@@ -231,7 +235,7 @@ class RedisView(Entity):
         return self.instance.offset(), self.kernel.now - down_ns if down_ns else None
 
     def _last_info_ns(self) -> int:
-        answered = (self.info.grid, self.kernel.now) if self.link.answering else self.silenced
+        answered = (self.info.grid, self.kernel.now) if self.link.is_responsive else self.silenced
         return self._last_poll_ns(answered)
 
     def _last_poll_ns(self, answered: tuple[Grid, int] | None) -> int:
@@ -263,7 +267,7 @@ class RedisView(Entity):
         """Switch the INFO period, counting from the last INFO. Send an overdue one now."""
         period_ns = FAST_INFO_NS if fast else INFO_NS
         self.info_ns = self._last_info_ns()
-        if self.link.answering and self.kernel.now - self.info_ns > period_ns:
+        if self.link.is_responsive and self.kernel.now - self.info_ns > period_ns:
             if self.sentinel.failover.forced:
                 # SENTINEL FAILOVER arrived between two ticks, so the next tick sends the INFO.
                 self.reschedule_info(self.kernel.now)
@@ -278,7 +282,7 @@ class RedisView(Entity):
             if self._has_update():
                 self.ask_info()
             self.info_ns = self.kernel.now
-            period_ns = FAST_INFO_NS if self.polls_fast else INFO_NS
+            period_ns = FAST_INFO_NS if self.is_fast_polling else INFO_NS
             self.reschedule_info(self.kernel.now + period_ns + TURNAROUND_NS)
         if not self.link.tcp.fresh:
             self.sentinel.get_channel(self).catch_up()
@@ -345,7 +349,7 @@ class RedisView(Entity):
         sane = self.sentinel.master_view.looks_sane
         return sane and long_enough and self.has_no_sdown_within(CONVERT_WAIT_NS)
 
-    def may_fix(self) -> bool:
+    def may_repoint(self) -> bool:
         """Return whether a replica of the wrong master may be repointed (``+fix-slave-config``).
 
         Sentinel first waits for ``failover-timeout``.
@@ -377,16 +381,16 @@ class RedisView(Entity):
             own_host, server_host, self.info_rank, lambda: self.link.peer.deliver(command)
         )
         if (
-            self.link.answering
+            self.link.is_responsive
             and self.info.grid.last_tick_at_or_before(self.kernel.now) == self.kernel.now
         ):
             self.ask_info()
 
     # Lifecycle -------------------------------------------------------------------------------
 
-    def renew(self) -> None:
+    def reset(self) -> None:
         """Clear all recorded information about the server, as after a master switch."""
-        self.link.renew()
+        self.link.reset()
         self.sentinel.get_channel(self).restart_schedule(self.kernel.now)
         self.wrong_role.disarm()
         self.seen = None
@@ -446,7 +450,7 @@ class Reboot(Entity):
             self.timeout.arm(self.kernel.now + self.limit_ns)
 
     @property
-    def loads_too_long(self) -> bool:
+    def is_loading_overdue(self) -> bool:
         """Whether the server has been loading for longer than the limit."""
         same_run = self.instance.process.incarnation == self.incarnation
         return self.timeout.due and same_run and self.instance.loading

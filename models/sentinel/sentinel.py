@@ -114,7 +114,7 @@ class Sentinel(Entity):
         return self.master_view.sdown
 
     @property
-    def failing_over(self) -> bool:
+    def is_failing_over(self) -> bool:
         """Whether this Sentinel is attempting a failover."""
         return self.failover.stage != "none"
 
@@ -126,7 +126,7 @@ class Sentinel(Entity):
         return 1 + sum([peer.says_down for peer in self.peers]) >= self.spec.quorum
 
     @property
-    def answer(self) -> str:
+    def reported_master(self) -> str:
         """The reply to ``SENTINEL get-master-addr-by-name``."""
         return self.client_view.master
 
@@ -228,7 +228,7 @@ class Sentinel(Entity):
             elif view.may_convert():
                 self.record("+convert-to-slave", view)
                 view.send_replicaof(self.master)
-        elif view.seen.master != self.master and view.may_fix():
+        elif view.seen.master != self.master and view.may_repoint():
             self.record("+fix-slave-config", view)
             view.send_replicaof(self.master)
 
@@ -306,7 +306,7 @@ class Sentinel(Entity):
         self.master_view = view
         self.odown = False
         for record in self.views:
-            record.renew()
+            record.reset()
         view.inherit_schedules(info_ns, last_published_ns)
         self.event_loop.flush_config()
 
@@ -359,17 +359,17 @@ class Sentinel(Entity):
         self.odown = False
         self.failover.clear(allow_retry=True)
         for view in self.views:
-            view.renew()
+            view.reset()
         for peer in self.peers:
-            peer.renew()
+            peer.reset()
 
     def started(self) -> None:
         """Start from the configuration file: epochs, vote, master and known instances."""
         self._restart_timer(self.kernel.now, 0)
         for view in self.views:
-            view.renew()
+            view.reset()
         for peer in self.peers:
-            peer.renew()
+            peer.reset()
         self.client_view.update()
 
     def reset(self) -> None:
@@ -385,7 +385,7 @@ class Sentinel(Entity):
         self.failover.clear(allow_retry=True)
         self.odown = False
         known_instances.forget_all(self)
-        self.master_view.renew()
+        self.master_view.reset()
         self.master_view.inherit_schedules(info_ns, last_published_ns)
 
     def retire(self) -> None:

@@ -115,7 +115,9 @@ class Sentinels(ManagerOf[RedisStore]):
     def fencing_gap(self) -> str:
         """The reason why ``min-replicas-to-write`` does not fence the old master."""
         store, needed = self.store, self.store.spec.min_replicas_to_write
-        if needed and all(len(store.in_sync(master)) >= needed for master in store.accepting):
+        if needed and all(
+            len(store.in_sync_replicas(master)) >= needed for master in store.writable_masters
+        ):
             return f"each master keeps enough replicas for min-replicas-to-write {needed}"
         if needed:
             return "the old master accepts writes until its replicas exceed min-replicas-max-lag"
@@ -126,9 +128,11 @@ class Sentinels(ManagerOf[RedisStore]):
         """The value of ``down-after-milliseconds``."""
         return self.spec.down_after_milliseconds
 
-    def superseded(self, server: Server) -> bool:
+    def is_superseded(self, server: Server) -> bool:
         """Return whether most running Sentinels report another master."""
-        reported = [sentinel.answer for sentinel in self.group.members if sentinel.process.running]
+        reported = [
+            sentinel.reported_master for sentinel in self.group.members if sentinel.process.running
+        ]
         return 2 * reported.count(server.address) < len(reported)
 
     @property
@@ -152,7 +156,7 @@ class Sentinels(ManagerOf[RedisStore]):
         for sentinel in self.group.members:
             route = self.network.route(host, sentinel.process.host.name)
             if sentinel.process.running and route.tcp:
-                return Resolution((self.store.servers[sentinel.answer],), checks_role=True)
+                return Resolution((self.store.servers[sentinel.reported_master],), checks_role=True)
         return Resolution(checks_role=True)
 
     # For scripts and operators --------------------------------------------------------------------
@@ -163,7 +167,7 @@ class Sentinels(ManagerOf[RedisStore]):
         return self.group.members
 
     @property
-    def demotes(self) -> bool:
+    def demotes_second_master(self) -> bool:
         """True: Sentinel demotes a second master."""
         return True
 
@@ -178,7 +182,9 @@ class Sentinels(ManagerOf[RedisStore]):
 
     def reports_as_master(self, master: Server) -> bool:
         """Return whether any Sentinel reports this server as master, from 1 s after promotion."""
-        answers = (sentinel.answer for sentinel in self.group.members if sentinel.process.running)
+        answers = (
+            sentinel.reported_master for sentinel in self.group.members if sentinel.process.running
+        )
         return master.address in answers
 
     def request_switchover(self, replica: Server) -> bool:
@@ -272,7 +278,7 @@ def _build_lane(sentinel: Sentinel) -> Lane:
             return "down"
         if sentinel.tilt:
             return "tilt"
-        if sentinel.failing_over:
+        if sentinel.is_failing_over:
             return "failover"
         if sentinel.odown:
             return "odown"

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move
 from sengu.models.base.evidence import Evidence, Level
-from sengu.models.base.system import Fields, ProposedChange, System, by_name
+from sengu.models.base.system import Fields, ProposedChange, System, label_by_name
 from sengu.models.sentinel.log_lines import SENTINEL_LOG
 
 if TYPE_CHECKING:
@@ -77,14 +77,14 @@ SENTINEL: Final = System(
     beliefs={"sentinel": "Sentinel"},
     marks={
         "+sdown": _label_master_event,
-        "+odown": by_name,
-        "+try-failover": by_name,
-        "+promoted-slave": by_name,
-        "+switch-master": by_name,
-        "+convert-to-slave": by_name,
-        "-failover-abort-not-elected": by_name,
-        "-failover-abort-no-good-slave": by_name,
-        "-failover-abort-slave-timeout": by_name,
+        "+odown": label_by_name,
+        "+try-failover": label_by_name,
+        "+promoted-slave": label_by_name,
+        "+switch-master": label_by_name,
+        "+convert-to-slave": label_by_name,
+        "-failover-abort-not-elected": label_by_name,
+        "-failover-abort-no-good-slave": label_by_name,
+        "-failover-abort-slave-timeout": label_by_name,
     },
     log=SENTINEL_LOG,
     changes=(

@@ -77,7 +77,7 @@ TURNAROUND_NS: Final = 6 * NS_PER_MS
 INFO_CYCLE_NS: Final = INFO_NS + TURNAROUND_NS + MEAN_WAIT_NS
 
 
-def every(period_ns: int, phase_ns: int, ticks: Ticks) -> Grid:
+def periodic_ticks(period_ns: int, phase_ns: int, ticks: Ticks) -> Grid:
     """Return the ticks of a task with this period, first due at ``phase_ns``.
 
     The real program counts each period from the tick that last ran the task. Cycles of the mean

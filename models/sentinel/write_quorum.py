@@ -66,6 +66,6 @@ def smallest_topology(inventory: Inventory) -> Topology:
         sentinels = inventory.groups.get(("sentinel", group.name))
         hosts = sentinels.hosts if sentinels else []
         votes = max(len(hosts) // 2 + 1, read_int(sentinels.line, 1) if sentinels else 1)
-        sites = [*map(inventory.site_of, group.known)]
+        sites = [*map(inventory.site_of, group.known_hosts)]
         topologies.append(Topology(sites, [*map(inventory.site_of, hosts)], votes))
     return min(topologies, key=lambda topology: topology.replicas)

@@ -43,7 +43,7 @@ def start_vip_manager(ground: Infrastructure, context: BuildContext) -> Addresse
 
 def find_stale_daemons(addresses: Front | None, store: Store) -> list[Process]:
     """Return the running vip-managers whose address state is wrong; a restart fixes them."""
-    masters = [server.process.host for server in store.accepting]
+    masters = [server.process.host for server in store.writable_masters]
     if not isinstance(addresses, Addresses) or len(masters) != 1:
         return []
     return [
@@ -94,7 +94,7 @@ def _build_checker(
     agent, keys = consul.http(host), cluster.dcs_cluster.keys
 
     def read() -> Items | None:
-        return keys.items if agent.works else None
+        return keys.items if agent.can_commit else None
 
     return ConsulChecker(spec, read)
 
@@ -108,6 +108,6 @@ def _build_lane(daemon: VipManager, group: str) -> Lane:
                 return "left behind"
             is_only_holder = sum(peer.has_address for peer in daemon.peers) == 1
             return "has the address" if is_only_holder else "two have it"
-        return daemon.process.halt or "waits"
+        return daemon.process.halt_label or "waits"
 
     return Lane(daemon.process.path, "vip-manager", state, group)

@@ -142,7 +142,7 @@ class EtcdPoller(Entity):
         return tuple(
             member.process.host.name
             for member in self.members
-            if not (member.refused or (member.answers and member.process.running))
+            if not (member.is_refused or (member.is_reachable and member.process.running))
         )
 
     def _on_silent_members_change(self, silent: tuple[str, ...]) -> None:
@@ -158,7 +158,7 @@ class EtcdPoller(Entity):
         blocking = [member for member in self.members if member.process.host.name in silent]
         if not blocking:
             self.unblock.arm(compute_resume_time(now, min(self.blocked_since_ns, now), None))
-        elif all(member.answers and member.process.host.running for member in blocking):
+        elif all(member.is_reachable and member.process.host.running for member in blocking):
             self.unblock.disarm()  # A frozen member's kernel still ACKs, so TCP never gives up.
         else:
             self.unblock.arm(max(now, self.blocked_since_ns + TCP_TIMEOUT_NS))
@@ -206,7 +206,9 @@ class EtcdChecker:
     @property
     def reading(self) -> Reading:
         """The value at the first member that responds; a watch may deliver a stale one."""
-        reachable = [member for member in self.members if member.answers and member.process.running]
+        reachable = [
+            member for member in self.members if member.is_reachable and member.process.running
+        ]
         for member in reachable:
             if member.knows_leader or not self.needs_leader:
                 item = find(member.items, "leader")

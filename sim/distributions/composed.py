@@ -198,7 +198,7 @@ class Replay(SamplingMixin):
     def sample_ns(self, stream: "Stream") -> int:
         """Return the next value in nanoseconds, consuming one uniform number."""
         stream.uniform()
-        return from_seconds(self.values_s[stream.ordinal() % len(self.values_s)])
+        return from_seconds(self.values_s[stream.next_ordinal() % len(self.values_s)])
 
     def first_residual_ns(self, stream: "Stream") -> int:
         """Return the first value in nanoseconds, consuming two uniform numbers."""

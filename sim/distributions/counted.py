@@ -31,7 +31,7 @@ class Counted(Exponential):
         Exponential.__post_init__(self)
 
     @classmethod
-    def in_years(cls, events: float, years: float) -> Self:
+    def from_event_count(cls, events: float, years: float) -> Self:
         """Return the distribution whose mean is estimated from the count."""
         check_range("exponential", 0, 1e9, events=events)
         return cls(years * YEAR_S / (events or ZERO_EVENTS_COUNT), events, years)

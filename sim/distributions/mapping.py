@@ -28,7 +28,7 @@ _FORMS: Final[dict[str, tuple[_Form, ...]]] = {
     "exponential": (
         (("mean",), Exponential),
         (("median",), Exponential.from_median),
-        (("events", "years"), Counted.in_years),
+        (("events", "years"), Counted.from_event_count),
         (("mean", "events", "years"), Counted),
         (("mean", "low", "high"), Ranged),
     ),

@@ -19,7 +19,7 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.results.metrics import parse_metric
 from sengu.experiments.results.parquet import read_columns
-from sengu.experiments.results.statistics.decision import distance
+from sengu.experiments.results.statistics.decision import decision_distance
 from sengu.experiments.study.decision import DEFAULT_MARGIN
 from sengu.experiments.study.stopping import Stopping
 from tests.benchmarks.earlier import measure_cpu, unpack
@@ -89,7 +89,9 @@ def _time_released(
     for metric, column in zip(METRICS, columns, strict=True):
         first, second = (runs[runs["design"] == name][column].to_numpy() for name in pair)
         better, worse = sorted((first, second), key=lambda values: float(values.sum()))
-        needed[metric] = years * distance(worse, better, DEFAULT_MARGIN, confidence=0.95) ** 2
+        needed[metric] = (
+            years * decision_distance(worse, better, DEFAULT_MARGIN, confidence=0.95) ** 2
+        )
     return spent_s / years, needed
 
 

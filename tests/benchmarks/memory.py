@@ -24,7 +24,7 @@ from sengu.experiments.study.chunk_files import PackedChunk, to_arrow_stream
 from sengu.experiments.study.chunk_work import chunk_tables, run_chunk
 from sengu.experiments.study.execution import Execution, resume_study
 from sengu.experiments.study.plan import Chunk, Study, StudyPoint
-from sengu.experiments.study.storage import begin
+from sengu.experiments.study.storage import begin_study
 from tests.support.shipped_specs import design_of, profile_of
 
 DESIGN: Final = "deck-redis"
@@ -69,7 +69,7 @@ def build_study(directory: Path, runs: int) -> None:
     """Write a study whose chunks are complete but not yet merged."""
     point = StudyPoint(DESIGN, design_of(DESIGN), PROFILE, profile_of(PROFILE))
     study = Study((point,), runs)
-    files = begin(directory, study)
+    files = begin_study(directory, study)
     orders = tuple(study.order(0, number) for number in range(TEMPLATE_RUNS))
     tables = chunk_tables(run_chunk(orders))
     template = {name: to_arrow(name, getattr(tables, name)) for name in TABLES}

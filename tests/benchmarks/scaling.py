@@ -28,7 +28,7 @@ from typing import Any, Final, NamedTuple
 from sengu.experiments.study.dask_cluster import dask_executor
 from sengu.experiments.study.execution import Execution, execute
 from sengu.experiments.study.plan import Study, StudyPoint
-from sengu.experiments.study.storage import begin
+from sengu.experiments.study.storage import begin_study
 from sengu.experiments.study.workers import process_pool
 from tests.support.shipped_specs import design_of, profile_of
 
@@ -150,7 +150,7 @@ def time_study(backend: Backend, runs: int) -> Timing:
     point = StudyPoint(DESIGN, design_of(DESIGN), PROFILE, profile_of(PROFILE))
     study = Study((point,), runs)
     with TemporaryDirectory(prefix="sengu-scaling-") as directory:
-        files = begin(Path(directory), study)
+        files = begin_study(Path(directory), study)
         before_s, started_s = read_cpu_by_thread_s(), time.perf_counter()
         execute(
             *(study, files, backend.executor),

@@ -86,7 +86,7 @@ def run_blind_search(experiment: Experiment, space: FaultSpace) -> Cost:
             fault = random.choice(random.choice([*space.candidates.values()]))
             steps.append(Step(fault, at_ns, random.between(2, 180) * NS_PER_S * fault.has_duration))
             at_ns += random.between(1, 90) * NS_PER_S
-        hits += experiment.harms(Chain(tuple(steps), random.choice(experiment.seeds)))
+        hits += experiment.causes_harm(Chain(tuple(steps), random.choice(experiment.seeds)))
         trials += 1
     return Cost(trials, time.process_time() - began_s, hits)
 
@@ -96,10 +96,10 @@ def run_guided_search(experiment: Experiment, space: FaultSpace) -> Cost:
     trials, hits, began_s = 0, 0, time.process_time()
     for seed in range(0, GUIDED_SEEDS * WORLDS, WORLDS):
         search = Search(experiment._replace(seed=seed), space, 3)
-        while not search.found and (chains := search.next_round(GUIDED_BUDGET)):
+        while not search.harmful_runs and (chains := search.next_round(GUIDED_BUDGET)):
             search.evaluate(chains)
         trials += search.searched.total()
-        hits += bool(search.found)
+        hits += bool(search.harmful_runs)
     return Cost(trials, time.process_time() - began_s, hits)
 
 

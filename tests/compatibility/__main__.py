@@ -8,7 +8,7 @@ import sys
 from concurrent.futures import ProcessPoolExecutor
 from pathlib import PurePosixPath
 
-from sengu.experiments.study.workers import processors
+from sengu.experiments.study.workers import count_processors
 from tests.compatibility.outputs import Severity
 from tests.compatibility.transcripts import FOLDERS, record, replay
 from tests.support.paths import RELEASES
@@ -37,7 +37,7 @@ def replay_folders(folders: list[str], options: argparse.Namespace) -> int:
     """Print the differences of each folder, record them if asked, and return the exit code."""
     threshold = Severity.WORDING if options.wording else Severity.CHANGED
     broken = False
-    with ProcessPoolExecutor(processors(), multiprocessing.get_context("spawn")) as pool:
+    with ProcessPoolExecutor(count_processors(), multiprocessing.get_context("spawn")) as pool:
         for folder, steps in zip(folders, pool.map(replay, folders), strict=True):
             differing = [
                 step

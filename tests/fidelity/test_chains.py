@@ -123,7 +123,7 @@ def test_a_busy_connection_backs_off_later() -> None:
             if flows:
                 resumed_s.append(to_seconds(link.kernel.now - trial.fault_ns))
 
-        Watch(link.kernel, "test/flows", lambda: link.flows, on_change, initial=True)
+        Watch(link.kernel, "test/flows", lambda: link.is_receiving, on_change, initial=True)
 
     for replication in range(5):
         run_trial(

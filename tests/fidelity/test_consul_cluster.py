@@ -61,7 +61,7 @@ def test_a_client_drops_a_silent_server_when_gossip_does() -> None:
     outages_s = []
     for server in ("c1", "c2", "c3"):
         log = run(f"down {server} at 1s", until_s=60)
-        outages_s += [event.at_s - 1 for event in log.all("dns-answer", status="noerror")]
+        outages_s += [event.at_s - 1 for event in log.find_all("dns-answer", status="noerror")]
     assert len(outages_s) == 2
     assert all(5 < outage_s < 10 for outage_s in outages_s)
 
@@ -87,14 +87,14 @@ def test_an_update_that_is_forwarded_to_a_silent_leader_blocks_the_agent() -> No
 def test_an_isolated_client_drops_its_servers_slowly(isolated_s: int, at_once: bool) -> None:
     """If this fails, DNS waits for serf's merge after 50 s of isolation, or not after 200 s."""
     log = run(f"isolate app2 at 1s for {isolated_s}s", until_s=isolated_s + 40)
-    answered = log.all("dns-answer", entity="consul@app2", status="noerror")[-1]
+    answered = log.find_all("dns-answer", entity="consul@app2", status="noerror")[-1]
     assert (answered.at_s < isolated_s + 1.5) is at_once
 
 
 def test_an_agent_that_restarts_while_leaving_is_listed_again() -> None:
     """If this fails, a quick `systemctl restart consul` removes the node for good."""
     log = run("down consul@redis1 at 1s for 1s", until_s=20)
-    entries = log.all("hosts-entry", entity="hosts@app1")
+    entries = log.find_all("hosts-entry", entity="hosts@app1")
     assert [event.words["addresses"] for event in entries] == ["", "redis1"]
 
 

@@ -143,6 +143,6 @@ def test_a_paused_member_is_declared_failed_as_in_serf() -> None:
             world.run(100.0)
             world.processes["g"].hang()
             world.run(stopped_s)
-            world.processes["g"].proceed()
+            world.processes["g"].end_hang()
         share = len(world.events("EventMemberFailed")) / 30
         assert abs(share - p_failed) <= 0.1

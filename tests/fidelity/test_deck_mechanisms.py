@@ -141,7 +141,7 @@ def test_only_the_side_with_two_sentinels_promotes(fault: str, masters: list[str
     version_7 = ("sentinel.foo.version=7.0",)
     for replication in range(25):
         finished = run_faults(fault, until_s=60, replication=replication, sets=version_7)
-        accepting = [server.address for server in finished.world.service.accepting]
+        accepting = [server.address for server in finished.world.service.accepting_masters]
         assert accepting == masters
 
 
@@ -165,8 +165,8 @@ def _simulate_second_loss(replication: int, design: str, reset: str = "") -> tup
         design=design,
         sets=(move,) if reset else (),
     )
-    failed = get_log(finished).all("-failover-abort-not-elected")
-    return bool(finished.world.service.accepting), [event.entity for event in failed]
+    failed = get_log(finished).find_all("-failover-abort-not-elected")
+    return bool(finished.world.service.accepting_masters), [event.entity for event in failed]
 
 
 @pytest.mark.slow

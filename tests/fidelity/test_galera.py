@@ -126,7 +126,7 @@ def _record_gaps(trial: Trial, gaps: dict[str, list[float]]) -> None:
     predicates = {
         "2": lambda: nodes["mysql@b"].accepts_writes,
         "local": lambda: nodes["mysql@a"].accepts_writes,
-        "proxy": lambda: pool.writes_to is not None,
+        "proxy": lambda: pool.write_target is not None,
     }
     for name, predicate in predicates.items():
 

@@ -150,7 +150,7 @@ def _record_gaps(trial: Trial, name: str, waits: list[float]) -> None:
     """Record each write gap of over 0.5 s, as the lab does."""
     (pool,) = trial.world.applications[name][0].pools
     served = StateMeter(
-        trial.world.kernel, f"test/{name}", lambda: pool.writes_to is not None, initial=True
+        trial.world.kernel, f"test/{name}", lambda: pool.write_target is not None, initial=True
     )
 
     def on_interval(is_served: bool, begin_ns: int, end_ns: int) -> None:

@@ -52,7 +52,7 @@ def simulate_trials(check: str, fault: str) -> Times:
         actions = {
             "silent": (lambda world=world: world.cut("a"), lambda world=world: world.cut("a", -1)),
             "killed": (process.stop, lambda process=process: _start(process)),
-            "hung": (process.hang, process.proceed),
+            "hung": (process.hang, process.end_hang),
         }
         begin, end = actions[fault]
         world.at(FAULT_AT_S, begin)

@@ -77,7 +77,9 @@ def test_each_host_shuffles_independently_and_once() -> None:
     trials = [run_faults(until_s=60, sets=sets, replication=number) for number in range(12)]
     assert {max(get_final_loads(finished)) for finished in trials} == {40.0, 80.0}
     assert all(map(any, zip(*map(get_final_loads, trials), strict=True)))
-    assert not any(finished.world.names and finished.world.names.rewrites for finished in trials)
+    assert not any(
+        finished.world.names and finished.world.names.hosts_file_writes for finished in trials
+    )
 
 
 @pytest.mark.parametrize("sets", [(CONSUL,), (DNS, GETHOSTBYNAME)])

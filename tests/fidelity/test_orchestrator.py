@@ -109,7 +109,7 @@ def _record_gaps(waits: list[float], trial: Trial) -> None:
         if not is_served:
             waits.append(to_seconds(end_ns - begin_ns))
 
-    served = StateMeter(trial.world.kernel, "test", lambda: pool.writes_to is not None, True)
+    served = StateMeter(trial.world.kernel, "test", lambda: pool.write_target is not None, True)
     served.listen(on_interval)
 
 
@@ -134,7 +134,7 @@ def test_a_recovery_blocks_the_next_one_as_measured(fault: str) -> None:
     trial = run_trial(
         TrialConfig(spec, parse_script(spec, SECOND_FAULTS[fault]), from_seconds(100))
     )
-    assert real == {str(len(trial.world.stores["db"].accepting))} == {"0"}
+    assert real == {str(len(trial.world.stores["db"].writable_masters))} == {"0"}
 
 
 def compare_column(setting: str, fault: str, column: str) -> Comparison:

@@ -74,7 +74,7 @@ def _simulate_episode(p_loss: float, replication: int) -> tuple[int, float | Non
     log = EventLog(finished.world.trace.records, finished.fault_ns)
     tried = log.first("+try-failover")
     stop_s = EPISODE_S if tried is None else tried.at_s
-    down = [event for event in log.all("+sdown", role="master") if event.at_s <= stop_s]
+    down = [event for event in log.find_all("+sdown", role="master") if event.at_s <= stop_s]
     return len(down), None if tried is None else tried.at_s
 
 

@@ -20,7 +20,7 @@ from sengu.experiments.commands.plan.rollout import (
     _ServiceMeters,
     simulate_rollout,
 )
-from sengu.experiments.simulation.trials.trial import TrialConfig, trial_at_rest
+from sengu.experiments.simulation.trials.trial import TrialConfig, build_idle_trial
 from sengu.experiments.simulation.world.planned_rounds import CARELESS, RolloutPolicy, Work
 from sengu.experiments.simulation.world.planned_swaps import Switchovers
 from sengu.experiments.simulation.world.world import World
@@ -125,7 +125,7 @@ def simulate_rollouts(cluster: str, work: str) -> tuple[RolloutResult, ...]:
 
 def simulate_operation(design: DesignSpec, operation: Operation, number: int) -> RolloutResult:
     """Return the impact of an instantaneous operation on the clients."""
-    trial = trial_at_rest(TrialConfig(design, (), from_seconds(200.0), 0, number))
+    trial = build_idle_trial(TrialConfig(design, (), from_seconds(200.0), 0, number))
     writes, begin_ns = (
         _ServiceMeters(trial.world, "writes", _serves_writes),
         trial.start_ns + from_seconds(60.0),
@@ -135,7 +135,7 @@ def simulate_operation(design: DesignSpec, operation: Operation, number: int) ->
     trial.world.kernel.run_until(begin_ns + from_seconds(60.0))
     gaps = tuple(
         Gap(name, share, (start_ns - begin_ns) / 1e9, (end_ns - begin_ns) / 1e9)
-        for name, spans in writes.unserved().items()
+        for name, spans in writes.collect_unserved_shares().items()
         for share, start_ns, end_ns in spans
         if share
     )
@@ -178,14 +178,14 @@ def test_a_reload_sends_new_connections_to_replicas_for_as_long_as_measured() ->
     """If this fails, an HAProxy reload looks harmless to clients that connect for each write."""
     rows = read_measurements()["redis-5s", "haproxy-reload"]
     real = max(float(row["down_fresh"]) for row in rows)
-    trial = trial_at_rest(
+    trial = build_idle_trial(
         TrialConfig(load_cluster_design("redis-5s"), (), from_seconds(20.0), 0, 0)
     )
     section = trial.world.processes["haproxy@lb1"].program.sections["shop"]  # type: ignore[union-attr]
-    assert len(section.used) == 1
+    assert len(section.active_servers) == 1
     reload_haproxy(trial.world)
     begin_ns, until_s = trial.world.kernel.now, 0.0
-    while len(section.used) > 1:
+    while len(section.active_servers) > 1:
         until_s += 0.05
         trial.world.kernel.run_until(begin_ns + from_seconds(until_s))
     # The measured clients connect every 0.25 s.

@@ -114,7 +114,7 @@ def simulate_trials(setup: str, fault: str) -> list[dict[str, float]]:
 
 def _record_longest_wait(trial: Trial, column: str, pool, waits: dict[str, float]) -> None:
     served = StateMeter(
-        trial.world.kernel, f"test/{column}", lambda: pool.writes_to is not None, initial=True
+        trial.world.kernel, f"test/{column}", lambda: pool.write_target is not None, initial=True
     )
 
     def on_interval(is_served: bool, begin_ns: int, end_ns: int) -> None:
@@ -129,7 +129,7 @@ def _make_row(trial: Trial, *, unreachable: bool) -> dict[str, float]:
     row = {
         f"{column}_pfail": event.at_s
         for column, nodes in OBSERVERS.items()
-        for event in log.all("possibly-failing", node="cache-1@a")
+        for event in log.find_all("possibly-failing", node="cache-1@a")
         if event.entity in nodes
     }
     named = {"fail": "failing", "started": "election-started", "won": "election-won"}
@@ -137,7 +137,9 @@ def _make_row(trial: Trial, *, unreachable: bool) -> dict[str, float]:
         words = {"node": "cache-1@a"} if column == "fail" else {}
         if event := log.first(name, **words):
             row[column] = event.at_s
-    others = (event for event in log.all("cluster-state-fail") if not event.entity.endswith("@a"))
+    others = (
+        event for event in log.find_all("cluster-state-fail") if not event.entity.endswith("@a")
+    )
     if event := next(others, None):
         row["state_fail"] = event.at_s
     for place in (1, 2):
@@ -153,7 +155,7 @@ def _find_longest_gap_s(trial: Trial, shard: str, *, unreachable: bool) -> float
     def accepting_spans() -> Iterator[tuple[int, int]]:
         for address, server in trial.servers.items():
             if address.startswith(f"{shard}@"):
-                for begin_ns, end_ns in server.accepting:
+                for begin_ns, end_ns in server.accepting_intervals:
                     if unreachable and address.endswith("@a"):
                         yield begin_ns, min(end_ns, fault_ns)
                         yield max(begin_ns, back_ns), end_ns
@@ -229,7 +231,7 @@ def count_second_elections(fsync_ms: str) -> float:
     for number in range(ELECTION_TRIALS):
         trial = run_trial(TrialConfig(spec, script, from_seconds(17), replication=number))
         log = EventLog(trial.world.trace.records, trial.fault_ns)
-        late += LOST_MASTERS - len([*log.all("election-won")])
+        late += LOST_MASTERS - len([*log.find_all("election-won")])
     return late / ELECTION_TRIALS
 
 
@@ -254,6 +256,6 @@ def test_a_killed_master_is_replaced_as_measured_for_its_version(version: str) -
     for number in range(TRIALS):
         trial = run_trial(TrialConfig(spec, script, from_seconds(40), replication=number))
         log = EventLog(trial.world.trace.records, trial.fault_ns)
-        won.append(max(event.at_s for event in log.all("election-won")))
+        won.append(max(event.at_s for event in log.find_all("election-won")))
     assert abs(Comparison("won", real, won).median_off) < 0.5
     assert max(won) == pytest.approx(max(real), abs=1.5)

@@ -96,7 +96,7 @@ def test_writes_not_yet_retransmitted_are_lost_after_a_heal() -> None:
     faults = ("isolate a at 60s for 4s", "kill redis@a at 65.5s")
     for replication in range(4):
         log = log_of(trial(*faults, until_s=90, replication=replication))
-        lost = [int(str(event.words["count"])) for event in log.all("writes-lost")]
+        lost = [int(str(event.words["count"])) for event in log.find_all("writes-lost")]
         assert sum(lost) == pytest.approx(550, abs=2)
 
 
@@ -110,7 +110,7 @@ def test_min_replicas_counts_acks() -> None:
         finished = trial(
             "isolate b at 60s for 8s", until_s=80, sets=MIN_REPLICAS, replication=replication
         )
-        accepting = finished.servers["redis@a"].accepting
+        accepting = finished.servers["redis@a"].accepting_intervals
         refused_at, again_at = accepting[-2][1], accepting[-1][0]
         assert 9.6 < to_seconds(refused_at - finished.fault_ns) < 11.6
         assert 63 * 0.207 < to_seconds(again_at - finished.fault_ns) < 1 + 63 * 0.218

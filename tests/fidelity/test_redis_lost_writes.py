@@ -16,7 +16,9 @@ HIGH_LATENCY = "network.within-site=200ms"
 def count_lost_writes(*faults: str, until_s: int = 200, sets: tuple[str, ...] = ()) -> float:
     """Return the writes lost since the first fault, according to the ledger."""
     finished = trial(*faults, until_s=until_s, sets=sets)
-    logged = sum(int(str(event.words["count"])) for event in log_of(finished).all("writes-lost"))
+    logged = sum(
+        int(str(event.words["count"])) for event in log_of(finished).find_all("writes-lost")
+    )
     ledger = finished.world.stores["foo"].history.lost
     assert logged == pytest.approx(ledger, abs=2.0)
     return ledger
@@ -76,7 +78,7 @@ def test_a_demoted_master_loses_its_divergent_writes() -> None:
     finished = trial("isolate a at 60s for 30s", until_s=200)
     log = log_of(finished)
     demoted = [
-        event for event in log.all("role", entity="redis@a") if event.words["role"] == "slave"
+        event for event in log.find_all("role", entity="redis@a") if event.words["role"] == "slave"
     ]
     assert finished.world.stores["foo"].history.lost == pytest.approx(
         100 * demoted[0].at_s, abs=101

@@ -18,7 +18,7 @@ def find_resync_kinds(
 ) -> list[str]:
     """Return the kind of each resync of this server since the first fault."""
     log = log_of(trial(*faults, until_s=until_s, sets=sets))
-    return [str(event.words["how"]) for event in log.all("link-up", entity=entity)]
+    return [str(event.words["how"]) for event in log.find_all("link-up", entity=entity)]
 
 
 @pytest.mark.parametrize("replica", ["redis@b", "redis@c"])
@@ -59,7 +59,7 @@ def test_a_replica_resumes_from_the_dump_of_its_last_full_resync(away: str, afte
     ms.
     """
     log = log_of(trial(away.format(after), until_s=230, sets=LOW_WRITE_RATE))
-    up = log.all("link-up", entity="redis@b")
+    up = log.find_all("link-up", entity="redis@b")
     assert [event.words["how"] for event in up] == ["partial-resync"]
     assert up[0].at_s == pytest.approx(float(after[:-1]), abs=0.02)
 
@@ -89,16 +89,16 @@ def test_an_aborted_promotion_needs_a_full_resync() -> None:
     sets = ("sentinel.foo.failover-timeout=10s", "redis.foo.replica-priorities={c: 200}")
     finished = trial(*chosen, until_s=130, sets=sets)
     log = log_of(finished)
-    roles = [event.words["role"] for event in log.all("role", entity="redis@b")]
+    roles = [event.words["role"] for event in log.find_all("role", entity="redis@b")]
     assert roles == ["master", "slave"]
-    up = [str(event.words["how"]) for event in log.all("link-up", entity="redis@b")]
+    up = [str(event.words["how"]) for event in log.find_all("link-up", entity="redis@b")]
     assert up == ["full-resync"]
 
 
 def test_a_graceful_stop_loses_nothing() -> None:
     """If this fails, a planned stop loses the writes since the last snapshot."""
     lost = trial("down redis@a at 60s for 2s", until_s=80, sets=SNAPSHOTS)
-    assert log_of(lost).all("writes-lost") == []
+    assert log_of(lost).find_all("writes-lost") == []
 
 
 def find_resync_times(
@@ -106,7 +106,7 @@ def find_resync_times(
 ) -> dict[str, float]:
     """Return when each replica completed a full resync, in seconds since the first fault."""
     log = log_of(trial(*faults, until_s=100, sets=sets, replication=replication))
-    return {event.entity: event.at_s for event in log.all("link-up", how="full-resync")}
+    return {event.entity: event.at_s for event in log.find_all("link-up", how="full-resync")}
 
 
 NO_BACKLOG = "redis.foo.repl-backlog-size=1"
@@ -163,7 +163,7 @@ def test_the_replication_timeout_counts_whole_seconds() -> None:
     timeouts_s = []
     for replication in range(8):
         log = log_of(trial("cut a-c at 60s for 90s", until_s=125, replication=replication))
-        timeouts_s += [event.at_s for event in log.all("link-down", entity="redis@c")]
+        timeouts_s += [event.at_s for event in log.find_all("link-down", entity="redis@c")]
     assert len(timeouts_s) == 8
     assert all(60 < at_s < 62.1 for at_s in timeouts_s) and max(timeouts_s) > 61
 

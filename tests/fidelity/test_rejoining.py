@@ -114,7 +114,7 @@ def _simulate_galera(config: TrialConfig, back_s: float) -> Times:
     log = EventLog(trial.world.trace.records, trial.fault_ns)
     full_view = log.first("view", members=3, status="primary")
     assert full_view is not None
-    rejoined_s = max(event.at_s for event in log.all("synced")) - back_s
+    rejoined_s = max(event.at_s for event in log.find_all("synced")) - back_s
     return {"admitted": full_view.at_s, "rejoined": rejoined_s, "down_3": sum(pauses_s)}
 
 

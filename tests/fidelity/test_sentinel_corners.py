@@ -29,7 +29,7 @@ def test_a_leader_restarted_after_the_promotion_knows_the_new_master(share: int)
     restart = f"restart {leader} at {65 + 3 * share / RESTART_TIMES:.2f}s after 2s"
     finished = trial("kill redis@a at 60s", restart, **options)
     group = finished.world.managers["foo"].group
-    answers = {member.answer for member in group.members}
+    answers = {member.reported_master for member in group.members}
     assert len(answers) == 1 and answers != {"redis@a"}
 
 
@@ -69,7 +69,7 @@ def test_a_returned_master_that_was_not_converted_is_not_chosen() -> None:
     for replication in range(16):
         faults = ("hang redis@a at 60s for 6.5s", "kill redis@c at 71s")
         log = log_of(trial(*faults, until_s=95, replication=replication))
-        names = [event.words["name"] for event in log.all("+selected-slave")]
+        names = [event.words["name"] for event in log.find_all("+selected-slave")]
         if names[0] == "redis@c" and len(names) > 1:
             chosen.append(names[1])
     assert len(chosen) > 4 and set(chosen) == {"redis@b"}
@@ -91,7 +91,7 @@ def test_a_replica_of_the_wrong_master_is_corrected_during_a_failover_too() -> N
     leader = finished.world.managers["foo"].group.members[0]
     assert leader.failover.force()
     kernel.run_until(finished.start_ns + 70 * NS_PER_S)
-    assert leader.failing_over
+    assert leader.is_failing_over
     assert log_of(finished).first("+fix-slave-config", entity=leader.name)
 
 
@@ -112,7 +112,7 @@ def test_a_replica_of_an_aborted_promotion_keeps_its_offset() -> None:
         )
         kill = f"kill {promoted.entity} at {60.003 + promoted.at_s:.3f}s"
         log = log_of(trial("kill redis@a at 60s", kill, until_s=90, **options))
-        later_choices = [event.words["name"] for event in log.all("+selected-slave")][1:]
+        later_choices = [event.words["name"] for event in log.find_all("+selected-slave")][1:]
         same += [later_choices[0] == promoted.words["name"]] if later_choices else []
     assert len(same) > 30 and 0.6 < sum(same) / len(same) < 0.95
 
@@ -140,10 +140,10 @@ def test_a_stuck_replica_blocks_the_following_ones() -> None:
     assert over == pytest.approx(promoted.at_s + 60, abs=0.3)
     assert only(log.first("+failover-end")).at_s == over
     assert log.first("-slave-reconf-sent-timeout") is None
-    assert [event.words["name"] for event in log.all(RECONF_SENT)] == [stuck]
+    assert [event.words["name"] for event in log.find_all(RECONF_SENT)] == [stuck]
     others = {f"redis@{host}" for host in "bcde"} - {stuck, promoted.words["name"]}
     followed = {
-        event.entity: event.at_s for event in log.all("role", master=promoted.words["name"])
+        event.entity: event.at_s for event in log.find_all("role", master=promoted.words["name"])
     }
     assert others <= set(followed) and all(followed[replica] > over for replica in others)
 
@@ -167,7 +167,7 @@ def test_no_timeout_while_the_promoted_replica_is_down() -> None:
     promotions = 0
     for replication in range(6):
         log = log_of(trial(*faults, until_s=260, replication=replication))
-        promotions += len(log.all("+promoted-slave"))
+        promotions += len(log.find_all("+promoted-slave"))
         assert log.first("+failover-end-for-timeout") is None
     assert promotions > 3
 
@@ -176,7 +176,7 @@ def test_an_unreachable_sentinel_does_not_vote() -> None:
     """If this fails, vote requests arrive over a one-way link, although TCP needs both."""
     log = log_of(trial("isolate a at 60s for 30s outbound", until_s=89))
     assert log.first("+elected-leader") is not None
-    assert log.all("+vote-for-leader", entity="s1@a") == []
+    assert log.find_all("+vote-for-leader", entity="s1@a") == []
 
 
 def test_a_sentinel_in_tilt_sends_no_queries() -> None:
@@ -244,7 +244,7 @@ def test_the_lowest_priority_is_promoted(priorities: str, chosen: str) -> None:
             for replication in range(4)
         ]
         assert {
-            event.words["name"] for log in logs for event in log.all("+selected-slave")
+            event.words["name"] for log in logs for event in log.find_all("+selected-slave")
         } == expected
 
 
@@ -272,7 +272,7 @@ def test_a_new_record_logs_a_role_change() -> None:
     """
     faults = ("hang redis@a at 60s for 20s", "hang s1@a at 60s for 20s")
     log = log_of(trial(*faults, until_s=82))
-    role_changes = log.all("-role-change", name="redis@a")
+    role_changes = log.find_all("-role-change", name="redis@a")
     assert {event.entity for event in role_changes} == {"s1@a", "s2@b", "s3@c"}
     assert all(20 < event.at_s < 20.3 for event in role_changes)
     assert log.first("+role-change", name="redis@a") is None
@@ -293,7 +293,7 @@ def test_replicas_are_reconfigured_in_hash_table_order() -> None:
     for replication in range(60):
         quorum = (*sets, "sentinel.foo.quorum=3")
         log = log_of(trial(*two_down, until_s=75, sets=quorum, replication=replication))
-        order = [event.words["name"] for event in log.all(RECONF_SENT)]
+        order = [event.words["name"] for event in log.find_all(RECONF_SENT)]
         places.append(order.index("redis@b"))
     assert set(places) == {0, 1, 2}
     assert places.count(0) < places.count(2) < 2 / 3 * len(places)

@@ -32,7 +32,7 @@ def test_the_next_ping_counts_from_the_last_answer(replication: int) -> None:
     """
     faults = ("hang redis@c at 60s for 3s", "hang redis@c at 63.2s for 20s")
     log = log_of(trial(*faults, until_s=75, replication=replication))
-    down = [event.at_s for event in log.all("+sdown", name="redis@c")]
+    down = [event.at_s for event in log.find_all("+sdown", name="redis@c")]
     assert len(down) == 3
     assert all(3 + 1 + DOWN_AFTER_S < at_s < 3 + 1 + DOWN_AFTER_S + 2 * TICK_S for at_s in down)
 
@@ -43,7 +43,9 @@ def test_a_hang_between_two_pings_does_not_shift_their_phase() -> None:
     for replication in range(6):
         faults = ("hang redis@c at 60s for 20ms", "hang redis@c at 60.1s for 20s")
         log = log_of(trial(*faults, until_s=75, replication=replication))
-        delays_s += [event.at_s - 0.1 - DOWN_AFTER_S for event in log.all("+sdown", name="redis@c")]
+        delays_s += [
+            event.at_s - 0.1 - DOWN_AFTER_S for event in log.find_all("+sdown", name="redis@c")
+        ]
     assert min(delays_s) < 0.3 and max(delays_s) > 0.8
 
 
@@ -56,7 +58,7 @@ def test_cycles_that_began_together_drift_apart() -> None:
     for replication in range(6):
         faults = ("hang redis@c at 60s for 3s", "hang redis@c at 960s for 20s")
         log = log_of(trial(*faults, until_s=975, replication=replication))
-        down = [event.at_s for event in log.all("+sdown", name="redis@c")]
+        down = [event.at_s for event in log.find_all("+sdown", name="redis@c")]
         spreads_s.append(max(down) - min(down))
     assert max(spreads_s) < 1.2 and sum(spread > 2 * TICK_S for spread in spreads_s) >= 4
 
@@ -106,7 +108,7 @@ def test_attempts_to_reconnect_drift_apart() -> None:
     for replication in range(40):
         restart = "restart redis@c at 60s after 150.5s"
         log = log_of(trial(restart, until_s=213, replication=replication))
-        back = [event.at_s - 150.5 for event in log.all("-sdown", name="redis@c")]
+        back = [event.at_s - 150.5 for event in log.find_all("-sdown", name="redis@c")]
         assert len(back) == 3
         first.append(min(back))
         last.append(max(back))
@@ -120,7 +122,7 @@ def test_a_short_down_after_shortens_the_ping_period() -> None:
     """
     sets = ("sentinel.foo.down-after-milliseconds=300ms",)
     log = log_of(trial("hang redis@c at 60s", until_s=65, sets=sets))
-    down = [event.at_s for event in log.all("+sdown", name="redis@c")]
+    down = [event.at_s for event in log.find_all("+sdown", name="redis@c")]
     assert len(down) == 3 and all(0.3 < at_s < 0.6 + 2 * TICK_S for at_s in down)
 
 
@@ -131,7 +133,7 @@ def test_a_new_record_times_out_from_its_creation(replication: int) -> None:
     ``createInstanceLink``: the dead old master is SDOWN one down-after period after the switch.
     """
     log = log_of(trial("down a at 60s", until_s=80, replication=replication))
-    for switch in log.all("+switch-master"):
+    for switch in log.find_all("+switch-master"):
         down = only(log.first("+sdown", entity=switch.entity, name="redis@a", role="slave"))
         assert switch.at_s + DOWN_AFTER_S < down.at_s < switch.at_s + DOWN_AFTER_S + TICK_S
 
@@ -156,7 +158,7 @@ def test_a_reset_keeps_the_info_schedule() -> None:
     for replication in range(6):
         group, log = simulate_reset(replication, 11)
         for sentinel in group.members:
-            first, second = log.all("+slave", entity=sentinel.name)
+            first, second = log.find_all("+slave", entity=sentinel.name)
             assert first.at_s == pytest.approx(second.at_s, abs=2e-3)
             assert first.at_s < 10 + 2 * TICK_S
             waits.append(first.at_s)
@@ -174,7 +176,7 @@ def test_a_reset_keeps_the_hello_schedule() -> None:
     for replication in range(12):
         group, log = simulate_reset(replication, 4)
         for sentinel in group.members:
-            discovered_s = [event.at_s for event in log.all("+sentinel", entity=sentinel.name)]
+            discovered_s = [event.at_s for event in log.find_all("+sentinel", entity=sentinel.name)]
             assert len(discovered_s) == 2
             waits.append(max(discovered_s))
     assert max(waits) < 2 + 2 * TICK_S
@@ -194,7 +196,9 @@ def test_a_restarted_sentinel_sends_its_first_hello_after_two_seconds() -> None:
         promoted = only(log_of(trial("kill redis@a at 60s", **options)).first("+promoted-slave"))
         restart = f"restart {promoted.entity} at {60.003 + promoted.at_s:.3f}s after 3s"
         log = log_of(trial("kill redis@a at 60s", restart, **options))
-        others = [event for event in log.all("+switch-master") if event.entity != promoted.entity]
+        others = [
+            event for event in log.find_all("+switch-master") if event.entity != promoted.entity
+        ]
         delays_s.append(others[0].at_s - promoted.at_s - 3.003)
     assert all(2 < wait < 2 + 2 * TICK_S for wait in delays_s)
 
@@ -227,7 +231,7 @@ def test_a_restart_is_noticed_at_the_next_info() -> None:
     noticed = []
     for replication in range(6):
         finished = trial("restart redis@c at 60s after 2s", until_s=80, replication=replication)
-        noticed += [event.at_s for event in log_of(finished).all("+reboot", name="redis@c")]
+        noticed += [event.at_s for event in log_of(finished).find_all("+reboot", name="redis@c")]
     assert len(noticed) == 18
     assert min(noticed) < 3 + TICK_S and max(noticed) > 8
 

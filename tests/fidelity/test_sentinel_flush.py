@@ -46,16 +46,16 @@ def _watch_answer(sentinel: Sentinel, trial_run: Trial, answered: list[tuple[str
     Watch(
         sentinel.kernel,
         f"test/{sentinel.name}/answer",
-        lambda: sentinel.answer,
+        lambda: sentinel.reported_master,
         on_change,
-        initial=sentinel.answer,
+        initial=sentinel.reported_master,
     )
 
 
 def test_a_voter_logs_the_epoch_and_the_vote_after_a_flush_each(log: EventLog) -> None:
     """If this fails, the log is ahead of the state on disk (``sentinelVoteLeader``)."""
     leader = only(log.first("+elected-leader")).entity
-    votes = [event for event in log.all("+vote-for-leader") if event.entity != leader]
+    votes = [event for event in log.find_all("+vote-for-leader") if event.entity != leader]
     assert votes
     for vote in votes:
         epoch = only(log.first("+new-epoch", entity=vote.entity))
@@ -72,7 +72,9 @@ def test_the_promotion_is_logged_and_answered_after_the_flush(
     promoted = only(log.first("+promoted-slave"))
     named = min(at_s for name, at_s in answered if name == promoted.entity)
     assert named == pytest.approx(promoted.at_s, abs=1e-6)
-    followed = [event for event in log.all("+switch-master") if event.entity != promoted.entity]
+    followed = [
+        event for event in log.find_all("+switch-master") if event.entity != promoted.entity
+    ]
     assert followed and all(event.at_s > promoted.at_s for event in followed)
 
 
@@ -84,7 +86,7 @@ def test_others_log_the_switch_before_the_flush_and_answer_after_it(
     Source: ``sentinelProcessHelloMessage``.
     """
     leader = only(log.first("+promoted-slave")).entity
-    for switch in log.all("+switch-master"):
+    for switch in log.find_all("+switch-master"):
         if switch.entity != leader:
             named = min(at_s for name, at_s in answered if name == switch.entity)
             assert named == pytest.approx(switch.at_s + FLUSH_S, abs=1e-3)
@@ -103,7 +105,7 @@ def test_each_discovered_instance_is_flushed() -> None:
     after = EventLog(finished.world.trace.records, reset_ns)
     names = ("+slave", "+sentinel")
     discovered_s = sorted(
-        event.at_s for name in names for event in after.all(name, entity=sentinel.name)
+        event.at_s for name in names for event in after.find_all(name, entity=sentinel.name)
     )
     assert len(discovered_s) == 4
     assert all(late - early > FLUSH_S - 1e-3 for early, late in pairwise(discovered_s))

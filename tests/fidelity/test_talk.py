@@ -76,8 +76,8 @@ def test_a_lossy_detour_causes_false_failovers() -> None:
     false: dict[int, list[int]] = {10: [], 30: []}
     for p, counts in false.items():
         for finished, _ in run_trials(network.make_detour(p), 8):
-            assert finished.recorder.failovers.true == 0
-            counts.append(finished.recorder.failovers.false)
+            assert finished.recorder.failovers.true_count == 0
+            counts.append(finished.recorder.failovers.false_count)
     assert sum(false[10]) == 0
     assert mean(false[30]) >= 0.3
 
@@ -112,10 +112,10 @@ def test_a_ten_second_outage_sometimes_triggers_a_failover() -> None:
 def test_the_same_failures_end_differently_over_the_vpn() -> None:
     """If this fails, a test on a clean network predicts the behaviour in production."""
     clean = [finished for finished, _ in run_trials(network.CLEAN, 4)]
-    assert [finished.recorder.failovers.true for finished in clean] == [2] * 4
-    assert sum(finished.recorder.failovers.false for finished in clean) == 0
+    assert [finished.recorder.failovers.true_count for finished in clean] == [2] * 4
+    assert sum(finished.recorder.failovers.false_count for finished in clean) == 0
     lossy_trials = [finished for finished, _ in run_trials(network.LOSSY_VPN, 8)]
-    assert sum(finished.recorder.failovers.false for finished in lossy_trials) >= 2
+    assert sum(finished.recorder.failovers.false_count for finished in lossy_trials) >= 2
     down = [
         mean(finished.class_seconds()["down"] for finished in group)
         for group in (clean, lossy_trials)
@@ -192,7 +192,7 @@ def test_a_false_failover_moves_the_name_but_not_the_writes() -> None:
         assert before.at_s < deregistered.at_s < back.at_s < after.at_s
         assert back.at_s - deregistered.at_s < 1
         targets = {
-            pool.writes_to for instance in finished.world.instances for pool in instance.pools
+            pool.write_target for instance in finished.world.instances for pool in instance.pools
         }
         assert [server.address for server in targets if server is not None] == ["mysql@db01"]
     assert seen >= 3
@@ -241,9 +241,9 @@ def test_backends_are_overloaded_in_turn_and_never_recover() -> None:
 def test_packet_loss_pauses_and_slow_disks_affect_consul_differently() -> None:
     """If this fails, packet loss, a pause and a slow disk have the same effect on Consul."""
     lossy = [log for _, log in run_trials(names.make_lossy_link(30), 3)]
-    assert min(len(log.all("leader-lost")) for log in lossy) >= 15
+    assert min(len(log.find_all("leader-lost")) for log in lossy) >= 15
     # A result of the simulation: packet loss alone never gets a member declared failed.
-    assert not any(log.all("EventMemberFailed") for log in lossy)
+    assert not any(log.find_all("EventMemberFailed") for log in lossy)
     hung = Command("deck-redis", ("hang admin01 at 60s for 20s",), "3min", seed=1)
     for _, log in run_trials(hung, 4):
         failed = log.first("EventMemberFailed", node="admin01")

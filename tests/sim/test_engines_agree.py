@@ -15,7 +15,7 @@ from tests.support.shipped_specs import profile_of
 from tests.validation.consistency.engines import (
     Accelerated,
     compare_engines,
-    describe_first_difference,
+    first_difference,
     make_stressed_run,
     stress,
 )
@@ -96,10 +96,10 @@ def test_a_difference_is_shown_with_context() -> None:
     wrong line.
     """
     same = [str(number) for number in range(20)]
-    assert describe_first_difference(same, same, "fast") is None
-    shown = describe_first_difference(same, [*same[:10], "other", *same[11:]], "fast")
+    assert first_difference(same, same, "fast") is None
+    shown = first_difference(same, [*same[:10], "other", *same[11:]], "fast")
     assert shown is not None
     assert shown.startswith("line 11 differs (20 naive, 20 fast)")
     assert "  both    9\n  naive   10" in shown
     assert "  fast    other" in shown
-    assert describe_first_difference(same, same[:-1], "fast") is not None
+    assert first_difference(same, same[:-1], "fast") is not None

@@ -63,7 +63,7 @@ def test_a_scripted_fault_in_the_past_is_refused(bench: Bench) -> None:
     """If this fails, the clock would run backwards."""
     bench.kernel.run_until(10)
     with pytest.raises(ValueError, match="in the past"):
-        bench.board.script(ScriptedFault("down", "a", 5, None), bench.effect)
+        bench.board.schedule_scripted(ScriptedFault("down", "a", 5, None), bench.effect)
 
 
 @pytest.mark.parametrize(("noticed_in_time", "expected"), [(True, [True, False]), (False, [])])

@@ -177,16 +177,16 @@ def test_a_timer_fires_once_at_its_latest_deadline(engine: Engine) -> None:
     called: list[tuple[int, str, bool]] = []
 
     def call(name: str) -> None:
-        called.append((kernel.now, name, timer.pending))
+        called.append((kernel.now, name, timer.is_pending))
 
     timer.clear()
     timer.set(10, lambda: call("replaced"))
     timer.set(20, lambda: call("kept"))
-    assert timer.pending
+    assert timer.is_pending
     kernel.run_until(30)
     timer.set(40, lambda: call("dropped"))
     timer.clear()
-    assert not timer.pending
+    assert not timer.is_pending
     kernel.run_until(50)
     assert called == [(20, "kept", False)]
 

@@ -26,7 +26,7 @@ def test_faults_affect_paths_that_are_not_yet_in_use() -> None:
     assert ("a", "c") not in net.routes
 
     def partition(count: int) -> None:
-        for path in net.around("a"):
+        for path in net.host_fault_paths("a"):
             path.dropping += count
 
     kernel = net.kernel
@@ -43,13 +43,13 @@ def test_unrelated_hosts_have_no_paths() -> None:
     """If this fails, hosts unrelated to a fault would add to its cost."""
     net = network()
     net.prune_unused_paths(shared_hosts=["users"])
-    assert {path.path for path in net.around("d")} == {"path/d>users", "path/users>d"}
-    assert not list(net.around("e"))
+    assert {path.path for path in net.host_fault_paths("d")} == {"path/d>users", "path/users>d"}
+    assert not list(net.host_fault_paths("e"))
 
 
 def test_a_fault_affects_all_paths_before_pruning() -> None:
     """If this fails, a small test world would have paths that its faults do not affect."""
-    assert len(list(network().around("a"))) == 2 * (len(HOSTS) - 1)
+    assert len(list(network().host_fault_paths("a"))) == 2 * (len(HOSTS) - 1)
 
 
 def test_idle_hosts_add_no_events() -> None:

@@ -216,7 +216,7 @@ def test_ordinals_are_independent_of_the_draws() -> None:
     """If this fails, a replayed trace would skip or repeat values."""
     stream = Streams(1, 0).stream("a")
     stream.uniform()
-    assert [stream.ordinal() for _ in range(3)] == [0, 1, 2]
+    assert [stream.next_ordinal() for _ in range(3)] == [0, 1, 2]
     assert stream.uniform() == draws(Streams(1, 0).stream("a"), 2)[1]
 
 

@@ -124,7 +124,7 @@ class Audit:
     def _outcomes(self, settings: tuple[str, ...] = ()) -> dict[str, FaultOutcome]:
         """Return the outcome of each fault. A site of one host is lost with that host."""
         table = self._table(settings)
-        outcomes = {outcome.fault: outcome.balanced for outcome in table.found}
+        outcomes = {outcome.fault: outcome.with_ideal_balancer for outcome in table.found}
         for name, host in table.design.spec.hosts.items():
             if f"down {name}" in outcomes:
                 outcomes.setdefault(f"down {host.site}", outcomes[f"down {name}"])
@@ -179,7 +179,7 @@ class Audit:
         for variant in result.found.helpful[:SHOWN]:
             year, changed = estimate(variant.settings), variant.settings
             yield Claim("version", self._has_options(changed), variant.text)
-            for harm in variant.helped(result.found.baseline):
+            for harm in variant.reduced_harms(result.found.baseline):
                 is_less = year.mean_of(harm) < baseline.mean_of(harm)
                 yield Claim("effect", is_less, f"{variant.text}: {harm}")
             stated = {regression.fault for regression in variant.regressions}

@@ -97,12 +97,12 @@ class ConsulWorld:
 
     def isolate(self, host: str, by: int = 1) -> None:
         """Drop everything to and from a host (``by=-1``: heal)."""
-        for path in self.network.around(host):
+        for path in self.network.host_fault_paths(host):
             path.dropping += by
 
     def refuse(self, host: str, by: int = 1) -> None:
         """Reject everything to and from a host (``by=-1``: heal), so that no call hangs."""
-        for path in self.network.around(host):
+        for path in self.network.host_fault_paths(host):
             path.refusing += by
 
     def listed(self) -> tuple[str, ...]:

@@ -13,7 +13,7 @@ from sengu.models.assembly.design.design import DesignSpec
 def programs(deployment: Deployment) -> dict[str, str]:
     """Return the hosts of each program, excluding guessed ones."""
     groups = summarise(deployment).programs
-    return {name: " ".join(group.known) for name, group in groups if group.known}
+    return {name: " ".join(group.known_hosts) for name, group in groups if group.known_hosts}
 
 
 def rules(folder: Path) -> set[str]:

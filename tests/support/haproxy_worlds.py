@@ -85,7 +85,7 @@ class HaproxyWorld:
 
     def cut(self, host: str, by: int = 1) -> None:
         """Drop all packets of a host; ``by=-1`` undoes that."""
-        for path in self.network.around(host):
+        for path in self.network.host_fault_paths(host):
             path.dropping += by
 
     def run_until(self, at_s: float) -> None:

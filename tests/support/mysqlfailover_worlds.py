@@ -218,7 +218,7 @@ class FailoverWorld:
 
     def isolate(self, host: str, by: int = 1) -> None:
         """Partition a host from all others."""
-        for path in self.network.around(host):
+        for path in self.network.host_fault_paths(host):
             path.dropping += by
 
     def events(self, event: str) -> list[Record]:

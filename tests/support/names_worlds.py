@@ -119,7 +119,7 @@ class NamesWorld:
 
     def isolate(self, host: str, by: int = 1) -> None:
         """Drop everything to and from a host (``by=-1``: heal)."""
-        for path in self.network.around(host):
+        for path in self.network.host_fault_paths(host):
             path.dropping += by
 
     def process(self, name: str):

@@ -42,7 +42,7 @@ class PatroniTrial:
 
     @property
     def writes_to(self) -> list[str]:
-        return [server.process.host.name for server in self.store.accepting]
+        return [server.process.host.name for server in self.store.writable_masters]
 
     @property
     def new_primary(self) -> str:

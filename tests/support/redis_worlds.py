@@ -118,7 +118,9 @@ class RedisWorld(ServerWorld):
         total = 0.0
         for server in self.servers.values():
             head = server.recoverable_head()
-            shared = max((self.history.common(head, other) for other in seen), default=0.0)
+            shared = max(
+                (self.history.count_shared_writes(head, other) for other in seen), default=0.0
+            )
             total += max(0.0, head.offset - shared)
             seen.append(head)
         return total

@@ -46,7 +46,7 @@ class ServerWorld:
 
     def isolate(self, name: str, by: int = 1) -> None:
         """Drop all packets to and from a host; ``by=-1`` undoes that."""
-        for path in self.network.around(name):
+        for path in self.network.host_fault_paths(name):
             path.dropping += by
 
 
@@ -64,14 +64,14 @@ def make_common_actions(world: ServerWorld, name: str, process: Process) -> Acts
         host.power_off()
         host.power_on()
 
-    cut_off = all(path.dropping for path in world.network.around(name))
+    cut_off = all(path.dropping for path in world.network.host_fault_paths(name))
     return {
         "kill": (process.alive, process.kill),
         "power": (not host.down, power_cycle),
         "isolate": (True, lambda: world.isolate(name)),
         "heal": (cut_off, lambda: world.isolate(name, -1)),
         "hang": (process.alive and not process.hung, process.hang),
-        "proceed": (process.hung > 0, process.proceed),
+        "proceed": (process.hung > 0, process.end_hang),
         "write": (True, lambda: world.write(name, 50.0)),
         "quiet": (True, lambda: world.write(name, 0.0)),
     }

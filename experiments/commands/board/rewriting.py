@@ -18,7 +18,7 @@ from ruamel.yaml.comments import CommentedMap, CommentedSeq
 
 from sengu.experiments.spec.completion import complete_document
 from sengu.experiments.spec.load import override_value
-from sengu.experiments.spec.nodes import MappingNode, plain
+from sengu.experiments.spec.nodes import MappingNode, to_plain
 from sengu.experiments.spec.ranges import expand_ranges, mask_ranges, unmask_ranges
 from sengu.experiments.spec.short_forms import expand_short_forms
 from sengu.experiments.spec.yaml_document import parse_document
@@ -84,7 +84,7 @@ def locate_in_tree(tree: Tree, place: Path) -> tuple[Any, str | int]:
 
 
 def _expand(document: MappingNode) -> Tree:
-    tree = plain(expand_short_forms(expand_ranges(document, DesignSpec), DesignSpec))
+    tree = to_plain(expand_short_forms(expand_ranges(document, DesignSpec), DesignSpec))
     assert isinstance(tree, dict)
     return tree
 

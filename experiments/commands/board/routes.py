@@ -157,17 +157,17 @@ def _handle_year(board: BoardState, body: Body, send: Send) -> None:
     profile = board.select_profile(design)
     changed = _build_profile(board, body, design)
     rates, current = [], None
-    for estimate in board.simulator.year(design.spec, profile.spec):
+    for estimate in board.simulator.estimate_year(design.spec, profile.spec):
         rates = [*list_main_rates(estimate, profile.spec, body["rates"])]
         current = estimate.at_rates_of(list_sources(design.spec, changed))
         send({"columns": [build_yearly_rows(design.spec, current, prices)], "rates": rates})
     if changed != profile.spec:
-        *_, current = board.simulator.year(design.spec, changed)
+        *_, current = board.simulator.estimate_year(design.spec, changed)
         send({"columns": [build_yearly_rows(design.spec, current, prices)], "rates": rates})
     assert current is not None
     rows = build_yearly_rows(design.spec, current, prices)
     for earlier in baseline:
-        *_, before = board.simulator.year(earlier.spec, changed)
+        *_, before = board.simulator.estimate_year(earlier.spec, changed)
         columns = [rows, build_yearly_rows(earlier.spec, before, prices)]
         send({"columns": columns, "verdict": describe_yearly_change(current, before)})
 

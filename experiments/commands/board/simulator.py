@@ -22,7 +22,7 @@ from sengu.experiments.study.workers import (
     MapInOrder,
     Workers,
     WorkStopped,
-    processors,
+    count_processors,
 )
 from sengu.sim.process_lock import PROCESS_LOCK, suspend_lock
 
@@ -53,7 +53,7 @@ class Simulator:
 
     def __init__(self, trials: int = TRIALS, pool: Callable[..., Pool] = Workers) -> None:
         self.seeds, self._new_pool = range(trials), pool
-        self._pools = {"faults": pool(processors())}
+        self._pools = {"faults": pool(count_processors())}
         self._shutdown_threads: list[threading.Thread] = []
         self._batches: OrderedDict[object, Future[Any]] = OrderedDict()
         self._years: dict[tuple[str, str], list[Future[YearlyTotal]]] = {}
@@ -79,7 +79,7 @@ class Simulator:
         self._latest_sent_at = sent_at
         return partial(self._map, sent_at)
 
-    def year(self, design: DesignSpec, profile: ProfileSpec) -> Iterator[YearlyTotal]:
+    def estimate_year(self, design: DesignSpec, profile: ProfileSpec) -> Iterator[YearlyTotal]:
         """Yield a rough annual estimate and then the precise one, or only the latter if cached."""
         key = make_fingerprint(design), profile.model_dump_json()
         if key not in self._years:
@@ -105,7 +105,7 @@ class Simulator:
         if self._is_closed:
             raise OutdatedError
         if name not in self._pools:
-            self._pools[name] = self._new_pool(processors(), patient=True)
+            self._pools[name] = self._new_pool(count_processors(), patient=True)
         return self._pools[name]
 
     def _stop_pool(self, name: str) -> None:
@@ -145,7 +145,7 @@ class Simulator:
                 pending.append(self._submit_cached((design_key, item.seeds, item.fault), submit))
             else:
                 pending.append(submit())
-            while pending and (pending[0].done() or len(pending) > processors()):
+            while pending and (pending[0].done() or len(pending) > count_processors()):
                 yield self._wait("faults", pending.popleft())
         for future in pending:
             yield self._wait("faults", future)

@@ -140,7 +140,7 @@ class FaultTable:
             seen.add((target, harms))
             finding = build_finding(current, design) if current else None
             is_compared = len(outcomes) > 1 and (complete or None not in outcomes)
-            harm = max(outcome.balanced.badness for outcome in outcomes if outcome)
+            harm = max(outcome.with_ideal_balancer.severity for outcome in outcomes if outcome)
             row = {
                 "fault": name,
                 "label": build_clause(name, design).text,
@@ -160,10 +160,10 @@ def _list_harms(outcome: FaultOutcome) -> Iterator[tuple[str, str]]:
     if row.worst.ends and not is_blip:
         usual, worst = row.down, row.worst
         is_typical = usual.ends == worst.ends and usual.seconds >= _TYPICAL * worst.seconds
-        text = f"{row.share} down {worst.text if is_typical else row.unserved}".strip()
+        text = f"{row.share} down {worst.text if is_typical else row.downtime_cell}".strip()
         yield "down" + " brief" * (worst.is_brief and worst.seconds < _LONG_S), text
     if row.two_masters.ends:
-        text = f"2 masters{row.rivals} {row.two_masters.text}"
+        text = f"2 masters{row.stores_suffix} {row.two_masters.text}"
         yield "split-brain" + " brief" * row.two_masters.is_brief, text
     if row.writes_lost:
         yield "lost-writes", f"{short_number(row.writes_lost)} lost"

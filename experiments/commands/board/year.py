@@ -102,7 +102,7 @@ def list_main_rates(
             lasts = f", for {format_seconds(fault.lasts.mean_s)} on average" if fault.lasts else ""
             yield {
                 "cause": cause,
-                "meaning": f"{fault.in_words}: {targets}{lasts}",
+                "meaning": f"{fault.summary}: {targets}{lasts}",
                 "path": mtbf_path(cause, fault),
                 "values": {"": format_frequency(fault.every.mean_s)} | choices,
             }

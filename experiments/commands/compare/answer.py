@@ -105,7 +105,7 @@ class Comparison(Answer):
         cls, stored: StudyResult, notes: Sequence[str] = (), faults: Sequence[str] = ()
     ) -> Comparison:
         """Compare all designs of a study; raise ValueError if there is only one."""
-        runs = stored.only("runs", NEEDED)
+        runs = stored.load_columns("runs", NEEDED)
         summaries = stored.summaries()
         ranked = rankings(runs, summaries, confidence_levels(stored.stopping))
         if any(len(ranking.standings) < 2 for ranking in ranked):
@@ -116,7 +116,7 @@ class Comparison(Answer):
         result = cls(ranked, hosts, decisions, notes, ranges, describe_study_rates(stored), faults)
         result.ending = derive_exit_status(stored)
         result._stored, result.summaries = stored, summaries
-        decided = stored.stopping.decided if stored.stopping else None
+        decided = stored.stopping.decision_metric if stored.stopping else None
         result.recommendations = {
             profile: recommend_by_years(runs.runs, result._select_summaries(profile), decided)
             for profile in dict.fromkeys(summary.profile for summary in summaries)
@@ -202,7 +202,7 @@ class Comparison(Answer):
             if advice is not None:
                 under = f"Under {profile}. " * (len(self.recommendations) > 1)
                 typical = describe_typical_years(self.rankings, profile)
-                yield from format_paragraph([under + advice.text + self._hosts_needed, *typical])
+                yield from format_paragraph([under + advice.text + self._host_count_note, *typical])
             if complete or advice is None:
                 yield render_rankings(self.rankings, profile, summaries)
             else:
@@ -214,7 +214,7 @@ class Comparison(Answer):
         yield from format_notes(self.notes)
 
     @property
-    def _hosts_needed(self) -> str:
+    def _host_count_note(self) -> str:
         counts = join_words([f"{design} {count}" for design, count in self.hosts.items()])
         return f" Hosts needed: {counts}." if len({*self.hosts.values()}) > 1 else ""
 

@@ -170,7 +170,7 @@ class Explanation(Rows):
                 start_s, end_s, runs = max(
                     lasting, key=lambda period: period.end_s - period.start_s
                 )
-                when = f"{clock.day(start_s)}, {clock.time(start_s)} to {clock.time(end_s)}"
+                when = f"{clock.format_date(start_s)}, {clock.time(start_s)} to {clock.time(end_s)}"
                 yield f"client errors ({when}, {runs[0].first}) are not counted: {reason}"
         for reason, files in self.logs.left_out.items():
             suffix = f" and {pluralise(len(files) - 1, 'other file')}" if len(files) > 1 else ""
@@ -254,7 +254,9 @@ class Explanation(Rows):
         from sengu.experiments.commands.explain.post_mortem import write_post_mortem
 
         report = self._select_report(incident)
-        return write_post_mortem(report, self._clock.day(report.incident.start_s), self.notes)
+        return write_post_mortem(
+            report, self._clock.format_date(report.incident.start_s), self.notes
+        )
 
     def _select_report(self, incident: int | None) -> IncidentReport:
         if (worst := self.worst) is None:

@@ -58,7 +58,7 @@ class Clocks(NamedTuple):
     verified: Sequence[frozenset[str]] = ()
     uncertain: frozenset[str] = frozenset()
 
-    def agree(self, host: str, other: str) -> bool:
+    def are_comparable(self, host: str, other: str) -> bool:
         """Return whether the times of two hosts are known to be comparable."""
         return host == other or any({host, other} <= group for group in self.verified)
 

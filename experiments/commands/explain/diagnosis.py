@@ -45,7 +45,7 @@ from sengu.experiments.commands.explain.restarts import (
     find_unclean_restarts,
     is_start,
 )
-from sengu.experiments.commands.explain.stated_faults import find_stated_faults
+from sengu.experiments.commands.explain.stated_faults import find_explicit_faults
 from sengu.experiments.spec.phrases import join_words
 
 _MISSED_LOOPS: Final = 3
@@ -54,7 +54,7 @@ _MISSED_LOOPS: Final = 3
 
 def diagnose(logs: Logs, reports: Sequence[Report]) -> list[Fault]:
     """Return the faults that the logs show, in order."""
-    faults = merge_hosts(find_stated_faults(logs))
+    faults = merge_hosts(find_explicit_faults(logs))
     reports = [
         report
         for report in reports
@@ -262,7 +262,7 @@ def _diagnose_temporary_loss(
     cut = CandidateCause(
         "network cut", "network", UNLIKELY, "the host itself did not report an unreachable peer"
     )
-    if len(reporters) > 1 and all(logs.clocks.agree(host, other) for other in reporters):
+    if len(reporters) > 1 and all(logs.clocks.are_comparable(host, other) for other in reporters):
         return clue, [hung, cut]
     return clue, [hung._replace(score=POSSIBLE), cut._replace(score=POSSIBLE)]
 

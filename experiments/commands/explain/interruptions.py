@@ -86,7 +86,9 @@ def _find_proof_of_loss(
         )
         losses = (event for event in logs.events if event.line.event == "no-majority")
         losses = (
-            event for event in losses if logs.clocks.agree(tenure.host, event.host) or tenure.ended
+            event
+            for event in losses
+            if logs.clocks.are_comparable(tenure.host, event.host) or tenure.ended
         )
         first = next((event for event in losses if event.at_s > last_s + _GROUP_AGREES_S), None)
         return min(filter(None, (first, tenure.ended)), key=lambda line: line.at_s, default=None)
@@ -151,7 +153,7 @@ def _find_periods_without_primary(
             and {tenure.host, ended.host} & logs.clocks.uncertain
         ):
             continue
-        if ended is not None and not logs.clocks.agree(began.host, ended.host):
+        if ended is not None and not logs.clocks.are_comparable(began.host, ended.host):
             began = _find_symptom_on_same_host(logs, began, ended) or ended  # noqa: PLW2901
         servers = logs.find_hosts_running(*STORES) - {began.host} or {began.host}
         last_s = min(logs.activity.find_adjacent_times(LogSource(host), inf)[0] for host in servers)
@@ -289,7 +291,7 @@ def _find_empty_backend_periods(logs: Logs, peers: Peers) -> Iterator[Interrupti
 def _find_galera_stalls(logs: Logs, host: str) -> Iterator[Interruption]:
     """Yield the periods in which commits on a Galera node waited for an unreachable node."""
     lines = (event for event in logs.events if event.line.event == "suspects")
-    suspicions = [event.at_s for event in lines if logs.clocks.agree(host, event.host)]
+    suspicions = [event.at_s for event in lines if logs.clocks.are_comparable(host, event.host)]
     began: Event | None = None
     for event in logs.by_host.get(host, ()):
         if event.line.event == "nonlive":

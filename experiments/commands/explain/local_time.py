@@ -25,7 +25,7 @@ class LocalTime(NamedTuple):
         """Return the time of day."""
         return self._to_datetime(round(at_s)).strftime("%H:%M:%S")
 
-    def day(self, at_s: float) -> str:
+    def format_date(self, at_s: float) -> str:
         """Return the date."""
         return self._to_datetime(at_s).strftime("%Y-%m-%d")
 

@@ -93,7 +93,7 @@ def summarise_impact(incident: Incident, logs: Logs, clock: LocalTime) -> str:
         impact = "Writes may have failed; the logs do not show for how long"
     impact += ", and the logs end without a primary" * incident.goes_on
     first_s = incident.window[0]
-    when = f"first sign {clock.day(first_s)} {clock.time(first_s)}{clock.name(first_s)}"
+    when = f"first sign {clock.format_date(first_s)} {clock.time(first_s)}{clock.name(first_s)}"
     if hosts := sorted(logs.clocks.uncertain):
         when += f"; times and order are uncertain, as the clock of {join_words(hosts)} disagrees"
     return f"{impact} ({when})."
@@ -130,7 +130,7 @@ def _describe_primaries(incident: Incident, logs: Logs, clock: LocalTime) -> Ite
     yield f"Primary: {'; '.join(tenures)}."
     for demoted, survivor in incident.overlaps:
         when = _format_time_span(max(demoted.start_s, survivor.start_s), demoted.end_s, clock)
-        if not logs.clocks.agree(demoted.host, survivor.host):
+        if not logs.clocks.are_comparable(demoted.host, survivor.host):
             when = "Assuming that their clocks agree"
         yield (
             f"{when}: {survivor.host} was primary, and {demoted.host} had not given up that role. "

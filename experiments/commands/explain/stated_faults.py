@@ -47,12 +47,12 @@ def _find_next_start_s(logs: Logs, event: Event, program: str) -> float:
     return next(starts, inf)
 
 
-def find_stated_faults(logs: Logs) -> Iterator[Fault]:
+def find_explicit_faults(logs: Logs) -> Iterator[Fault]:
     """Yield the faults that are logged explicitly, one for each series of such lines on a host."""
     for events in logs.by_host.values():
         series: dict[tuple[Kind, bool], list[list[Event]]] = defaultdict(list)
         for event in events:
-            if kind := _classify_stated_fault(event, events):
+            if kind := _classify_explicit_fault(event, events):
                 events_of_kind = series[kind, event.line.event in _SWITCHOVERS]
                 if not events_of_kind or event.at_s - events_of_kind[-1][-1].at_s > SAME_FAULT_S:
                     events_of_kind.append([])
@@ -63,10 +63,10 @@ def find_stated_faults(logs: Logs) -> Iterator[Fault]:
                 # A restart with a wrong configuration begins with an orderly stop.
                 is_refused = any(0 <= at_s - lines[0].at_s < LAG_S for at_s in refusals)
                 if kind != "planned work" or not is_refused:
-                    yield _build_stated_fault(logs, kind, lines, is_switchover=is_switchover)
+                    yield _build_explicit_fault(logs, kind, lines, is_switchover=is_switchover)
 
 
-def _build_stated_fault(
+def _build_explicit_fault(
     logs: Logs, kind: Kind, lines: Sequence[Event], *, is_switchover: bool
 ) -> Fault:
     first, program, until_s = lines[0], identify_program(lines[0]), lines[-1].at_s
@@ -85,7 +85,7 @@ def _build_stated_fault(
     return make_fault([first.host], first.at_s, until_s, clues, option)
 
 
-def _classify_stated_fault(event: Event, host_events: Sequence[Event]) -> Kind | None:
+def _classify_explicit_fault(event: Event, host_events: Sequence[Event]) -> Kind | None:
     """Return the kind of fault that a line states; ``host_events`` are all lines of its host."""
     if (event.program, event.line.event) == ("postgresql", "stops"):
         # A failover manager also stops PostgreSQL, to demote it or to point it at a new primary.

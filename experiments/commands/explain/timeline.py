@@ -39,7 +39,7 @@ def draw_incident(
     axes = draw_timeline(timeline, make_target(ax, size), title=title)
     origin_s, unit_s = timeline.origin_s, _AXIS_UNITS_S[axes.get_xlabel().rpartition(" ")[2]]
     axes.xaxis.set_major_formatter(lambda tick, _: clock.time(origin_s + tick * unit_s))
-    axes.set_xlabel(f"{clock.day(origin_s)}{clock.name(origin_s)}")
+    axes.set_xlabel(f"{clock.format_date(origin_s)}{clock.name(origin_s)}")
     return to_picture(axes, title)
 
 

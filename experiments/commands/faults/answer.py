@@ -17,7 +17,7 @@ from sengu.experiments.api.progress import show_progress
 from sengu.experiments.fmea.annual.estimate import YearlyFault, YearlyTotal
 from sengu.experiments.fmea.annual.estimator import estimate_year
 from sengu.experiments.fmea.annual.table import describe_year, yearly_row, yearly_table
-from sengu.experiments.fmea.changes import OUTAGE, Change, change_headline, changes
+from sengu.experiments.fmea.changes import OUTAGE, Change, change_headline, find_changes
 from sengu.experiments.fmea.clauses import affected_hosts, hosts_of_masters
 from sengu.experiments.fmea.contrast import contrast_designs
 from sengu.experiments.fmea.evaluator import FixEvaluator
@@ -37,19 +37,19 @@ from sengu.experiments.fmea.remedies import complete_findings, survey_placements
 from sengu.experiments.fmea.survey import (
     FaultOutcome,
     select_compounding_pairs,
+    sort_worst_first,
     survey_faults,
-    worst_first,
 )
 from sengu.experiments.fmea.table import (
-    alike,
     change_table,
     command,
     design_arguments,
     fault_table,
     finding_command,
-    finding_lines,
-    fix_lines,
-    other_findings,
+    format_finding,
+    format_fix,
+    format_other_findings,
+    group_equal_outcomes,
     partial_table,
     row_of,
     short_table,
@@ -302,7 +302,7 @@ class Faults(Rows):
     @property
     def commands(self) -> list[str]:
         """The command that replays the worst trial of each row of the table."""
-        groups = (group for outcomes in self._by_origin for group in alike(outcomes))
+        groups = (group for outcomes in self._by_origin for group in group_equal_outcomes(outcomes))
         return [command(group[0], self._called) for group in groups]
 
     @property
@@ -330,7 +330,7 @@ class Faults(Rows):
 
         place = make_target(ax, size)
         axes = place.axes()
-        plot_faults(self.harmful, axes, design=self.design.name, grow=place.grows)
+        plot_faults(self.harmful, axes, design=self.design.name, grow=place.is_resizable)
         return to_picture(axes, axes.get_title(loc="left"))
 
     def against(self, before: Faults) -> FaultChanges:
@@ -341,7 +341,7 @@ class Faults(Rows):
         """Yield the verdict, the first findings with their fixes, and the worst faults."""
         if not self._has_pairs:
             yield from self._finding_parts(SHOWN)
-            yield from other_findings(self.findings)
+            yield from format_other_findings(self.findings)
         elif self.found:
             yield f"{headline(self.found, self.design.name)}."
         if groups := self._select_rows():
@@ -349,15 +349,15 @@ class Faults(Rows):
             yield short_table(
                 groups, f"\nThe worst {count} of {self.tried} {noun} (--all has more)"
             )
-        if any(outcome.balanced is not outcome for outcome in self.found):
+        if any(outcome.with_ideal_balancer is not outcome for outcome in self.found):
             yield HUNG_NOT_COUNTED
         if self._has_pairs:
             yield self._describe_harmless()
 
     def _select_rows(self) -> list[list[FaultOutcome]]:
         """Return the worst groups of equal faults, including those of the printed findings."""
-        balanced = (outcome.balanced for outcome in self._by_origin[0] or self.harmful)
-        groups = alike(worst_first(filter(harms_of, balanced)))
+        balanced = (outcome.with_ideal_balancer for outcome in self._by_origin[0] or self.harmful)
+        groups = group_equal_outcomes(sort_worst_first(filter(harms_of, balanced)))
         printed = [] if self._has_pairs else [finding.outcome for finding in self.findings[:SHOWN]]
         rows = sorted(groups, key=lambda group: not any(outcome in group for outcome in printed))
         return [group for group in groups if group in rows[:MAX_ROWS]]
@@ -367,8 +367,8 @@ class Faults(Rows):
             [design_verdict(self.design.spec, self.found, self.findings).text]
         )
         for index, finding in enumerate(self.findings[:count]):
-            yield from finding_lines(index + 1, finding)
-            yield from fix_lines(finding, self.findings[:index])
+            yield from format_finding(index + 1, finding)
+            yield from format_fix(finding, self.findings[:index])
 
     def table_parts(self) -> Iterable[Table | str]:
         """Yield the full table of harmful faults, and the number of harmless ones."""
@@ -427,7 +427,7 @@ class FaultChanges(Rows):
 
     def __init__(self, now: Faults, before: Faults) -> None:
         self.now, self.before = now, before
-        changed = changes((before.design.spec, before.found), (now.design.spec, now.found))
+        changed = find_changes((before.design.spec, before.found), (now.design.spec, now.found))
         self.worse: list[Change] = [change for change in changed if change.direction > 0]
         self.better: list[Change] = [change for change in changed if change.direction < 0]
 
@@ -474,7 +474,7 @@ class FaultChanges(Rows):
 
     def parts(self) -> Iterable[Table | str]:
         """Yield a headline, and a table each of the worse, mixed and better faults."""
-        yield from format_paragraph(self._contrast())
+        yield from format_paragraph(self._describe_contrast())
         names = self.now.design.name, self.before.design.name
         yield f"{change_headline([*self.worse, *self.better], *names)}."
         mixed = [change for change in self.worse if change.mixed]
@@ -489,7 +489,7 @@ class FaultChanges(Rows):
             if group:
                 yield change_table(group, title)
 
-    def _contrast(self) -> list[str]:
+    def _describe_contrast(self) -> list[str]:
         """Return the opening sentences of `sengu compare`, if single faults distinguish the two."""
         tables = {table.design.name: table for table in (self.before, self.now)}
         if len(tables) < 2 or any(table.tried != len(table.found) for table in tables.values()):

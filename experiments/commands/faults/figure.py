@@ -17,11 +17,11 @@ from sengu.experiments.figures.palette import (
 )
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
-from sengu.experiments.figures.style import house_style
+from sengu.experiments.figures.style import figure_style
 from sengu.experiments.fmea.changes import MANY_WRITES
 from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.survey import FaultOutcome
-from sengu.experiments.fmea.table import alike, name_of
+from sengu.experiments.fmea.table import group_equal_outcomes, group_name
 from sengu.experiments.fmea.wording import (
     PERSON,
     REPAIR,
@@ -59,7 +59,7 @@ class TableCell(NamedTuple):
     colour: str
 
     @property
-    def ink(self) -> str:
+    def foreground(self) -> str:
         """The colour of its text."""
         return text_colour(self.colour)
 
@@ -78,11 +78,11 @@ def plot_faults(
     Raises:
         NotDrawable: if no fault does harm.
     """
-    groups = alike(outcomes)
+    groups = group_equal_outcomes(outcomes)
     if not groups:
         raise NotDrawable(f"no fault of {design} does harm")
     shown = groups[:MAX_ROWS]
-    with house_style(em(ax)):
+    with figure_style(em(ax)):
         ax.set_xlim(0, len(HEADS))
         ax.set_ylim(len(shown), 0)
         ax.set_yticks([row + 0.5 for row in range(len(shown))], [_label(group) for group in shown])
@@ -104,12 +104,12 @@ def list_cells(outcome: FaultOutcome) -> tuple[TableCell, ...]:
     """Return the cells of a fault, in the order of `HEADS`."""
     row = fault_row(outcome)
     varies = row.down.text != row.worst.text and row.worst.ends == SOME_TIME
-    split = _duration_cell(row.two_masters, after=row.rivals)
+    split = _duration_cell(row.two_masters, after=row.stores_suffix)
     many = LOST_WRITES if row.writes_lost >= MANY_WRITES else AT_RISK
     return (
-        _duration_cell(row.worst, "up to " if varies else "", row.partly),
+        _duration_cell(row.worst, "up to " if varies else "", row.share_suffix),
         split._replace(colour=SPLIT_BRAIN) if split.text else split,
-        TableCell(row.lost, many if row.lost else WHITE),
+        TableCell(row.lost_writes_cell, many if row.lost_writes_cell else WHITE),
         _recovery_cell(row),
     )
 
@@ -136,12 +136,12 @@ def _draw_cell(ax: Axes, row: int, column: int, cell: TableCell) -> None:
 
     box = Rectangle((column + 0.01, row + 0.04), 0.98, 0.92, facecolor=cell.colour, linewidth=0)
     ax.add_patch(box)
-    ax.text(column + 0.5, row + 0.5, cell.text, ha="center", va="center", color=cell.ink,
+    ax.text(column + 0.5, row + 0.5, cell.text, ha="center", va="center", color=cell.foreground,
             fontsize="small")  # fmt: skip
 
 
 def _label(group: Sequence[FaultOutcome]) -> str:
-    name = name_of(group)
+    name = group_name(group)
     fits = len(name) <= LONGEST_NAME or len(group) == 1
     return name if fits else f"{group[0].fault} and {len(group) - 1} more"
 

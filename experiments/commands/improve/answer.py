@@ -64,17 +64,17 @@ def find_improvements(
     def on_result(variant: Variant) -> None:
         if not variant.changes and variant.is_rough:
             emit(describe_baseline(variant))
-        elif not variant.is_rough and (not variant.changes or variant.helped(so_far[0])):
+        elif not variant.is_rough and (not variant.changes or variant.reduced_harms(so_far[0])):
             so_far.append(variant)
             if variant.changes:
                 progress.show(lambda: improvement_table(so_far[0], so_far[1:], prices))
 
-    def worth(variant: Variant, baseline: Variant) -> float:
+    def compute_benefit(variant: Variant, baseline: Variant) -> float:
         less_s = variant.reduction("down_s", baseline).estimate
         return annual_saving(prices, variant, baseline) if any(prices[:2]) else less_s
 
     def build(settings: Sequence[str]) -> DesignSpec | None:
-        result = changed(design, settings)
+        result = build_changed_design(design, settings)
         return None if result is None else result.spec
 
     with show_progress(0) as progress, worker_map(read_workers(workers)) as map_over:
@@ -94,7 +94,7 @@ def find_improvements(
             announce,
             progress.make_counter,
             evaluator.preserve_redundancy,
-        ).run(worth)
+        ).run(compute_benefit)
         helpful = [_add_regressions(variant, evaluator) for variant in result.helpful]
     helpful.sort(key=lambda variant: variant.is_trade_off(result.baseline))
     return Improvements(design, profile, result._replace(helpful=helpful), prices)
@@ -105,7 +105,7 @@ def _add_regressions(variant: Variant, evaluator: FixEvaluator) -> Variant:
     return replace(variant, regressions=tuple(regressions))
 
 
-def changed(design: Design, settings: Sequence[str]) -> Design | None:
+def build_changed_design(design: Design, settings: Sequence[str]) -> Design | None:
     """Return the design with these settings, and without hosts that are left idle.
 
     Returns None if the result is invalid.
@@ -139,7 +139,7 @@ class Improvements(Rows):
         self, chosen: Design, profile: Profile, found: SearchResult, prices: Prices
     ) -> None:
         self.design, self.profile, self.found, self._prices = chosen, profile, found, prices
-        designs = [changed(chosen, variant.settings) for variant in found.helpful]
+        designs = [build_changed_design(chosen, variant.settings) for variant in found.helpful]
         names = (f"{chosen.name}-{number}" for number in range(1, len(designs) + 1))
         self.designs = tuple(
             result.named(name) for result, name in zip(designs, names, strict=True) if result
@@ -160,7 +160,7 @@ class Improvements(Rows):
         """A row for each change that helps."""
         return [self._row(variant) for variant in self.found.helpful]
 
-    def _minutes(self, variant: Variant, key: str, harm: str) -> dict[str, float]:
+    def _harm_columns(self, variant: Variant, key: str, harm: str) -> dict[str, float]:
         less = variant.reduction(harm, self.found.baseline)
         low, high = (less.estimate if end is None else end for end in (less.low, less.high))
         seconds = {
@@ -173,14 +173,14 @@ class Improvements(Rows):
         return {
             "change": variant.text,
             "set": list(variant.settings),
-            **self._minutes(variant, "downtime", "class_down_s"),
-            **self._minutes(variant, "unserved", "down_s"),
+            **self._harm_columns(variant, "downtime", "class_down_s"),
+            **self._harm_columns(variant, "unserved", "down_s"),
             "split_brain_s_per_year": round(variant.mean_of("split_brain_s"), 3),
             "writes_lost_per_year": round(variant.mean_of("writes_lost"), 2),
             "failovers_needless_per_year": round(variant.mean_of("needless_failovers"), 3),
             "recommended": not variant.is_trade_off(self.found.baseline),
             "hosts": variant.hosts,
-            "write_ms_more": variant.slower_ns / 1e6,
+            "write_ms_more": variant.added_latency_ns / 1e6,
             "costs": [*describe_costs(variant, self.found.baseline)],
             "saves_per_year": round(annual_saving(self._prices, variant, self.found.baseline), 2),
         }

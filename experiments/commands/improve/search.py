@@ -89,7 +89,7 @@ class Search:
         least_s = min((variant.mean_of("down_s") for variant in variants), default=0.0)
         if least_s > baseline.mean_of("down_s") / 2:
             variants += self._evaluate(
-                _pairs(
+                _pair_ineffective_changes(
                     [variant for variant in variants if not variant.is_worthwhile(baseline)],
                     baseline,
                 ),
@@ -195,7 +195,9 @@ class Search:
         return [self._variants[changes, rough] for changes in candidates]
 
 
-def _pairs(ineffective: Iterable[Variant], baseline: Variant) -> Iterator[Changes]:
+def _pair_ineffective_changes(
+    ineffective: Iterable[Variant], baseline: Variant
+) -> Iterator[Changes]:
     """Yield pairs of ineffective changes against the same harm, the most promising first."""
     alone = sorted(
         (entry.changes[0] for entry in ineffective),

@@ -51,7 +51,7 @@ class Variant(YearlyTotal):
         return tuple(dict.fromkeys(value for change in self.changes for value in change.settings))
 
     @property
-    def slower_ns(self) -> int:
+    def added_latency_ns(self) -> int:
         """The added latency of each write."""
         return sum(change.slower_ns for change in self.changes)
 
@@ -85,7 +85,7 @@ class Variant(YearlyTotal):
         is_fragile = any(regression.is_serious for regression in self.regressions)
         return is_fragile or bool(self.worse(before))
 
-    def helped(self, before: Variant) -> list[str]:
+    def reduced_harms(self, before: Variant) -> list[str]:
         """Return the harms that are reduced, the most important first.
 
         Less split brain does not count if downtime grows by as much.
@@ -97,18 +97,19 @@ class Variant(YearlyTotal):
 
     def is_worthwhile(self, before: Variant) -> bool:
         """Return whether the change reduces a harm, or saves hosts without adding harm."""
-        if self.helped(before):
+        if self.reduced_harms(before):
             return True
         return self.hosts < before.hosts and not self.worse(before)
 
     def beats(self, other: Variant) -> bool:
         """Return whether this change dominates another: better in one way, and worse in none."""
-        costs = self.hosts, self.slower_ns
+        costs = self.hosts, self.added_latency_ns
         if any(
-            own > theirs for own, theirs in zip(costs, (other.hosts, other.slower_ns), strict=True)
+            own > theirs
+            for own, theirs in zip(costs, (other.hosts, other.added_latency_ns), strict=True)
         ):
             return False
-        return bool(self.helped(other)) and not self.worse(other)
+        return bool(self.reduced_harms(other)) and not self.worse(other)
 
 
 def potential_gain(change: ProposedChange, faults: Iterable[YearlyFault]) -> float:

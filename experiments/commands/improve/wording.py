@@ -17,7 +17,7 @@ from sengu.experiments.fmea.annual.table import (
 from sengu.experiments.fmea.evaluator import summarise_regressions
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.number_table import number_table
-from sengu.experiments.spec.phrases import capital, join_words, pluralise
+from sengu.experiments.spec.phrases import capitalise_first, join_words, pluralise
 from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:
@@ -65,23 +65,23 @@ def describe_year(baseline: Variant) -> str:
 
 def describe_result(variant: Variant, before: Variant) -> str:
     """Describe the benefits and costs of a change."""
-    helped = variant.helped(before)
+    helped = variant.reduced_harms(before)
     if not helped and variant.hosts >= before.hosts:
         # It has significantly less downtime than the best change alone.
         helped = ["down_s"]
     benefits = [
-        f"{_format_harm(harm, variant)} a year instead of {_amount(harm, before)}"
+        f"{_format_harm(harm, variant)} a year instead of {_format_amount(harm, before)}"
         for harm in helped
     ]
     benefits += [
-        f"perhaps also {_format_harm(harm, variant)} instead of {_amount(harm, before)}"
+        f"perhaps also {_format_harm(harm, variant)} instead of {_format_amount(harm, before)}"
         for harm in NEGLIGIBLE
         if harm not in helped and variant.may_help(harm, before)
     ]
     costs = [*describe_costs(variant, before)]
     summary = ", ".join(benefits) or "the annual harm stays the same"
     change = f"{variant.text} (a trade-off)" if variant.is_trade_off(before) else variant.text
-    return f"{change}: {summary}." + (f" {capital('; '.join(costs))}." if costs else "")
+    return f"{change}: {summary}." + (f" {capitalise_first('; '.join(costs))}." if costs else "")
 
 
 def describe_costs(variant: Variant, before: Variant) -> Iterator[str]:
@@ -89,14 +89,14 @@ def describe_costs(variant: Variant, before: Variant) -> Iterator[str]:
     more = variant.hosts - before.hosts
     if more:
         yield f"{pluralise(abs(more), 'host')} {'more' if more > 0 else 'fewer'}"
-    if slower_ns := variant.slower_ns - before.slower_ns:
+    if slower_ns := variant.added_latency_ns - before.added_latency_ns:
         yield f"each write takes {short_number(slower_ns / NS_PER_S * 1000)} ms longer"
     needless = "needless_failovers"
     if variant.mean_of(needless) > before.mean_of(needless) + 0.05:
         new, old = format_mean(variant, needless), format_mean(before, needless)
         yield f"{new} needless failovers a year instead of {old}"
     for harm in variant.worse(before):
-        now, baseline = _amount(harm, variant), _amount(harm, before)
+        now, baseline = _format_amount(harm, variant), _format_amount(harm, before)
         against = "slightly more than now" if now == baseline else f"up from {baseline}"
         yield f"{_format_harm(harm, variant)} a year, {against}"
     if variant.regressions:
@@ -110,7 +110,7 @@ def describe_additions(number: int, redundant: Sequence[Variant]) -> str:
     """List the changes that add nothing to the best one; empty if none was tried."""
     if not redundant:
         return ""
-    named = "; ".join(_lower(variant.changes[-1].text) for variant in redundant)
+    named = "; ".join(_lowercase_first(variant.changes[-1].text) for variant in redundant)
     return f"After change {number}, these reduce downtime no further: {named}."
 
 
@@ -128,8 +128,8 @@ def describe_dominated(dominated: Sequence[Variant], before: Variant) -> str:
     if not dominated:
         return ""
     named = "; ".join(
-        f"{_lower(variant.text)} "
-        f"({', '.join(_format_harm(harm, variant) for harm in variant.helped(before)[:1])})"
+        f"{_lowercase_first(variant.text)} "
+        f"({', '.join(_format_harm(harm, variant) for harm in variant.reduced_harms(before)[:1])})"
         for variant in dominated
     )
     return f"These also help, but less: {named}."
@@ -138,14 +138,14 @@ def describe_dominated(dominated: Sequence[Variant], before: Variant) -> str:
 def improvement_table(baseline: Variant, variants: Sequence[Variant], prices: Prices) -> Table:
     """Return a table with the annual harm and the costs of each helpful change."""
     heads = ["downtime", "2 masters", "writes lost", "needless\nfailovers", "hosts"]
-    is_slower, priced = any(variant.slower_ns for variant in variants), any(prices[:2])
+    is_slower, priced = any(variant.added_latency_ns for variant in variants), any(prices[:2])
     heads += ["slower\nwrites"] * is_slower + ["saves\na year"] * priced
     table = number_table("", heads, _NOTE)
     for number, variant in enumerate([baseline, *variants]):
         cells = [format_estimate(variant, harm, "\n") for harm in NEGLIGIBLE]
         cells += [format_mean(variant, "needless_failovers"), str(variant.hosts)]
         if is_slower:
-            slower_ms = variant.slower_ns / NS_PER_S * 1000
+            slower_ms = variant.added_latency_ns / NS_PER_S * 1000
             cells.append(f"{short_number(slower_ms)} ms" if slower_ms else "-")
         if priced:
             cells.append(f"{annual_saving(prices, variant, baseline):,.0f}" if number else "")
@@ -154,13 +154,13 @@ def improvement_table(baseline: Variant, variants: Sequence[Variant], prices: Pr
 
 
 def _format_harm(harm: str, variant: Variant) -> str:
-    return _NAMES[harm].format(_amount(harm, variant))
+    return _NAMES[harm].format(_format_amount(harm, variant))
 
 
-def _amount(harm: str, variant: Variant) -> str:
+def _format_amount(harm: str, variant: Variant) -> str:
     text = format_mean(variant, harm)
     return "no" if harm == "writes_lost" and text == "0" else text
 
 
-def _lower(text: str) -> str:
+def _lowercase_first(text: str) -> str:
     return f"{text[:1].lower()}{text[1:]}"

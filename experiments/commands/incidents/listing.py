@@ -192,7 +192,7 @@ def _suggest_name(word: str, known: Sequence[str]) -> str:
 
 
 def _read_batches(directory: Path, columns: Sequence[str]) -> Iterator[Any]:
-    from sengu.experiments.results.parquet import batches
+    from sengu.experiments.results.parquet import iter_batches
     from sengu.experiments.results.schema import ResultsError
 
     if not (directory / "incidents.parquet").is_file():
@@ -200,7 +200,7 @@ def _read_batches(directory: Path, columns: Sequence[str]) -> Iterator[Any]:
         reason = "its study is not finished" if unfinished else "it is not a results directory"
         raise IncidentError(f"{directory}: no incidents.parquet: {reason}")
     try:
-        yield from batches(directory, "incidents", columns)
+        yield from iter_batches(directory, "incidents", columns)
     except ResultsError as error:
         raise IncidentError(str(error)) from None
 

@@ -39,7 +39,7 @@ from sengu.experiments.simulation.trials.trial import (
     TrialConfig,
     parse_script,
     run_trial,
-    runs_on_ns,
+    settle_time_ns,
 )
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.phrases import pluralise
@@ -86,7 +86,7 @@ def plan_trials(
     if not script:
         raise ArgumentError("faults", "at least one is required")
     until_ns = AFTER_NS + max(
-        fault.at_ns + (fault.lasts_ns or 0) + runs_on_ns(design.spec, fault) for fault in script
+        fault.at_ns + (fault.lasts_ns or 0) + settle_time_ns(design.spec, fault) for fault in script
     )
     if until is not None:
         until_ns = read_duration("until", until)
@@ -264,7 +264,7 @@ class Trials(Answer):
 
     def remarks(self) -> Iterator[str]:
         """Return notes on unsimulated settings and, for one trial, on likely mistakes."""
-        design_notes = dict.fromkeys(self.design.spec.stated)
+        design_notes = dict.fromkeys(self.design.spec.fixed_failover_notes)
         trial_notes = list_remarks(self._report.trial) if self._prints_events else ()
         return (f"note: {text}" for text in (*design_notes, *trial_notes))
 

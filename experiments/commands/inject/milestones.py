@@ -62,7 +62,7 @@ def outcome(trial: Trial) -> Milestones:
     if (lost := sum(store.lost for store in harm_of(trial))) >= 1:
         row["lost_in_the_end"] = lost
     row |= milestones(trial) | {"unserved_s": trial.unserved_s}
-    if trial.world.service.failing:
+    if trial.world.service.failing_applications:
         row["unserved_at_end"] = 1
     return row
 
@@ -71,7 +71,7 @@ def _measure_store_milestones(trial: Trial, log: EventLog, store: Store) -> Mile
     row: Milestones = {
         column: event.at_s for column, name in _LOGGED_EVENTS.items() if (event := log.first(name))
     }
-    if node := store.registered_as:
+    if node := store.consul_node:
         deregistered, registered = (
             log.first("deregister-node", node=node),
             log.first("register-node", node=node),
@@ -79,17 +79,17 @@ def _measure_store_milestones(trial: Trial, log: EventLog, store: Store) -> Mile
         name_events = {"db_name_gone": deregistered, "db_name_back": registered}
         row |= {column: event.at_s for column, event in name_events.items() if event}
     old = store.first_master.address
-    roles = [event for event in log.all("role") if event.entity in store.servers]
+    roles = [event for event in log.find_all("role") if event.entity in store.servers]
     promoted = (event for event in roles if event.words["role"] in ("master", "primary"))
     new = next((event for event in promoted if event.entity != old), None)
     if new is not None:
         row["db_promoted"] = new.at_s
-        served_ns = trial.servers[new.entity].acks_from(trial.fault_ns)
+        served_ns = trial.servers[new.entity].next_ack_ns(trial.fault_ns)
         if served_ns is not None:
             row["db_first_write"] = (served_ns - trial.fault_ns) / NS_PER_S
     row["db_failover"] = int(new is not None)
     row["db_final_master"] = next(
-        (server for server in store.servers if store.promoted(server)), ""
+        (server for server in store.servers if store.was_promoted(server)), ""
     )
-    row["db_lost"] = store.lost
+    row["db_lost"] = store.lost_writes
     return row

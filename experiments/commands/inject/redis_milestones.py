@@ -57,13 +57,13 @@ def get_sentinels(trial: Trial) -> tuple[Sentinel, ...]:
 
 def _build_failover_columns(trial: Trial, log: EventLog) -> Milestones:
     row: Milestones = {}
-    sdowns = log.all("+sdown", role="master", name=trial.old_master)
+    sdowns = log.find_all("+sdown", role="master", name=trial.old_master)
     events_by_column = {
         "sdown": sdowns,
-        "odown": log.all("+odown"),
-        "try": log.all("+try-failover"),
+        "odown": log.find_all("+odown"),
+        "try": log.find_all("+try-failover"),
     }
-    events_by_column["switch"] = log.all("+switch-master")
+    events_by_column["switch"] = log.find_all("+switch-master")
     for column, events in events_by_column.items():
         if events:
             row[f"{column}_first"], row[f"{column}_last"] = events[0].at_s, events[-1].at_s
@@ -128,7 +128,7 @@ def _build_master_columns(
         accepting_ns = [
             at_ns
             for address, meter in trial.servers.items()
-            if address != old and (at_ns := meter.accepts_from(trial.fault_ns)) is not None
+            if address != old and (at_ns := meter.next_accept_ns(trial.fault_ns)) is not None
         ]
         if accepting_ns:
             writable_s = (min(accepting_ns) - trial.fault_ns) / NS_PER_S
@@ -146,12 +146,16 @@ def _build_master_columns(
     for action, event in recoveries.items():
         if event:
             row[f"demote_after_{action}"] = demoted_s - event.at_s
-    linked = [event.at_s for event in log.all("link-up", entity=old) if event.at_s >= demotion.at_s]
+    linked = [
+        event.at_s for event in log.find_all("link-up", entity=old) if event.at_s >= demotion.at_s
+    ]
     if linked:
         row["old_link_up"] = linked_s = instruments.observe_role_s(linked[0])
         if restart := recoveries["restart"]:
             row["linkup_after_restart"] = linked_s - restart.at_s
-    accepting_starts = [start for start, _ in trial.servers[old].accepting if start < trial.end_ns]
+    accepting_starts = [
+        start for start, _ in trial.servers[old].accepting_intervals if start < trial.end_ns
+    ]
     if accepting_starts and "new_master_first_write" in row:
         accepting_since_s = (accepting_starts[-1] - trial.fault_ns) / NS_PER_S
         row["dual_master_s"] = demoted_s - max(
@@ -174,10 +178,10 @@ def _build_write_columns(trial: Trial, log: EventLog, setup: Setup) -> Milestone
     if not failed_over:
         stop_ns = min(stop_ns, trial.fault_ns + round(min(setup.writer_stops_s, 1e6) * NS_PER_S))
     restart_ns = trial.fault_ns + round(restart.at_s * NS_PER_S) if restart else trial.end_ns
-    acked_before = meter.acked(0, trial.fault_ns)
-    acked_until_restart = meter.acked(trial.fault_ns, min(restart_ns, stop_ns))
-    acked_after_restart = meter.acked(restart_ns, stop_ns)
-    lost = trial.store.lost if trial.store is not None else 0.0
+    acked_before = meter.count_acked(0, trial.fault_ns)
+    acked_until_restart = meter.count_acked(trial.fault_ns, min(restart_ns, stop_ns))
+    acked_after_restart = meter.count_acked(restart_ns, stop_ns)
+    lost = trial.store.lost_writes if trial.store is not None else 0.0
     row: Milestones = {
         "w_acked_before_fault": acked_before,
         "w_acked_after_fault": acked_until_restart + (0 if failed_over else acked_after_restart),
@@ -195,19 +199,19 @@ def _build_write_columns(trial: Trial, log: EventLog, setup: Setup) -> Milestone
 
 
 def _build_count_columns(trial: Trial, log: EventLog) -> Milestones:
-    attempts = log.all("+try-failover")
+    attempts = log.find_all("+try-failover")
     master = trial.old_master
     row: Milestones = {
-        "failover": int(bool(log.all("+switch-master"))),
+        "failover": int(bool(log.find_all("+switch-master"))),
         "n_try": len(attempts),
-        "n_switch": len(log.all("+switch-master")),
-        "n_sdown": len(log.all("+sdown", role="master", name=master)),
-        "n_unsdown": len(log.all("-sdown", role="master", name=master)),
+        "n_switch": len(log.find_all("+switch-master")),
+        "n_sdown": len(log.find_all("+sdown", role="master", name=master)),
+        "n_unsdown": len(log.find_all("-sdown", role="master", name=master)),
         "final_master": _find_final_master(trial),
     }
     if attempts:
         # A Sentinel logs its new epoch immediately before +try-failover.
-        epochs = [log.all("+new-epoch", entity=attempt.entity) for attempt in attempts]
+        epochs = [log.find_all("+new-epoch", entity=attempt.entity) for attempt in attempts]
         attempt_epochs = [
             max((e for e in own_epochs if e.at_s <= attempt.at_s), key=lambda e: e.at_s).words[
                 "epoch"
@@ -225,5 +229,7 @@ def _build_count_columns(trial: Trial, log: EventLog) -> Milestones:
 
 def _find_final_master(trial: Trial) -> str:
     """Return the master address that most running Sentinels report at the end."""
-    running = [sentinel.answer for sentinel in get_sentinels(trial) if sentinel.process.running]
+    running = [
+        sentinel.reported_master for sentinel in get_sentinels(trial) if sentinel.process.running
+    ]
     return max(sorted(set(running)), key=running.count, default="")

@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from sengu.experiments.simulation.trials.fault_script import FaultCommand
 from sengu.experiments.simulation.trials.name_events import trace_names
-from sengu.experiments.simulation.trials.still_failing import still_failing
+from sengu.experiments.simulation.trials.still_failing import describe_failures
 from sengu.experiments.simulation.trials.trial import Trial, run_trial
 from sengu.experiments.spec.phrases import join_words
 from sengu.models.assembly.faults.kinds import resolve_target
@@ -49,18 +49,19 @@ def list_remarks(trial: Trial) -> Iterator[str]:
         store, procedure = manager.store, "(pg_rewind, or pg_basebackup)"
         if isinstance(manager, PatroniCluster):
             procedure = "(patronictl reinit); with use-pg-rewind Patroni does this itself"
-        for address in store.left_behind if isinstance(store, PostgresqlStore) else ():
+        for address in store.diverged_servers if isinstance(store, PostgresqlStore) else ():
             yield (
                 f"{address} no longer replicates: its WAL has diverged from the new primary's. "
                 f"An operator must rebuild it {procedure}"
             )
-    if reasons := still_failing(trial.world):
+    if reasons := describe_failures(trial.world):
         instances: dict[str, list[str]] = {}
         for path, reason in reasons.items():
             instances.setdefault(reason, []).append(path)
         label = "; ".join(f"{', '.join(paths)}: {reason}" for reason, paths in instances.items())
         yield (
-            f"not recovered when the trial ends: {trial.world.service.second} ({label}). "
+            f"not recovered when the trial ends: {trial.world.service.availability_class} "
+            f"({label}). "
             f"{_describe_outlook(trial)}"
         )
 
@@ -70,7 +71,7 @@ def _describe_outlook(trial: Trial) -> str:
     until_ns = trial.config.until_ns
     longer_ns = _HOUR_NS if until_ns < _HOUR_NS else 10 * until_ns
     later = run_trial(replace(trial.config, until_ns=longer_ns)).world
-    if not still_failing(later):
+    if not describe_failures(later):
         return f"To see more: --until {format_duration(longer_ns)}"
     targets = sorted({fault.target for fault in later.board.faults})
     outlook = f"this lasts until {join_words(targets)} {'are' if targets[1:] else 'is'} back"

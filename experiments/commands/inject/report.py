@@ -46,7 +46,7 @@ class TrialReport:
         kernel, service = trial.world.kernel, trial.world.service
 
         def is_only_hung() -> bool:
-            return bool(service.failing) and not service.find_failing_applications(
+            return bool(service.failing_applications) and not service.find_failing_applications(
                 service.balanced_shares
             )
 
@@ -56,8 +56,11 @@ class TrialReport:
             self._changes.append(Record(kernel.now, _SERVICE, events[is_active], ()))
 
         for events, read in (
-            (("up", "down"), lambda: bool(service.failing)),
-            (("split-brain-ends", "split-brain"), lambda: service.second == "split-brain"),
+            (("up", "down"), lambda: bool(service.failing_applications)),
+            (
+                ("split-brain-ends", "split-brain"),
+                lambda: service.availability_class == "split-brain",
+            ),
         ):
             Watch(kernel, f"inject/{events[1]}", read, partial(record, events), initial=False)
 
@@ -94,7 +97,7 @@ class TrialReport:
             stores = [harm.store for harm in harms if harm.two_masters_s]
             where = f" in {join_words(stores)}" * (len(harms) > 1)
             sentences.append(f"Split brain{where} for {format_elapsed(split_s)}.")
-        if trial.world.service.second == "unprotected":
+        if trial.world.service.availability_class == "unprotected":
             sentences.append("No redundancy at the end.")
         return " ".join([*sentences, *[f"{describe_lost_writes(harms)}."] * bool(harms)])
 

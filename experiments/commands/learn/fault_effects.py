@@ -51,7 +51,7 @@ class FaultEffect:
     by_duration: Mapping[float, Sequence[Consequences]]
     by_place: Mapping[str, Sequence[Consequences]] = field(default_factory=dict)
 
-    def outages(self, lasts: Distribution | None, least_s: float) -> float:
+    def expected_outages(self, lasts: Distribution | None, least_s: float) -> float:
         """Return the expected outages of at least ``least_s`` if each target is hit once."""
         shares = {
             length_s: sum(trial.down_s >= least_s for trial in trials) / len(trials)

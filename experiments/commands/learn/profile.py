@@ -34,7 +34,7 @@ from sengu.experiments.commands.learn.rates import (
 from sengu.experiments.commands.learn.significance import describe_last_year, describe_trend
 from sengu.experiments.commands.learn.yearly_counts import FaultCount
 from sengu.experiments.results.formatting import format_seconds
-from sengu.experiments.spec.phrases import capital
+from sengu.experiments.spec.phrases import capitalise_first
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.models.base.files.errors import SpecError
 
@@ -87,12 +87,12 @@ class _ClassifiedOutages:
     excluded: list[Outage] = field(default_factory=list)
 
     @property
-    def counted(self) -> list[Outage]:
+    def fault_outages(self) -> list[Outage]:
         """The outages that a fault caused, by time."""
         known = (outage for outages in self.known.values() for outage in outages)
         return sorted([*known, *self.unclassified], key=lambda outage: outage.start)
 
-    def within(self, period: ObservationPeriod) -> _ClassifiedOutages:
+    def filter_by_period(self, period: ObservationPeriod) -> _ClassifiedOutages:
         """Return only the outages in an observation period."""
 
         def select(outages: Iterable[Outage]) -> list[Outage]:
@@ -126,7 +126,7 @@ def estimate_profile(records: Sequence[Records], context: LearningContext) -> Pr
         )
         summary += lines
         estimates |= host_estimates
-    summary += [f"{capital(note)}." for file in records for note in file.notes]
+    summary += [f"{capitalise_first(note)}." for file in records for note in file.notes]
     faults = {
         cause: estimates.get(cause)
         or fault.model_copy(
@@ -184,12 +184,12 @@ def _estimate_from_outages(
     """Return a summary of the outages that users noticed, and the faults behind them."""
     try:
         period = infer_period(
-            [outage.start for outage in recorded.counted], context.span, context.now
+            [outage.start for outage in recorded.fault_outages], context.span, context.now
         )
     except ValueError as error:
         raise SpecError("records", 0, 0, str(error)) from None
-    recorded = recorded.within(period)
-    outages = recorded.counted
+    recorded = recorded.filter_by_period(period)
+    outages = recorded.fault_outages
     assumed = " (assumed; override with --since and --until)" if period.assumed else ""
     summary = [
         f"{_format_count(len(outages), 'outage')} in {period.years:.3g} years, "
@@ -213,7 +213,7 @@ def _describe_unclassified(recorded: _ClassifiedOutages) -> Iterator[str]:
         number = _format_count(len(recorded.excluded), "outage")
         yield f"{number} excluded, not caused by a host or network fault: {examples}."
     for mark, count in Counter(
-        mark for outage in recorded.counted for mark in LOW_SEVERITY_MARK.findall(outage.what)
+        mark for outage in recorded.fault_outages for mark in LOW_SEVERITY_MARK.findall(outage.what)
     ).items():
         yield (
             f"{_format_count(count, 'outage')} marked {mark!r}: if users did not notice them, add"
@@ -250,7 +250,7 @@ def _calibrate_to_design(
 ) -> tuple[list[str], dict[str, FaultSpec]]:
     """Choose fault rates with which the design has as many outages as were recorded."""
     assert context.effects is not None
-    lengths_s = (outage.lasted_s for outage in recorded.counted if outage.lasted_s)
+    lengths_s = (outage.lasted_s for outage in recorded.fault_outages if outage.lasted_s)
     least_s = min(_MIN_OUTAGE_S, min(lengths_s, default=2 * _MIN_OUTAGE_S) / 2)
     effects = context.effects(causes.faults)
     expected = {
@@ -272,7 +272,9 @@ def _calibrate_to_design(
         for cause, outages in recorded.known.items()
     }
     initial = {
-        cause: effects[cause].outages(lasts.get(cause) or causes.faults[cause].lasts, least_s)
+        cause: effects[cause].expected_outages(
+            lasts.get(cause) or causes.faults[cause].lasts, least_s
+        )
         for cause in {**observed, **expected}
         if cause in effects
     }
@@ -343,7 +345,7 @@ def _compute_exposure(
 
 def _compute_outage_rate(fault: FaultSpec, effect: FaultEffect, least_s: float) -> float:
     """Return the outages a year that the fault causes at the base profile's rate."""
-    return compute_rate_per_year(fault) * effect.outages(fault.lasts, least_s)
+    return compute_rate_per_year(fault) * effect.expected_outages(fault.lasts, least_s)
 
 
 def _estimate_without_design(

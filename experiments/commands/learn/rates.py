@@ -82,7 +82,7 @@ def estimate_observed(
     factor: float = 1.0,
 ) -> FaultSpec:
     """Return the fault with its observed rate, multiplied by ``factor``, and its duration."""
-    counted = Counted.in_years(
+    counted = Counted.from_event_count(
         _round_significant(outages * factor),
         _round_significant(exposure.years * exposure.outages_per_round, 3),
     )

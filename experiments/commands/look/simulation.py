@@ -18,7 +18,7 @@ from sengu.experiments.fmea.annual.estimator import AnnualEstimator
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import SHOWN, Finding, rank_findings
 from sengu.experiments.fmea.remedies import complete_findings, survey_placements
-from sengu.experiments.fmea.table import finding_lines, fix_lines, other_findings
+from sengu.experiments.fmea.table import format_finding, format_fix, format_other_findings
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.results.formatting import (
     format_percent,
@@ -67,7 +67,12 @@ class FirstLook:
         review = f"sengu review {join([*self._called, '--profile', self._profile.word])}"
         emit(Verbatim(f"Next: {review}"))
         if everything:
-            emit(*(Verbatim(f"  or: {command}") for command in self._other_steps(faults, search)))
+            emit(
+                *(
+                    Verbatim(f"  or: {command}")
+                    for command in self._suggest_commands(faults, search)
+                )
+            )
 
     def _print_findings(self, faults: Faults, everything: bool) -> None:
         """Print the verdict, and then each finding as soon as its fix has been simulated."""
@@ -80,10 +85,10 @@ class FirstLook:
             others = findings[SHOWN:] if everything else []
             shown = chain(complete_findings(findings[:SHOWN], evaluator), others)
             for number, finding in enumerate(shown, 1):
-                emit(*finding_lines(number, finding), *fix_lines(finding, printed))
+                emit(*format_finding(number, finding), *format_fix(finding, printed))
                 printed.append(finding)
         if not everything:
-            emit(*other_findings(findings))
+            emit(*format_other_findings(findings))
 
     def _print_chain(self, everything: bool) -> str:
         """Print the result of a short search for fault chains; return the command of a full one."""
@@ -98,7 +103,7 @@ class FirstLook:
         return chains.search
 
     @cached_property
-    def _year(self) -> YearlyTotal:
+    def _yearly_total(self) -> YearlyTotal:
         return self._annual.estimate()
 
     def _describe_year(self, everything: bool) -> Iterator[Table | str]:
@@ -108,13 +113,13 @@ class FirstLook:
         notes: list[str] = []
         build_study(self._design, self._profile, years=1, note=notes.append)
         if everything:
-            yield yearly_table(self._year, "Annual cost of each fault")
-        yield from describe_year(self._year, self._profile.name)
+            yield yearly_table(self._yearly_total, "Annual cost of each fault")
+        yield from describe_year(self._yearly_total, self._profile.name)
         yield from format_notes(notes)
-        if (share := self._year.assumed_share(self._design.spec)) >= NOTABLE_SHARE:
+        if (share := self._yearly_total.assumed_share(self._design.spec)) >= NOTABLE_SHARE:
             yield f"{format_percent(share)} of the downtime comes from assumed parts."
 
-    def _other_steps(self, faults: Faults, search: str) -> Iterator[str]:
+    def _suggest_commands(self, faults: Faults, search: str) -> Iterator[str]:
         from sengu.experiments.commands.tune.timeouts import list_timeouts
 
         yield from faults.commands[:1]

@@ -10,7 +10,7 @@ from sengu.experiments.api.markdown import escape_markdown, format_code
 from sengu.experiments.commands.plan.runbook import RunbookStep
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.world.planned_rounds import PATIENCE_S
-from sengu.experiments.spec.phrases import capital
+from sengu.experiments.spec.phrases import capitalise_first
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.plan.answer import Plan
@@ -71,7 +71,7 @@ def _render_check(check: str) -> str:
 
 
 def _render_step(step: RunbookStep, impact: str) -> Iterator[str]:
-    yield f"## {step.step}. {capital(step.what)}\n"
+    yield f"## {step.step}. {capitalise_first(step.what)}\n"
     hours, minutes = divmod(int(step.at_s) // 60, 60)
     stops = f"users {impact} for {step.writes_stop_s:g} s" if step.writes_stop_s else ""
     yield f"At {hours}:{minutes:02}. Predicted: {stops or 'users notice nothing'}.\n"

@@ -16,8 +16,8 @@ from typing import Final, NamedTuple
 from sengu.experiments.simulation.trials.trial import (
     Trial,
     TrialConfig,
+    build_idle_trial,
     inject_faults,
-    trial_at_rest,
 )
 from sengu.experiments.simulation.world.planned_rounds import (
     RolloutPolicy,
@@ -92,7 +92,7 @@ def simulate_rollout(
     )
     trial = next(
         drawn
-        for drawn in map(trial_at_rest, configs)
+        for drawn in map(build_idle_trial, configs)
         if work.leader in ("", consul_leader_host(drawn.world))
     )
     world, begin_ns = trial.world, trial.start_ns + _START_DELAY_NS
@@ -100,7 +100,9 @@ def simulate_rollout(
         _ServiceMeters(world, "writes", _serves_writes),
         _ServiceMeters(world, "reads", _serves_reads),
     )
-    split_brain = {name: meter.keep() for name, meter in trial.recorder.two_masters.items()}
+    split_brain = {
+        name: meter.record_intervals() for name, meter in trial.recorder.two_masters.items()
+    }
     world.kernel.run_until(begin_ns)
     planned = Round(world, work, policy)
     planned.begin()
@@ -123,9 +125,9 @@ def simulate_rollout(
         tuple(to_seconds(step.at_ns - begin_ns) for step in planned.steps),
         to_seconds(planned.ended_ns - begin_ns),
         planned.given_up,
-        all(writes.served(name) for name in world.applications),
-        to_gaps(writes.unserved()),
-        to_gaps(reads.unserved()),
+        all(writes.served_share(name) for name in world.applications),
+        to_gaps(writes.collect_unserved_shares()),
+        to_gaps(reads.collect_unserved_shares()),
         lost,
         lost / _sum_write_rates(ended),
         to_gaps(split_brain),
@@ -147,14 +149,16 @@ class _ServiceMeters:
             application: StateMeter(
                 world.kernel,
                 f"planned/{name}/{application}",
-                partial(self.served, application),
+                partial(self.served_share, application),
                 1.0,
             )
             for application in world.applications
         }
-        self._intervals = {application: meter.keep() for application, meter in self._meters.items()}
+        self._intervals = {
+            application: meter.record_intervals() for application, meter in self._meters.items()
+        }
 
-    def unserved(self) -> dict[str, Intervals]:
+    def collect_unserved_shares(self) -> dict[str, Intervals]:
         """Close the meters, and return the share of each application that was not served."""
         for meter in self._meters.values():
             meter.close()
@@ -163,7 +167,7 @@ class _ServiceMeters:
             for name, intervals in self._intervals.items()
         }
 
-    def served(self, application: str) -> float:
+    def served_share(self, application: str) -> float:
         """Return the served share of the instances that receive traffic."""
         active = [
             instance for instance in self.world.applications[application] if instance.is_in_rotation
@@ -181,12 +185,12 @@ class _ServiceMeters:
 
 
 def _serves_writes(pool: Pool) -> bool:
-    return pool.serves
+    return pool.is_serving
 
 
 def _serves_reads(pool: Pool) -> bool:
     """Return whether reads are served; most pools stay connected to a read-only server."""
     if pool.reads is not None:
-        return pool.reads.serves
+        return pool.reads.is_serving
     server = pool.reached_server
     return pool.is_buffering or (server is not None and server.listening)

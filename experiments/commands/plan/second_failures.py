@@ -31,7 +31,9 @@ def find_second_failures(
 
     def causes_outage(*faults: str) -> bool:
         script = parse_script(design, faults)
-        return any(runner.run(script, _UNTIL_NS).world.service.failing for runner in runners)
+        return any(
+            runner.run(script, _UNTIL_NS).world.service.failing_applications for runner in runners
+        )
 
     hosts = sorted(design.hosts)
     single_points_of_failure = {host for host in hosts if causes_outage(f"down {host} at 300s")}

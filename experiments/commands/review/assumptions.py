@@ -92,7 +92,7 @@ def _list_provenance_caveats(review: Review, name: str) -> Iterator[tuple[str, s
     if design.provenance is None:
         return
     provenance = design.provenance
-    yield "Uncertain input" if provenance.uncertain else "Input", provenance.read_as
+    yield "Uncertain input" if provenance.uncertain else "Input", provenance.summary_line
     share = review.annual[name, next(iter(review.profiles))].assumed_share(design)
     parts = []
     if provenance.assumed_hosts:
@@ -131,7 +131,7 @@ def list_profile_entries(
         if review is None or any(resolve_targets(fault, d.spec) for d in review.designs.values()):
             yield Assumption(name, _describe_fault(fault), fault.source)
     for name, planned in profile.planned.items():
-        yield Assumption(name, f"planned work {planned.in_words}", planned.source)
+        yield Assumption(name, f"planned work {planned.summary}", planned.source)
     if people := profile.people:
         tasks = [
             f"{task} in {_format_typical(duration)}"

@@ -6,10 +6,10 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.clauses import build_clause
-from sengu.experiments.fmea.table import alike
+from sengu.experiments.fmea.table import group_equal_outcomes
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import short_number
-from sengu.experiments.spec.phrases import capital, join_words
+from sengu.experiments.spec.phrases import capitalise_first, join_words
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.survey import FaultOutcome
@@ -31,17 +31,22 @@ def build_fault_rows(outcomes: Sequence[FaultOutcome], design: DesignSpec) -> It
 
     The cells are the fault, the outage, the split brain, the lost writes and the recovery.
     """
-    groups = alike(outcome for outcome in outcomes if not outcome.harmless)
+    groups = group_equal_outcomes(outcome for outcome in outcomes if not outcome.harmless)
     # A hung application instance is a simplification of the model, so it gets no rank or colour.
-    for group in sorted(groups, key=lambda group: group[0].balanced.badness, reverse=True):
+    for group in sorted(
+        groups, key=lambda group: group[0].with_ideal_balancer.severity, reverse=True
+    ):
         row = fault_row(group[0])
-        outage = row.unserved + f" ({row.who})" * bool(row.partly)
+        outage = row.downtime_cell + f" ({row.affected_users})" * bool(row.share_suffix)
         yield [
             Cell(_describe_group(group, design)),
-            Cell(outage, "" if fault_row(group[0].balanced).worst.is_brief else "down"),
-            Cell(row.two_masters.text + row.rivals, "" if row.two_masters.is_brief else "split"),
+            Cell(outage, "" if fault_row(group[0].with_ideal_balancer).worst.is_brief else "down"),
+            Cell(
+                row.two_masters.text + row.stores_suffix,
+                "" if row.two_masters.is_brief else "split",
+            ),
             Cell(short_number(row.writes_lost) if row.writes_lost else ""),
-            Cell(row.afterwards),
+            Cell(row.recovery_cell),
         ]
 
 
@@ -58,4 +63,4 @@ def _describe_group(group: Sequence[FaultOutcome], design: DesignSpec) -> str:
         sentences.append(template.format(f"host {named}" if names[0] in design.hosts else named))
     text = "; ".join(sentences)
     # The name of a process or site keeps its case.
-    return capital(text) if text.startswith(("host ", "the ", "all ")) else text
+    return capitalise_first(text) if text.startswith(("host ", "the ", "all ")) else text

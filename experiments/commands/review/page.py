@@ -15,7 +15,7 @@ from sengu.experiments.commands.review import appendix, assumptions, verdict
 from sengu.experiments.commands.review.differences import describe_differences
 from sengu.experiments.commands.review.fault_table import build_fault_rows
 from sengu.experiments.figures.drawings.drawing import draw
-from sengu.experiments.figures.drawings.html import environment
+from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.fmea.table import finding_command
 from sengu.experiments.results.formatting import format_seconds
@@ -67,7 +67,9 @@ def _make_environment() -> Environment:
     def finalize(value: object) -> object:
         return join_units(value) if type(value) is str else value
 
-    return environment("sengu.experiments.commands.review").overlay(finalize=finalize, cache_size=9)
+    return make_environment("sengu.experiments.commands.review").overlay(
+        finalize=finalize, cache_size=9
+    )
 
 
 def _format_today() -> str:

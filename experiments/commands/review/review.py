@@ -22,7 +22,7 @@ from sengu.experiments.fmea.annual.table import recommend_by_year
 from sengu.experiments.fmea.contrast import QUOTED
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import SHOWN, Finding, rank_findings
-from sengu.experiments.fmea.remedies import survey_placements, with_remedies
+from sengu.experiments.fmea.remedies import add_remedies, survey_placements
 from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.experiments.study.analysis.paired_comparison import NEEDED
@@ -137,7 +137,7 @@ def run_review(
         recommendations = _recommend(stored, annual)
         subject = _choose_subject(annual, recommendations)
         design, reviewed = plan.designs[subject], designs[subject]
-        findings = with_remedies(reviewed.findings[:SHOWN], design, reviewed.outcomes, map_over)
+        findings = add_remedies(reviewed.findings[:SHOWN], design, reviewed.outcomes, map_over)
         changed = _estimate_fixes(plan, design, findings, map_over)
     return Review(
         plan=plan,
@@ -209,7 +209,7 @@ def _recommend(
 
     With ``--decide``, it is based on the whole years of the sequential test instead.
     """
-    decided = stored.stopping.decided if stored.stopping else None
+    decided = stored.stopping.decision_metric if stored.stopping else None
     summaries, recommendations = stored.summaries(), {}
     for profile in dict.fromkeys(profile for _, profile in annual):
         years = {
@@ -219,7 +219,7 @@ def _recommend(
         }
         finished = [summary for summary in summaries if summary.profile == profile and summary.runs]
         if decided and len(finished) > 1:
-            runs = stored.only("runs", NEEDED).runs
+            runs = stored.load_columns("runs", NEEDED).runs
             recommendations[profile] = recommend_by_years(runs, finished, decided, QUOTED)
         elif len(years) > 1:
             recommendations[profile] = recommend_by_year(years)

@@ -18,8 +18,8 @@ from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK
 from sengu.experiments.results.wording import format_probability
-from sengu.experiments.spec.phrases import capital, join_words, pluralise
-from sengu.experiments.study.analysis.promise import percent
+from sengu.experiments.spec.phrases import capitalise_first, join_words, pluralise
+from sengu.experiments.study.analysis.promise import format_exact_percent
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
@@ -58,7 +58,7 @@ def build_verdict(review: Review) -> Verdict:
         title, lines = _build_comparison_verdict(review)
     for slo in review.results.promised:
         under = f"Under {slo.profile}, " * (len(review.profiles) > 1)
-        met = _SLO_VERDICTS[slo.answer].format(share=percent(slo.share), rate=slo.rate)
+        met = _SLO_VERDICTS[slo.answer].format(share=format_exact_percent(slo.share), rate=slo.rate)
         lines.append(("SLO", f"{under}{QUOTED.format(slo.design)} {met}"))
     return Verdict(title, lines + [("Decision", text) for text in review.results.decisions])
 
@@ -76,7 +76,9 @@ def _build_comparison_verdict(review: Review) -> Verdict:
     else:
         title = "The simulation does not show that one design is better."
     lines = [
-        (f"Under {profile}", advice.text) if has_profiles else ("Why", capital(advice.reason))
+        (f"Under {profile}", advice.text)
+        if has_profiles
+        else ("Why", capitalise_first(advice.reason))
         for profile, advice in recommendations.items()
     ]
     specs = {name: design.spec for name, design in review.designs.items()}

@@ -43,9 +43,9 @@ from sengu.experiments.study.analysis.periods import (
     CHANCE_COLUMNS,
     NOT_STORED,
     PERIODS,
-    by_period,
-    chances,
     downtime_column,
+    exceedance_probabilities,
+    split_by_period,
 )
 from sengu.experiments.study.analysis.promise import AT_MOST, Promise, check_slo
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
@@ -170,7 +170,7 @@ class Results(Answer):
         if column == DOWNTIME.column and downtime_column(periods) != column:
             warnings.warn(NOT_STORED, stacklevel=user_stacklevel())
             column = downtime_column(periods)
-        return chances(periods, column, more_than, per)
+        return exceedance_probabilities(periods, column, more_than, per)
 
     def promise(self, share: float, *, at_most: float = AT_MOST) -> Promises:
         """Check a monthly availability SLO, such as 0.9995.
@@ -201,7 +201,7 @@ class Results(Answer):
     def _group_by_period(self, period: str) -> pd.DataFrame:
         read_choice("period", period, list(PERIODS))
         tables = self.tables
-        periods = by_period(tables.runs, tables.incidents, period)
+        periods = split_by_period(tables.runs, tables.incidents, period)
         if periods.empty:
             raise ArgumentError("period", f"no run is as long as a {period}")
         return periods

@@ -106,14 +106,16 @@ def _draw_nines(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.nines import plot_nines
 
     summaries, title = study.finished_summaries, _describe_leaders(study, HARM)
-    return plot_nines(summaries, place.axes(), title=title, seed=study.seed, grow=place.grows)
+    return plot_nines(
+        summaries, place.axes(), title=title, seed=study.seed, grow=place.is_resizable
+    )
 
 
 def _draw_ccdf(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.ccdf import plot_downtime_distribution
 
     return plot_downtime_distribution(
-        study.runs("unserved_s"), place.axes(), seed=study.seed, grow=place.grows
+        study.runs("unserved_s"), place.axes(), seed=study.seed, grow=place.is_resizable
     )
 
 
@@ -124,7 +126,7 @@ def _draw_waterfall(study: StoredStudy, place: PlotTarget) -> Axes:
     if study.choice.by is not None:
         read_choice("by", study.choice.by, ("stage", "cause"))
     by, parts = read_downtime_parts(study)
-    return plot_waterfall(parts, place.axes(), by=by, sample=study.sample, grow=place.grows)
+    return plot_waterfall(parts, place.axes(), by=by, sample=study.sample, grow=place.is_resizable)
 
 
 def _draw_curve(study: StoredStudy, place: PlotTarget) -> Axes:
@@ -193,7 +195,7 @@ def _draw_pareto(study: StoredStudy, place: PlotTarget) -> Axes:
 def _draw_paired(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.paired import plot_paired
     from sengu.experiments.study.analysis.comparison_table import confidence_levels
-    from sengu.experiments.study.analysis.paired_comparison import ranking_by
+    from sengu.experiments.study.analysis.paired_comparison import rank_by_metric
     from sengu.experiments.study.analysis.verdict import verdicts
 
     metric = next(harm for harm in HARM if harm.column == _resolve_metric(study, "paired"))
@@ -203,7 +205,7 @@ def _draw_paired(study: StoredStudy, place: PlotTarget) -> Axes:
     if len(names) != 2:
         raise NotDrawable(f"paired needs two designs, got {', '.join(names)}; use --design")
     confidence = confidence_levels(study.stopping).get(metric, 0.95)
-    ranking = ranking_by(runs, study.selected_summaries, metric, confidence)
+    ranking = rank_by_metric(runs, study.selected_summaries, metric, confidence)
     if ranking is None:
         raise NotDrawable(f"{' and '.join(names)} have no completed year in common")
     (verdict,) = verdicts(ranking)
@@ -225,11 +227,11 @@ def _draw_convergence(study: StoredStudy, place: PlotTarget) -> Axes:
         steps,
         place.axes(),
         needed=_estimate_years_needed(study, metric),
-        stopped_at=stopping.looks[-1].years if stopping and stopping.reached else None,
+        stopped_at=stopping.looks[-1].years if stopping and stopping.is_goal_reached else None,
         error_share=goal.error_share if isinstance(goal, Precision) else None,
         period=_get_period(study),
         seed=study.seed,
-        grow=place.grows,
+        grow=place.is_resizable,
     )
 
 
@@ -254,7 +256,7 @@ def _draw_names(study: StoredStudy, place: PlotTarget) -> Axes:
     if study.choice.incident is not None:
         return plot_names_timeline(study, place)
     return plot_name_states(
-        study.finished_summaries, place.axes(), seed=study.seed, grow=place.grows
+        study.finished_summaries, place.axes(), seed=study.seed, grow=place.is_resizable
     )
 
 
@@ -275,7 +277,7 @@ def _draw_tornado(study: StoredStudy, place: PlotTarget) -> Axes:
         table = effects_to_frame(load_effects(study.directory))
     except ResultsError as error:
         raise NotDrawable(str(error)) from None
-    return plot_tornado(table, place.axes(), sample=study.sample, grow=place.grows)
+    return plot_tornado(table, place.axes(), sample=study.sample, grow=place.is_resizable)
 
 
 KINDS: Final[Mapping[str, Kind]] = {

@@ -9,7 +9,11 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.api.display import format_paragraph
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
 from sengu.experiments.results.number_table import ROUGH_NOTE, number_cell, stacked_cell
-from sengu.experiments.results.summary_table import by_store, incident_mode_note, small_sample_note
+from sengu.experiments.results.summary_table import (
+    incident_mode_note,
+    metric_by_store,
+    small_sample_note,
+)
 from sengu.experiments.results.wording import CAUSES, format_probability, required_sample_size
 from sengu.experiments.spec.phrases import join_words
 
@@ -92,7 +96,7 @@ def _build_profile_table(
     for metric, label in ROWS.items():
         name, cell = metric.number, partial(format_cell, number=metric.format)
         # Name the stores, or readers will assume that the row is about the most important one.
-        per_store = [*by_store(summaries, name)]
+        per_store = [*metric_by_store(summaries, name)]
         suffix = "" if per_store else together
         table.add_row(label + suffix, *(cell(summary.estimate(name)) for summary in summaries))
         for store, values in per_store:

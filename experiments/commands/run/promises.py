@@ -12,7 +12,7 @@ from sengu.experiments.fmea.findings import build_finding
 from sengu.experiments.fmea.survey import survey_faults
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import format_elapsed
-from sengu.experiments.study.analysis.promise import Promise, allowed_s, percent
+from sengu.experiments.study.analysis.promise import Promise, error_budget_s, format_exact_percent
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -62,7 +62,7 @@ def add_site_losses(
     sentences: list[str], slo: SloRequest, study: Study, execution: Execution
 ) -> None:
     """Append a warning for each site loss that causes a lasting outage, however rare it is."""
-    allowed = format_elapsed(allowed_s("month", slo.share))
+    allowed = format_elapsed(error_budget_s("month", slo.share))
     designs = {point.design_name: point.design for point in study.points}
     for name, design in designs.items():
         lost = [f"down {site}" for site in design.sites]
@@ -118,9 +118,11 @@ class Promises(Renderable, list[Promise]):
         from rich import box
         from rich.table import Table
 
-        share, at_most = self[0].share, percent(self[0].at_most)
-        allowed = format_elapsed(allowed_s("month", share))
-        title = f"Monthly SLO of {percent(share)}; allowed: a miss in {at_most} of months"
+        share, at_most = self[0].share, format_exact_percent(self[0].at_most)
+        allowed = format_elapsed(error_budget_s("month", share))
+        title = (
+            f"Monthly SLO of {format_exact_percent(share)}; allowed: a miss in {at_most} of months"
+        )
         table = Table(box=box.SIMPLE_HEAD, title=title)
         profiles = {verdict.profile for verdict in self}
         for head in ("", "met", "missed in", "frequency", "main cause"):
@@ -139,4 +141,4 @@ class Promises(Renderable, list[Promise]):
 
     def __repr__(self) -> str:
         answers = ", ".join(f"{verdict.design}: {verdict.answer}" for verdict in self)
-        return f"<SLO of {percent(self[0].share)}: {answers}>"
+        return f"<SLO of {format_exact_percent(self[0].share)}: {answers}>"

@@ -164,7 +164,7 @@ def incident_mode(
     ]
     studies = []
     with show_progress(0) as progress, worker_map(processes, dask) as map_over:
-        progress.expected(sum(order.simulated for order in orders))
+        progress.set_total(sum(order.simulated for order in orders))
         for order in orders:
             try:
                 studies.append(run_incident_study(order, map_over, progress.finished))

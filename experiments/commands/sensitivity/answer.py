@@ -180,7 +180,7 @@ def _list_points(
         (
             f"{method}-{number}",
             [
-                f"{span.path}={span.at(fraction)}"
+                f"{span.path}={span.value_at(fraction)}"
                 for span, fraction in zip(ranges, row, strict=True)
             ],
         )

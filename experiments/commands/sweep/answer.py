@@ -88,7 +88,9 @@ class Sweep(Results):
     def conclusion(self) -> str:
         """One sentence on the significant effects of a varied value; empty if there are none."""
         columns = [metric.column for metric in CONCLUDED if metric.column]
-        return conclude(self._stored.only("runs", [*PAIRED_BY, *columns]).runs, self._points)
+        return conclude(
+            self._stored.load_columns("runs", [*PAIRED_BY, *columns]).runs, self._points
+        )
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the table, the conclusion, and notes that explain it."""

@@ -63,18 +63,18 @@ def select_choices(
 ) -> dict[str, Measured]:
     """Return the current, best and fastest candidates, and one with few needless failovers."""
 
-    def order(candidate: Measured) -> tuple[float, ...]:
+    def sort_key(candidate: Measured) -> tuple[float, ...]:
         changes = sum(a != b for a, b in zip(candidate.values, evaluator.today, strict=True))
         return round(candidate.wait_s), changes, candidate.mean_of("trouble_s")
 
-    fastest = min(tried, key=order)
+    fastest = min(tried, key=sort_key)
     calm = [
         candidate
         for candidate in tried
         if candidate.mean_of("needless_failovers")
         <= _CALMER_SHARE * best.mean_of("needless_failovers")
     ]
-    calmest = min(calm, key=order, default=best)
+    calmest = min(calm, key=sort_key, default=best)
     chosen = {TODAY: evaluator.today, BEST: best.values}
     if fastest.wait_s < _FASTER_SHARE * best.wait_s:
         chosen[FASTEST] = fastest.values

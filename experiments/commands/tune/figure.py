@@ -10,7 +10,7 @@ from sengu.experiments.commands.tune.measuring import Measured
 from sengu.experiments.figures.labels import apply_layout, set_footnote, set_heading, set_log_ticks
 from sengu.experiments.figures.palette import DESIGNS, INK, MUTED, WHITE
 from sengu.experiments.figures.size import em
-from sengu.experiments.figures.style import house_style
+from sengu.experiments.figures.style import figure_style
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -33,7 +33,7 @@ def plot_choices(
     """
     named = {candidate.values for candidate in choices.values()}
     others = [candidate for candidate in tried if candidate.values not in named]
-    with house_style(em(ax)):
+    with figure_style(em(ax)):
         ax.set_xscale("log")
         ax.plot(*_get_coordinates(others), ".", color=MUTED, markersize=0.6 * em(ax),
                 linestyle="none", gid="tried")  # fmt: skip

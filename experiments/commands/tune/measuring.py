@@ -102,13 +102,13 @@ class CandidateEvaluator:
             self._designs[values] = self._build(values)
         return self._designs[values] is not None
 
-    def expect(self, measurements: int) -> None:
+    def set_remaining_count(self, measurements: int) -> None:
         """Announce roughly how many more measurements there will be."""
         self._on_finished = self._make_counter(len(self._results) + measurements)
 
     def find_sensitive(self, ends: Sequence[Values]) -> None:
         """Restrict later measurements to the faults whose impact depends on the timeouts."""
-        self.expect(len(ends) + 2)
+        self.set_remaining_count(len(ends) + 2)
         self._simulate([(self.today, False), *((values, True) for values in (self.today, *ends))])
         years = self.measure([self.today, *ends], roughly=True)
         by_name = [{fault.name: fault for fault in year.faults} for year in years]

@@ -81,7 +81,7 @@ def search_timeouts(
     evaluator: CandidateEvaluator, timeouts: Sequence[TimeOut], goal: Goal
 ) -> tuple[Measured, list[Measured]]:
     """Return the best candidate and all screening results, starting with the current values."""
-    evaluator.expect(sum(len(timeout.tried) + 1 for timeout in timeouts))
+    evaluator.set_remaining_count(sum(len(timeout.tried) + 1 for timeout in timeouts))
     ends = evaluator.measure(
         [evaluator.today, *find_extreme_settings(evaluator, timeouts)], roughly=True
     )

@@ -52,4 +52,4 @@ def _measure_outage_s(run: DrivenWorld, host: str, at_ns: int) -> float:
     replace(failure, at_ns=at_ns).schedule(world.board, world.targets)
     world.kernel.run_until(at_ns + from_seconds(FAILURE_DURATION_S))
     recorder.close()
-    return recorder.seconds("down")
+    return recorder.class_seconds("down")

@@ -21,7 +21,7 @@ _PACKAGE: Final = "sengu.experiments.figures.drawings"
 
 
 @cache
-def environment(*packages: str) -> Environment:
+def make_environment(*packages: str) -> Environment:
     """Return a Jinja environment that loads ``templates/`` from this and the given packages."""
     jinja = Environment(
         loader=ChoiceLoader([PackageLoader(package) for package in (*packages, _PACKAGE)]),
@@ -42,7 +42,7 @@ def svg(drawing: shapes.Drawing, scene: Scene | None = None) -> Markup:
     ``data-program`` attributes.
     """
     shown = scene or shapes.build_initial_scene(drawing)
-    template = environment().get_template("topology.svg")
+    template = make_environment().get_template("topology.svg")
     return Markup(
         template.render(
             drawing=drawing,
@@ -59,7 +59,7 @@ def svg(drawing: shapes.Drawing, scene: Scene | None = None) -> Markup:
 
 def drawing_html(heading: str, design: DesignSpec) -> str:
     """Render a design's drawing with a heading and legend, for a notebook."""
-    template = environment().get_template("drawing.html")
+    template = make_environment().get_template("drawing.html")
     return template.render(heading=heading, drawing=shapes.draw(design))
 
 

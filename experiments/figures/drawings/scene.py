@@ -98,10 +98,10 @@ class SceneRecorder:
         world = self._world
         stores = world.stores
         return _infrastructure_scene(world)._replace(
-            service=world.service.second,
+            service=world.service.availability_class,
             processes=dict(_process_states(world, self._lanes)),
             masters={
-                name: tuple(server.address for server in store.accepting)
+                name: tuple(server.address for server in store.writable_masters)
                 for name, store in stores.items()
             },
             replication=frozenset(
@@ -196,8 +196,8 @@ def _process_states(world: World, lanes: Sequence[Lane]) -> Iterator[tuple[str, 
 
 
 def _server_state(store: Store, server: Server) -> ProcessState:
-    if server in store.accepting:
-        return ProcessState(MASTER, "doubled" if len(store.accepting) > 1 else "leading")
+    if server in store.writable_masters:
+        return ProcessState(MASTER, "doubled" if len(store.writable_masters) > 1 else "leading")
     word = server.display_state
     look = STATES[store.lane].get(word, "nominal")
     if look == "leading" and not server.accepts_writes:
@@ -211,9 +211,9 @@ def _server_state(store: Store, server: Server) -> ProcessState:
 def _request_hops(world: World) -> Iterator[Pair]:
     for instance in world.instances:
         routes = [
-            (connection.relay and connection.relay.process, pool.writes_to.address)
+            (connection.relay and connection.relay.process, pool.write_target.address)
             for pool in instance.pools
-            if pool.writes_to is not None and (connection := pool.connection) is not None
+            if pool.write_target is not None and (connection := pool.connection) is not None
         ]
         routes += [
             (target.proxy, target.backend.process.path)
@@ -229,7 +229,7 @@ def _request_hops(world: World) -> Iterator[Pair]:
 def _replication_pairs(world: World, store: Store) -> Iterator[Pair]:
     for source in store.servers.values():
         if source.process.running and source.is_master:
-            for target in store.in_sync(source):
+            for target in store.in_sync_replicas(source):
                 hosts = source.process.host.name, target.process.host.name
                 # A server notices a dead link only after a timeout; no data flows meanwhile.
                 if target.process.running and world.network.route(*hosts).open:

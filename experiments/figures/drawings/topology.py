@@ -128,7 +128,7 @@ def describe_omitted_parts(design: DesignSpec) -> Iterator[str]:
             if check is not None:
                 every = format_duration(check.interval)
                 yield f"a check of {service.of} every {every}, which publishes the name {name}"
-    yield from design.stated
+    yield from design.fixed_failover_notes
     for name, hosts in design.hosts_file.entries.items() if design.hosts_file else ():
         yield f"a hand-written hosts file that lists {name} as {', '.join(hosts)}"
     if design.names is not None:

@@ -53,7 +53,7 @@ _ROUGH_SHARE: Final = 0.25
 """Chosen: a mean with a larger relative standard error is marked as rough."""
 
 
-def multipliers(count: int, *name: str) -> Floats:
+def random_signs(count: int, *name: str) -> Floats:
     """Return random signs for ``count`` error terms, shape (`REPLICATES`, count), keyed by name."""
     digest = shake_128(repr((count, name)).encode()).digest(REPLICATES * count // 8)
     bits = np.unpackbits(np.frombuffer(digest, np.uint8)).reshape(REPLICATES, count)
@@ -146,10 +146,10 @@ class YearlyTotal:
     def assumed_share(self, design: DesignSpec) -> float:
         """Return the share of the downtime that comes from the assumed parts of a draft."""
         targets = assumed_targets(design)
-        assumed = self.only(fault for fault in self.faults if fault.source.target in targets)
+        assumed = self.restrict_to(fault for fault in self.faults if fault.source.target in targets)
         return assumed.mean_of("down_s") / (self.mean_of("down_s") or 1.0)
 
-    def only(self, faults: Iterable[YearlyFault]) -> YearlyTotal:
+    def restrict_to(self, faults: Iterable[YearlyFault]) -> YearlyTotal:
         """Return the total of some of the faults."""
         return YearlyTotal(tuple(faults), sample_size=self.sample_size, fallback=self.fallback)
 
@@ -192,7 +192,9 @@ class YearlyTotal:
         }
         if not rates:
             return None
-        parts = {cause: self.only(faults).interval_of(harm) for cause, faults in by_cause.items()}
+        parts = {
+            cause: self.restrict_to(faults).interval_of(harm) for cause, faults in by_cause.items()
+        }
         return add_rate_uncertainty(self.interval_of(harm), parts, RateUncertainty(rates))
 
     def reduction(self, harm: str, baseline: YearlyTotal) -> Interval:

@@ -9,7 +9,7 @@ from sengu.experiments.fmea.annual.estimate import YearlyTotal, rank_by_harm
 from sengu.experiments.fmea.annual.incidents import NotIntegrable
 from sengu.experiments.fmea.annual.integration import Effort, Integration
 from sengu.experiments.fmea.annual.sources import IncidentSource, list_sources
-from sengu.experiments.fmea.annual.whole_years import simulate_lives
+from sengu.experiments.fmea.annual.whole_years import simulate_service_lives
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.profile import ProfileSpec
@@ -79,14 +79,14 @@ class AnnualEstimator:
             integration = None  # The collection below must be able to free its worlds.
             collect_after_run()
         budget = (ROUGH if rough else FULL).max_events
-        return simulate_lives(design, profile, sources, seed, budget, reason, on_progress)
+        return simulate_service_lives(design, profile, sources, seed, budget, reason, on_progress)
 
 
 def _summarise(integration: Integration) -> YearlyTotal:
     return YearlyTotal(
         rank_by_harm(integration.faults()),
         sample_size=integration.incidents,
-        placements=integration.placements(),
+        placements=integration.placement_shares(),
         first_year_down_s=sum(fault.mean_of("down_s") for fault in integration.faults(years=1)),
     )
 
@@ -100,5 +100,7 @@ def _require_memoryless(
     for source in sources:
         if source.has_memory and source.per_year > _RARE_PER_YEAR:
             raise NotIntegrable(f"the time between {source.cause} faults is not exponential")
-    if design.swapped or any(resolve_targets(work, design) for work in profile.planned.values()):
+    if design.swapped_stores or any(
+        resolve_targets(work, design) for work in profile.planned.values()
+    ):
         raise NotIntegrable("planned work follows a calendar")

@@ -43,13 +43,13 @@ NEGLIGIBLE: Final = {"down_s": 6.0, "split_brain_s": 1.0, "writes_lost": 1.0}
 
 def read_harm(recorder: Recorder) -> Floats:
     """Return the harm that a closed recorder has measured."""
-    lost = [store.lost for store in recorder.world.stores.values()]
+    lost = [store.lost_writes for store in recorder.world.stores.values()]
     return np.array(
         [
             recorder.unserved_s,
-            recorder.seconds("split-brain"),
+            recorder.class_seconds("split-brain"),
             sum(lost),
-            recorder.failovers.needless,
+            recorder.failovers.needless_count,
             recorder.split_unserved_s,
             recorder.split_written_s,
             sum(_split_brain_s(incident) > LONG_SPLIT_BRAIN_S for incident in recorder.incidents),
@@ -66,7 +66,7 @@ def split_by_incident(recorder: Recorder) -> Iterator[Floats]:
     totals = recorder.totals()
     failovers = totals["failovers_true"] + totals["failovers_false"]
     needless_share = totals["failovers_needless"] / max(failovers, 1)
-    written_share = recorder.split_written_s / (recorder.seconds("split-brain") or 1.0)
+    written_share = recorder.split_written_s / (recorder.class_seconds("split-brain") or 1.0)
     for incident in recorder.incidents:
         split_s = _split_brain_s(incident)
         lost = [max(0.0, writes) for writes in incident.writes_lost_of.values()]

@@ -158,5 +158,5 @@ def _run_to_rest(run: DrivenWorld) -> None:
             if late_events > _SETTLING_EVENTS:
                 raise NotIntegrable("the design does not come to rest after some faults")
         kernel.step()
-    if run.world.service.second in ("down", "split-brain"):
+    if run.world.service.availability_class in ("down", "split-brain"):
         raise NotIntegrable("the design does not recover from some faults")

@@ -15,7 +15,7 @@ from typing import Final, NamedTuple
 import numpy as np
 
 from sengu.experiments.fmea.annual.cells import Cell
-from sengu.experiments.fmea.annual.estimate import REPLICATES, YearlyFault, multipliers
+from sengu.experiments.fmea.annual.estimate import REPLICATES, YearlyFault, random_signs
 from sengu.experiments.fmea.annual.harm import NEGLIGIBLE, Floats
 from sengu.experiments.fmea.annual.incidents import History, IncidentRunner, NotIntegrable, Outcome
 from sengu.experiments.fmea.annual.overlaps import Overlaps
@@ -117,7 +117,7 @@ class Integration:
         self._runner = IncidentRunner(design, profile, sources, seed)
         symmetry, firsts = HostSymmetry(design), dict[tuple[str, str], int]()
         self._representatives = [
-            firsts.setdefault((source.cause, symmetry.first(source.target)), number)
+            firsts.setdefault((source.cause, symmetry.representative(source.target)), number)
             for number, source in enumerate(sources)
         ]
         rates = [source.per_year * source.p_effective for source in sources]
@@ -305,7 +305,7 @@ class Integration:
 
     # Results --------------------------------------------------------------------------------------
 
-    def placements(self) -> dict[tuple[str, ...], float]:
+    def placement_shares(self) -> dict[tuple[str, ...], float]:
         """Return the share of the service life for each set of masters; the initial one first."""
         shares = defaultdict[tuple[str, ...], float](float)
         for state, share in zip(self._cells, self._solve().occupancy.tolist(), strict=True):
@@ -323,7 +323,7 @@ class Integration:
         shifts_s = solution.gradient @ solution.rewards[:, :, 0].sum(axis=1)
         for cell in self._sampled:
             state, rate = solution.number_of(cell.state), self._rates[cell.number]
-            signs = rate * multipliers(len(cell.points) - 1, *cell.key)
+            signs = rate * random_signs(len(cell.points) - 1, *cell.key)
             targets = [solution.number_of(point.outcome.state) for point in cell.points]
             errors[:, cell.number] += shares[state] * signs @ cell.error_terms(cell.harms)
             share_errors += signs @ cell.error_terms(gradient[state, targets])
@@ -334,12 +334,12 @@ class Integration:
         errors = errors[:, self._representatives] * self._shares[:, None]
         unseen_s2 = unseen_s2[self._representatives] * self._shares
         if (overlaps := self._overlaps) is not None:
-            signs = multipliers(len(overlaps.first_sources), "overlaps")
+            signs = random_signs(len(overlaps.first_sources), "overlaps")
             terms = overlaps.error_terms
             for place, number in enumerate(overlaps.first_sources):
                 means[number] += overlaps.contributions[place]
                 errors[:, number] += np.outer(signs[:, place], terms[place])
-        errors += _HIDDEN_STATE_ERROR * multipliers(1, "hidden state")[:, :, None] * means
+        errors += _HIDDEN_STATE_ERROR * random_signs(1, "hidden state")[:, :, None] * means
         for number, source in enumerate(self._sources):
             mean = np.maximum(means[number], 0.0)
             yield YearlyFault(

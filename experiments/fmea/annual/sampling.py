@@ -57,7 +57,7 @@ class PointSequence:
         This is the van der Corput sequence with nested scrambling (A. B. Owen, "Randomly permuted
         (t,m,s)-nets and (t,s)-sequences", 1995).
         """
-        return _scrambled(self._digits, index)
+        return _scrambled_point(self._digits, index)
 
     def coordinate(self, index: int, dimension: int) -> float:
         """Return another coordinate, from a shifted Kronecker sequence."""
@@ -68,12 +68,12 @@ class PointSequence:
         return int(self._shifts.uniform_at(len(_IRRATIONALS) + 1 + index) * 2**52)
 
 
-def _scrambled(stream: Stream, index: int) -> float:
+def _scrambled_point(stream: Stream, index: int) -> float:
     """Return a uniform point in the stratum next to that of an earlier point."""
     if not index:
         return stream.uniform_at(0)
     strata = 1 << index.bit_length()
-    sibling = int(_scrambled(stream, index - strata // 2) * strata)
+    sibling = int(_scrambled_point(stream, index - strata // 2) * strata)
     return ((sibling ^ 1) + stream.uniform_at(index)) / strata
 
 
@@ -88,7 +88,7 @@ def select_injection(
     hosts = _affected_hosts(source, hosts_position)
     if source.duration is None:
         return Injection(number, None, hosts, nonce), 1.0
-    cumulative = _proposal(source)
+    cumulative = _proposal_cdf(source)
     step = min(int(np.searchsorted(cumulative, position, side="right")), len(cumulative) - 1)
     ratio = (_QUANTILES[step] - _QUANTILES[step - 1]) / (cumulative[step] - cumulative[step - 1])
     quantile = float(_QUANTILES[step - 1] + (position - cumulative[step - 1]) * ratio)
@@ -102,7 +102,7 @@ def select_probe(number: int, source: IncidentSource, nonce: int) -> tuple[Injec
         return Injection(number, None, hosts, nonce), 1.0
     shorter = np.searchsorted(_durations(source), _PROBE_S)
     quantile = float(np.clip(_QUANTILES[shorter], 0.9, _PROBE_QUANTILE))
-    position = float(np.interp(quantile, _QUANTILES, _proposal(source)))
+    position = float(np.interp(quantile, _QUANTILES, _proposal_cdf(source)))
     return Injection(number, quantile, hosts, nonce), position
 
 
@@ -115,7 +115,7 @@ def _durations(source: IncidentSource) -> Floats:
 
 
 @lru_cache(maxsize=1024)
-def _proposal(source: IncidentSource) -> Floats:
+def _proposal_cdf(source: IncidentSource) -> Floats:
     """Return the cumulative probability of the proposal at each quantile of the grid."""
     natural = np.diff(_QUANTILES)
     biased = natural * _durations(source)

@@ -80,7 +80,7 @@ def list_sources(design: DesignSpec, profile: ProfileSpec) -> list[IncidentSourc
     sources = []
     for number, source in enumerate(world.sources):
         spec, target = profile.faults[source.cause], ", ".join(source.targets)
-        drawn = source.drawn_length
+        drawn = source.random_duration_source
         is_partial = spec.options.share is not None and target in design.sites
         sources.append(
             IncidentSource(

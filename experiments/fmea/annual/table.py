@@ -134,7 +134,7 @@ def yearly_row(year: YearlyTotal, fault: YearlyFault) -> dict[str, object]:
         "target": fault.source.target,
         "times_per_year": round(fault.source.per_year, 4),
     }
-    alone = year.only([fault])
+    alone = year.restrict_to([fault])
     for key, harm in _ROW_KEYS.items():
         sampled = alone.interval_of(harm)
         ranged = alone.rate_range_of(harm) or sampled
@@ -154,9 +154,9 @@ def yearly_table(year: YearlyTotal, title: str) -> Table:
     for name, fault in shown.items():
         rate, down_s = fault.source.per_year, fault.mean_of("down_s")
         each = format_seconds(down_s / rate) if down_s else "-"
-        table.add_row(name, format_rate(rate), each, *_cells(year.only([fault])))
+        table.add_row(name, format_rate(rate), each, *_cells(year.restrict_to([fault])))
     if others:
-        table.add_row(f"{len(others)} others", "", "", *_cells(year.only(others)))
+        table.add_row(f"{len(others)} others", "", "", *_cells(year.restrict_to(others)))
     table.add_section()
     table.add_row("all", "", "", *_cells(year))
     return table

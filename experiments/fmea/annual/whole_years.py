@@ -12,7 +12,7 @@ import numpy as np
 from sengu.experiments.fmea.annual.estimate import (
     YearlyFault,
     YearlyTotal,
-    multipliers,
+    random_signs,
     rank_by_harm,
 )
 from sengu.experiments.fmea.annual.harm import MEASURED, Floats, split_by_incident
@@ -36,7 +36,7 @@ Origin = tuple[str, str]
 """The cause and the target of an incident's first fault."""
 
 
-def simulate_lives(
+def simulate_service_lives(
     design: DesignSpec,
     profile: ProfileSpec,
     sources: list[IncidentSource],
@@ -64,7 +64,7 @@ def simulate_lives(
     # Planned work and late after-effects have no source.
     samples = [(source, harms[source.name][:years]) for source in sources]
     samples += [(IncidentSource(*key, counts[key] / years), others[key][:years]) for key in others]
-    signs, stores = multipliers(years, "years") / years, tuple(design.stores)
+    signs, stores = random_signs(years, "years") / years, tuple(design.stores)
     faults = (
         YearlyFault(source, stores, mean, signs @ (sample - mean), sample.max(axis=0) / years)
         for source, sample in samples

@@ -47,7 +47,7 @@ from sengu.experiments.results.statistics.interval import (
     Interval,
     require_confidence,
 )
-from sengu.experiments.results.statistics.means import never_seen
+from sengu.experiments.results.statistics.means import zero_sample_interval
 
 Floats = NDArray[np.float64]
 
@@ -125,7 +125,7 @@ def _gamma_quantile(centre: Floats, variance: Floats, p: float) -> Floats:
     return quantile
 
 
-def rare_mean(
+def rare_event_mean(
     values: Sequence[float] | Floats,
     parts: Sequence[float] | Floats | Parts | None = None,
     confidence: float = 0.95,
@@ -165,7 +165,7 @@ def rare_mean(
     outages = _validate_parts(sample, parts)
     n = int(sample.size)
     if outages.events == 0:
-        return never_seen(n, confidence, longest=longest, largest=largest, period=period)
+        return zero_sample_interval(n, confidence, longest=longest, largest=largest, period=period)
     unit = outages.longest  # Everything below is in units of the longest part.
     squares = _total_variance(sample / unit, outages.squares)
     thin = outages.events < THIN_EVENTS
@@ -203,7 +203,7 @@ def _unseen_outage(count: int, minimum: float) -> tuple[float, str]:
 
 
 def _validate_parts(sample: Floats, parts: Sequence[float] | Floats | Parts | None) -> Parts:
-    """Validate a sample and return its parts; raises ValueError like `rare_mean`."""
+    """Validate a sample and return its parts; raises ValueError like `rare_event_mean`."""
     if sample.ndim != 1 or sample.size == 0:
         raise ValueError(f"expected a non-empty one-dimensional array, got shape {sample.shape}")
     if isinstance(parts, Parts):

@@ -24,7 +24,7 @@ from sengu.experiments.results.statistics.differences import (
     difference_of_means,
 )
 from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.results.statistics.means import never_seen
+from sengu.experiments.results.statistics.means import zero_sample_interval
 
 Floats = NDArray[np.float64]
 
@@ -35,7 +35,7 @@ CONFIDENCE: Final = 1 - RISK / 5
 """The confidence level of each interim check."""
 
 
-def distance(
+def decision_distance(
     more: Floats,
     less: Floats,
     worth: float,
@@ -57,7 +57,7 @@ def distance(
     gap, margin = more - less, worth * float(less.mean())
     if not gap.any():
         greatest = float(more.max())
-        upper_bound = never_seen(gap.size, confidence, largest=greatest).high
+        upper_bound = zero_sample_interval(gap.size, confidence, largest=greatest).high
         return math.inf if upper_bound is None or not margin else upper_bound / margin
     interval = (
         difference_of_designs(more, less, means, confidence)

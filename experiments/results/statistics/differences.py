@@ -49,7 +49,7 @@ from sengu.experiments.results.statistics.interval import (
     Interval,
     require_confidence,
 )
-from sengu.experiments.results.statistics.means import finite_sample, never_seen
+from sengu.experiments.results.statistics.means import finite_sample, zero_sample_interval
 
 Floats = NDArray[np.float64]
 
@@ -81,7 +81,7 @@ def difference(
     sample = finite_sample(values)
     n, seen = int(sample.size), int(np.count_nonzero(sample)) if events is None else events
     if not sample.any():
-        return never_seen(n, confidence, period=period)
+        return zero_sample_interval(n, confidence, period=period)
     low, high, method = None, None, "no interval: a single observation"
     if n > 1:
         low, high = -_upper_bound(-sample, seen, confidence), _upper_bound(sample, seen, confidence)

@@ -68,7 +68,7 @@ def mean(
     sample = finite_sample(values)
     seen = int(np.count_nonzero(sample)) if events is None else events
     if not sample.any():
-        return never_seen(int(sample.size), confidence, largest=largest, period=period)
+        return zero_sample_interval(int(sample.size), confidence, largest=largest, period=period)
     low, high, method = _hall_bounds(sample, confidence)
     if low is not None and sample.min() >= 0:
         low = max(low, 0.0)
@@ -97,7 +97,7 @@ def finite_sample(values: Sequence[float] | NDArray[np.float64]) -> NDArray[np.f
     return sample
 
 
-def never_seen(
+def zero_sample_interval(
     n: int,
     confidence: float,
     *,

@@ -72,7 +72,7 @@ class RateUncertainty:
     rates: dict[str, Distribution]
     unmet: tuple[UndersampledCause, ...] = ()
 
-    def times(self, cause: str) -> Floats | float:
+    def rate_ratios(self, cause: str) -> Floats | float:
         """Return draws of the ratio of a cause's true rate to its rate in the profile."""
         distribution = self.rates.get(cause)
         return (
@@ -119,8 +119,8 @@ def add_rate_uncertainty_to_difference(
             if cause in by_cause
         )
         explained += gap
-        rescaled += gap * unknown[0].times(cause)
-        gaps += abs(gap) * unknown[0].times(cause)
+        rescaled += gap * unknown[0].rate_ratios(cause)
+        gaps += abs(gap) * unknown[0].rate_ratios(cause)
         total_gap += abs(gap)
     # The sampling error, and any part that only incident mode found, scale with the average rate.
     average = gaps / total_gap if total_gap else 1.0
@@ -130,11 +130,11 @@ def add_rate_uncertainty_to_difference(
     )
 
 
-def least_known(parts: Parts, unknown: RateUncertainty) -> str:
+def most_uncertain_cause(parts: Parts, unknown: RateUncertainty) -> str:
     """Return the cause whose rate uncertainty widens the interval most, or "" if none does."""
     widths = {
         cause: parts[cause].estimate
-        * float(np.ptp(np.quantile(unknown.times(cause), (0.025, 0.975))))
+        * float(np.ptp(np.quantile(unknown.rate_ratios(cause), (0.025, 0.975))))
         for cause in unknown.rates
         if cause in parts and parts[cause].estimate
     }
@@ -191,7 +191,7 @@ def _sample_rate_ratio(parts: Parts, unknown: RateUncertainty) -> Floats:
     for cause, part in parts.items():
         if part.estimate:
             draws = _sample_mean(part, cause)
-            rescaled += draws * unknown.times(cause)
+            rescaled += draws * unknown.rate_ratios(cause)
             total += draws
     return np.divide(rescaled, total, out=np.ones(DRAWS), where=total > 0)
 
@@ -229,5 +229,5 @@ def _sample_missed_harm(unknown: RateUncertainty) -> Floats:
         share = betaincinv(
             0.5, rare.strikes + 0.5, _stratified_uniforms(f"strikes of {rare.cause}")
         )
-        missed += rare.most_per_year * share * unknown.times(rare.cause)
+        missed += rare.most_per_year * share * unknown.rate_ratios(rare.cause)
     return missed

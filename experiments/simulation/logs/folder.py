@@ -187,7 +187,7 @@ class _LogGenerator:
             for address, server in store.servers.items():
                 host, name = server.process.host.name, address.partition("@")[0]
                 downtimes = [*self._downtimes[address], *self._downtimes[host]]
-                tenures = self._trial.servers[address].accepting
+                tenures = self._trial.servers[address].accepting_intervals
                 for every_s, text in SERVERS.get(name, ()):
                     log = _logs_by_process(self._trial)[name]
                     for at_s in periodic_times(every_s, address, self._time_span, downtimes):

@@ -91,7 +91,7 @@ def _current_notices(
 
 def _find_failing_writes(instance: Application, kinds: dict[str, str]) -> FailingWrites | None:
     for pool in instance.pools if instance.process.running else ():
-        if not pool.serves and (mode := _failure_mode(pool)) and pool.store in kinds:
+        if not pool.is_serving and (mode := _failure_mode(pool)) and pool.store in kinds:
             resolution = pool.resolution
             servers = (pool.server,) if pool.server is not None else resolution.servers
             targets = [

@@ -211,7 +211,9 @@ def _proxy_events(trial: Trial, trace: Iterable[Record]) -> Iterator[Record]:
     masters |= {  # every node of Galera accepts writes
         address
         for address, history in trial.servers.items()
-        if any(start_ns <= trial.start_ns < end_ns for start_ns, end_ns in history.accepting)
+        if any(
+            start_ns <= trial.start_ns < end_ns for start_ns, end_ns in history.accepting_intervals
+        )
     }
     up: dict[tuple[str, str], set[str]] = {}
     for record in trace:

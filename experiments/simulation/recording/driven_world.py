@@ -83,7 +83,7 @@ class DrivenWorld(NamedTuple):
         ``quantile`` selects the duration; with None it is drawn at random.
         """
         source = self.world.sources[number]
-        if quantile is not None and (drawn := source.drawn_length):
+        if quantile is not None and (drawn := source.random_duration_source):
             drawn[1].put(quantile)
         source.trigger()
         self.kernel.settle()

@@ -60,22 +60,22 @@ class FailoverCounter:
         ]
 
     @property
-    def needless(self) -> int:
+    def needless_count(self) -> int:
         """The number of failovers whose master would have recovered within `SHORT_NS`."""
         return self._needless.needless
 
     @property
-    def true(self) -> int:
+    def true_count(self) -> int:
         """The number of failovers of a master that could not serve."""
         return sum(counter.true for counter in self._counters)
 
     @property
-    def false(self) -> int:
+    def false_count(self) -> int:
         """The number of failovers of a master that could still serve."""
         return sum(counter.false for counter in self._counters)
 
     @property
-    def missed(self) -> int:
+    def missed_count(self) -> int:
         """The number of failures that did not lead to a failover in time."""
         return sum(counter.missed for counter in self._counters)
 
@@ -135,14 +135,14 @@ class _StoreFailovers:
         )
 
     def _is_unserved(self) -> bool:
-        return not self.store.accepting and not self.runbook.planned
+        return not self.store.writable_masters and not self.runbook.planned
 
     def _on_role_change(self) -> None:
         before, self._masters = self._masters, self.store.masters
         if self.runbook.planned:
             return
         for address in self._masters - before:
-            if not self.store.promoted(address):
+            if not self.store.was_promoted(address):
                 continue
             others = (self.store.servers[name] for name in before if name != address)
             served = next((other for other in others if other.accepts_writes), None)

@@ -89,7 +89,7 @@ class BackendLoad(NamedTuple):
 
 
 def _has_two_masters(store: Store) -> bool:
-    return len(store.accepting) >= 2
+    return len(store.writable_masters) >= 2
 
 
 def backend_loads(world: World) -> tuple[BackendLoad, ...]:
@@ -112,7 +112,7 @@ def _meter_backend(world: World, backend: Application) -> BackendLoad:
     return BackendLoad(
         backend,
         meter("requests", lambda instance: instance.load_per_s),
-        meter("overload", lambda instance: float(instance.overloaded)),
+        meter("overload", lambda instance: float(instance.is_overloaded)),
         StateMeter(world.kernel, f"{path}/takeover", takeover_per_s, 0.0),
     )
 
@@ -129,7 +129,9 @@ class Recorder:
         self.incidents: list[Incident] = []
         self.open: Incident | None = None
         initial_class: SecondClass = "good"
-        self.classes = StateMeter(kernel, "meter/class", lambda: service.second, initial_class)
+        self.classes = StateMeter(
+            kernel, "meter/class", lambda: service.availability_class, initial_class
+        )
         self.classes.listen(self._add_class_time)
         not_down: Stage | None = None
         self.stages = StateMeter(kernel, "meter/stage", stage.now, not_down)
@@ -141,7 +143,9 @@ class Recorder:
         self.unserved = StateMeter(
             kernel,
             "meter/split-unserved",
-            lambda: service.second == "split-brain" and bool(service.failing),
+            lambda: (
+                service.availability_class == "split-brain" and bool(service.failing_applications)
+            ),
             initial=False,
         )
         self.unserved.listen(self._add_split_unserved_time)
@@ -159,7 +163,7 @@ class Recorder:
         Watch(
             kernel,
             "meter/second",
-            lambda: service.second,
+            lambda: service.availability_class,
             self._on_class_change,
             initial=initial_class,
         )
@@ -218,10 +222,10 @@ class Recorder:
         buffers = [pool.buffer for pool in pools if pool.buffer is not None]
         counters: dict[str, float] = {
             "served_s": self.success.total(),
-            "failovers_true": self.failovers.true,
-            "failovers_false": self.failovers.false,
-            "failovers_missed": self.failovers.missed,
-            "failovers_needless": self.failovers.needless,
+            "failovers_true": self.failovers.true_count,
+            "failovers_false": self.failovers.false_count,
+            "failovers_missed": self.failovers.missed_count,
+            "failovers_needless": self.failovers.needless_count,
             "swaps": sum(swaps.done for swaps in world.swaps.values()),
             "swaps_skipped": sum(swaps.skipped for swaps in world.swaps.values()),
             "swaps_wrong": sum(swaps.wrong for swaps in world.swaps.values()),
@@ -231,10 +235,10 @@ class Recorder:
             "pages": sum(crew.pages for crew in world.crews),
             "interventions": sum(crew.fixes for crew in world.crews)
             + sum(operator.acts for operator in world.operators),
-            "hosts_rewrites": names.rewrites if names is not None else 0,
+            "hosts_rewrites": names.hosts_file_writes if names is not None else 0,
             "dnsmasq_restarts": names.dnsmasq_restarts if names is not None else 0,
             "requests_saved": sum(buffer.saved for buffer in buffers),
-            "requests_failed_late": sum(buffer.failed_late for buffer in buffers),
+            "requests_failed_late": sum(buffer.late_failures for buffer in buffers),
             "requests_waited_s": sum(buffer.waited_s for buffer in buffers),
             "faults": self.counts.begun,
             "kernel_events": world.kernel.events,
@@ -259,7 +263,7 @@ class Recorder:
             pool.spec.write_rate
             for instance in self.world.instances
             for pool in instance.pools
-            if pool.writes_to is not None
+            if pool.write_target is not None
         )
 
     # Incidents -------------------------------------------------------------------------------
@@ -282,7 +286,10 @@ class Recorder:
         the incident is over.
         """
         service = self.world.service
-        return self.world.board.active == 0 and service.second in ("good", "unprotected")
+        return self.world.board.active == 0 and service.availability_class in (
+            "good",
+            "unprotected",
+        )
 
     def _on_fault(self, fault: Fault, began: bool) -> None:
         if not began:
@@ -308,8 +315,8 @@ class Recorder:
             target,
             self._attribute_lost_writes(),
             self._lost_by_store(),
-            self.failovers.true,
-            self.failovers.false,
+            self.failovers.true_count,
+            self.failovers.false_count,
         )
 
     def _on_status_change(self, status: tuple[bool, int]) -> None:
@@ -330,8 +337,8 @@ class Recorder:
         self._close_incident_meters()
         incident, self.open = self.open, None
         incident.end_ns = self.world.kernel.now
-        incident.failovers_true = self.failovers.true - incident.true_before
-        incident.failovers_false = self.failovers.false - incident.false_before
+        incident.failovers_true = self.failovers.true_count - incident.true_before
+        incident.failovers_false = self.failovers.false_count - incident.false_before
         self.incidents.append(incident)
 
     def _attribute_lost_writes(self) -> float:
@@ -351,7 +358,7 @@ class Recorder:
         return lost
 
     def _lost_by_store(self) -> dict[str, float]:
-        return {name: store.lost for name, store in self.world.stores.items()}
+        return {name: store.lost_writes for name, store in self.world.stores.items()}
 
     def _add_class_time(self, second: SecondClass, start_ns: int, end_ns: int) -> None:
         if self.open is not None:
@@ -377,7 +384,7 @@ class Recorder:
     @property
     def writes_lost(self) -> float:
         """The number of acknowledged writes that no surviving server has."""
-        return sum(store.lost for store in self.world.stores.values())
+        return sum(store.lost_writes for store in self.world.stores.values())
 
     @property
     def split_unserved_s(self) -> float:
@@ -392,15 +399,15 @@ class Recorder:
     @property
     def unserved_s(self) -> float:
         """The headline downtime: seconds in which users were not served, in any class."""
-        return self.seconds("down") + self.split_unserved_s
+        return self.class_seconds("down") + self.split_unserved_s
 
-    def name_seconds(self, state: NameState) -> float:
+    def name_state_seconds(self, state: NameState) -> float:
         """Return the seconds for which any published name was in this state."""
         durations_ns = (
             duration_ns for states, duration_ns in self.names.totals_ns.items() if state in states
         )
         return to_seconds(sum(durations_ns))
 
-    def seconds(self, second: SecondClass) -> float:
+    def class_seconds(self, second: SecondClass) -> float:
         """Return the seconds spent in a class."""
         return to_seconds(self.classes.totals_ns.get(second, 0))

@@ -29,7 +29,7 @@ class RestState(NamedTuple):
 
 def read_rest_state(world: World) -> RestState:
     """Return the state of a world in which no event is scheduled."""
-    details = [f"service {world.service.second}"]
+    details = [f"service {world.service.availability_class}"]
     monitored: set[str] = set()
     for store, manager in world.managers.items():
         views = manager.retained_state
@@ -37,7 +37,7 @@ def read_rest_state(world: World) -> RestState:
         # Monitors with the same view are interchangeable.
         texts = sorted(json.dumps(view) for view in views.values() if view is not None)
         details.append(f"monitors {store} {texts}")
-    for name, front in world.fronts.items():
+    for name, front in world.frontends.items():
         details.append(f"front {name} {json.dumps(front.retained_state, sort_keys=True)}")
     for name, script in world.scripts.items():
         details.append(f"script {name} {script.process.running} {script.over}")

@@ -61,7 +61,7 @@ def lower_lanes(world: World) -> list[Lane]:
     ]
     if world.names is not None and (host := find_templated_host(world)):
         lanes.append(Lane(NAMES_PREFIX + host, "names", _make_names_reader(world.names, host)))
-    for front in reversed(world.fronts.values()):
+    for front in reversed(world.frontends.values()):
         lanes += front.lanes
     lanes += [
         Lane(script.process.path, "script", partial(_script_state, script))
@@ -89,7 +89,7 @@ def lower_lanes(world: World) -> list[Lane]:
 
 
 def _split_brain_state(world: World) -> str:
-    return "split-brain" if world.service.second == "split-brain" else "none"
+    return "split-brain" if world.service.availability_class == "split-brain" else "none"
 
 
 def find_templated_host(world: World) -> str:
@@ -132,12 +132,12 @@ def _make_names_reader(names: Names, host: str) -> Callable[[], str]:
 def _script_state(script: Script) -> str:
     if script.over and not script.process.alive:
         return "has ended"
-    return script.process.halt or "runs"
+    return script.process.halt_label or "runs"
 
 
 def _load_state(instance: Application) -> str:
     """Classify an instance's share of the incoming requests."""
-    if instance.overloaded:
+    if instance.is_overloaded:
         return "overloaded"
     if not instance.load_per_s:
         return "none"
@@ -155,7 +155,8 @@ def _make_application_reader(world: World, instance: Application) -> Callable[[]
             return "some fail"
         # Writes to a master that has been replaced will be lost.
         stale = any(
-            pool.writes_to is not None and world.managers[pool.store].superseded(pool.writes_to)
+            pool.write_target is not None
+            and world.managers[pool.store].is_superseded(pool.write_target)
             for pool in instance.pools
         )
         return "stale" if stale else "ok"

@@ -17,7 +17,7 @@ from sengu.experiments.simulation.timeline.selection import (
     merge_identical_lanes,
     select_rows,
 )
-from sengu.experiments.simulation.trials.still_failing import still_failing
+from sengu.experiments.simulation.trials.still_failing import describe_failures
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
 from sengu.sim.clock import NS_PER_S, to_seconds
 
@@ -53,7 +53,7 @@ def record_timeline(order: TrialConfig) -> tuple[Trial, Timeline]:
     start_ns = max(trial.start_ns, trial.fault_ns - after_ns // 20)
     end_ns = min(trial.end_ns, trial.fault_ns + round(1.06 * after_ns))
     last_marks = _build_final_marks(collector, start_ns)
-    if last_marks or trial.world.service.second == "split-brain":
+    if last_marks or trial.world.service.availability_class == "split-brain":
         end_ns = trial.end_ns
     return trial, build_timeline(collector, start_ns, end_ns, trial.start_ns, last_marks)
 
@@ -63,10 +63,10 @@ def _build_final_marks(collector: Collector, start_ns: int) -> list[MarkedEvent]
 
     Each mark is placed where the last state of its lane begins.
     """
-    reasons = still_failing(collector.world)
+    reasons = describe_failures(collector.world)
     if not reasons:
         return []
-    state = collector.world.service.second
+    state = collector.world.service.availability_class
     state_lane = SPLIT_BRAIN_LANE if state == "split-brain" else CLASS_LANE
     # The servers' own bars already show that both are masters.
     clients = {

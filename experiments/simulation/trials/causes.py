@@ -94,7 +94,7 @@ class CauseRecorder:
             )
             for name, manager in self._world.managers.items()
         }
-        self._histories = {name: meter.keep() for name, meter in self._stores.items()}
+        self._histories = {name: meter.record_intervals() for name, meter in self._stores.items()}
 
     def causes(self, trial: Trial) -> dict[HarmKind, str]:
         """Return the cause of each harm in a finished trial."""
@@ -120,7 +120,7 @@ class CauseRecorder:
         starts = [
             start_ns
             for address in addresses
-            for start_ns, _ in trial.servers[address].accepting[:1]
+            for start_ns, _ in trial.servers[address].accepting_intervals[:1]
             if start_ns > trial.fault_ns
         ]
         return to_seconds(min(starts) - trial.fault_ns) if starts else None
@@ -176,17 +176,17 @@ class CauseRecorder:
         stage, first = blocker.stage, manager.store.first_master
         if stage == "path":
             cause = self._describe_unreachable(blocker)
-            if manager.store.accepting != (first,):
+            if manager.store.writable_masters != (first,):
                 return cause, cause
             if obstacle := _describe_obstacle(manager, manager.current_stage, ""):
                 return (f"{cause}, and {obstacle}",) * 2
             return cause, _describe_delay("detect", manager)
         if stage in ("publish", "false-alarm") and (cause := self._describe_misrouting(blocker)):
             return cause, cause
-        stalled = "" if manager.store.accepting else self._describe_stalled_master(manager)
+        stalled = "" if manager.store.writable_masters else self._describe_stalled_master(manager)
         if stage in ("detect", "agree", "elect", "promote"):
             is_gone = stage == "detect" and not (first.is_master and first.process.running)
-            obstacle = stalled or _describe_hung_manager(manager) or manager.isolation
+            obstacle = stalled or _describe_hung_manager(manager) or manager.partition_note
             return obstacle, (is_gone and stalled) or _describe_delay(stage, manager)
         if stage in _DELAYS:
             cause = (stage == "false-alarm" and stalled) or _describe_delay(stage, manager)
@@ -199,7 +199,7 @@ class CauseRecorder:
         """Return why a pool cannot get to a master that accepts writes; empty if it only waits."""
         pool, route = blocker.needs, self._world.network.route
         assert isinstance(pool, Pool)
-        masters, proxy = self._world.stores[pool.store].accepting, pool.resolution.proxy
+        masters, proxy = self._world.stores[pool.store].writable_masters, pool.resolution.proxy
         if not masters:
             return ""
         if pool.spec.keeps_slots:
@@ -242,7 +242,8 @@ class CauseRecorder:
         if not masters:
             return ""
         master = min(
-            masters, key=lambda server: (manager.superseded(server), len(unreachable_from(server)))
+            masters,
+            key=lambda server: (manager.is_superseded(server), len(unreachable_from(server))),
         )
         name = f"the master on {_host(master)}"
         if hosts := unreachable_from(master):
@@ -277,7 +278,7 @@ class CauseRecorder:
 
     def _describe_partition(self, client: str, pool: Pool) -> str:
         """Name the broken link between a pool and the master; a proxy's affects all its clients."""
-        masters = [_host(server) for server in self._world.stores[pool.store].accepting]
+        masters = [_host(server) for server in self._world.stores[pool.store].writable_masters]
         if (proxy := pool.resolution.proxy) is not None:
             route = partial(self._world.network.route, proxy.host.name)
             if not any(route(host).open for host in masters):
@@ -306,10 +307,10 @@ class CauseRecorder:
 
     def _read_store(self, manager: Manager) -> _StoreState:
         store, first, split = manager.store, manager.store.first_master, None
-        if len(store.accepting) > 1:
+        if len(store.writable_masters) > 1:
             old, *_, new = sorted(
-                store.accepting,
-                key=lambda server: (not manager.superseded(server), server is not first),
+                store.writable_masters,
+                key=lambda server: (not manager.is_superseded(server), server is not first),
             )
             split = _SplitBrain(
                 _host(old),
@@ -323,7 +324,7 @@ class CauseRecorder:
             for server in store.servers.values()
             if server.process.alive and not server.process.running
         )
-        return _StoreState(tuple(map(_host, store.accepting)), tuple(hung), split)
+        return _StoreState(tuple(map(_host, store.writable_masters)), tuple(hung), split)
 
     def _split_brains(self) -> Iterator[tuple[int, str]]:
         """Yield each store's longest split brain: its duration in ns, and its initial cause."""
@@ -344,7 +345,8 @@ class CauseRecorder:
     def _is_unreplicated(self) -> bool:
         """Return whether an initial master accepts writes while no replica receives them."""
         return any(
-            store.first_master in store.accepting and not store.in_sync(store.first_master)
+            store.first_master in store.writable_masters
+            and not store.in_sync_replicas(store.first_master)
             for store in self._world.stores.values()
             if len(store.servers) > 1
         )
@@ -352,7 +354,9 @@ class CauseRecorder:
     def _loss_cause(self, trial: Trial, split: str) -> str:
         has_failed_over = self.failover_s(trial) is not None
         stores = self._world.stores.values()
-        if has_failed_over and all(store.accepting == (store.first_master,) for store in stores):
+        if has_failed_over and all(
+            store.writable_masters == (store.first_master,) for store in stores
+        ):
             return "the old master takes its role back without the writes of its successor"
         was_alone = self._alone.totals_ns.get(True, 0) > NS_PER_S
         if split and (was_alone or trial.recorder.written.totals_ns.get(True)):
@@ -364,7 +368,7 @@ class CauseRecorder:
         for manager in self._world.managers.values():
             if manager.needs_bootstrap:
                 return f"members diverge, and one side's writes are dropped: {manager.fencing_gap}"
-        if any(store.is_volatile and store.lost for store in stores):
+        if any(store.is_volatile and store.lost_writes for store in stores):
             return EMPTY_RESTART
         return "the master restarts with older data or none, and its replicas copy that"
 

@@ -32,7 +32,7 @@ class EventLog:
                 event = Event(at_s, record.entity, dict(record.fields))
                 self._by_name.setdefault(record.event, []).append(event)
 
-    def all(self, name: str, /, *, entity: str = "", **words: object) -> list[Event]:
+    def find_all(self, name: str, /, *, entity: str = "", **words: object) -> list[Event]:
         """Return the events with this name, optionally filtered by entity and field values."""
         return [
             event
@@ -43,7 +43,7 @@ class EventLog:
 
     def first(self, name: str, /, *, entity: str = "", **words: object) -> Event | None:
         """Return the first matching event, or None."""
-        return next(iter(self.all(name, entity=entity, **words)), None)
+        return next(iter(self.find_all(name, entity=entity, **words)), None)
 
 
 def as_events(records: Iterable[Record], start_ns: int) -> list[dict[str, object]]:

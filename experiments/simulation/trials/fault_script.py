@@ -93,7 +93,7 @@ class FaultCommand:
         lasts_ns = self.lasts_ns
         if lasts_ns is None and FAULT_KINDS[self.kind].duration == "a boot":
             lasts_ns = boot_time_ns(targets, self.target)
-        board.script(ScriptedFault(self.kind, self.target, self.at_ns, lasts_ns), effect)
+        board.schedule_scripted(ScriptedFault(self.kind, self.target, self.at_ns, lasts_ns), effect)
 
 
 def parse_fault(text: str, names: TargetNames) -> FaultCommand:

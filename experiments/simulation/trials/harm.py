@@ -79,23 +79,25 @@ def _merge_shards(name: str, parts: Sequence[Harm]) -> Harm:
 
 def _store_harm(trial: Trial, manager: Manager) -> Harm:
     store = manager.store
-    masters = [server for server in store.accepting if not manager.superseded(server)]
-    rivals = _divergent_writes(store) if store.accepting and len(masters) != 1 else {}
-    if not store.accepting:
+    masters = [server for server in store.writable_masters if not manager.is_superseded(server)]
+    rivals = _divergent_writes(store) if store.writable_masters and len(masters) != 1 else {}
+    if not store.writable_masters:
         # A new master has replaced the old one even if it refuses writes for now.
         running = (server for server in store.servers.values() if server.process.running)
         masters = [
-            server for server in running if server.is_master and not manager.superseded(server)
+            server for server in running if server.is_master and not manager.is_superseded(server)
         ]
     survivors = masters or store.spares
     stranded = rivals or (store.stranded_writes(survivors) if survivors else {})
     surviving = (max(rivals.values()), min(rivals.values())) if rivals else (0.0, 0.0)
-    counted = store.lost_when_master_lacks or not (store.accepting or masters)
+    counted = store.lost_when_master_lacks or not (store.writable_masters or masters)
     least, most = (
-        store.lost + (0.0 if counted else sum(stranded.values()) - count) for count in surviving
+        store.lost_writes + (0.0 if counted else sum(stranded.values()) - count)
+        for count in surviving
     )
     acked = sum(
-        trial.servers[address].acked(trial.start_ns, trial.end_ns) for address in store.servers
+        trial.servers[address].count_acked(trial.start_ns, trial.end_ns)
+        for address in store.servers
     )
     only_on = {address: count for address, count in stranded.items() if count >= _MIN_REPORTED}
     counts = {
@@ -125,9 +127,9 @@ def _divergent_writes(store: Store) -> dict[str, float]:
             server, [other for other in store.servers.values() if other is not server]
         )
         for server in store.servers.values()
-        if server.is_master or server in store.accepting
+        if server.is_master or server in store.writable_masters
     }
-    accepting = {server.address for server in store.accepting}
+    accepting = {server.address for server in store.writable_masters}
     return {
         address: count
         for address, count in exclusive.items()
@@ -136,7 +138,7 @@ def _divergent_writes(store: Store) -> dict[str, float]:
 
 
 def _describe_fate(store: Store, address: str, *, replaced: bool) -> str:
-    halt = store.servers[address].process.halt
+    halt = store.servers[address].process.halt_label
     if not replaced:
         return f"which is {halt}"
     if halt:
@@ -157,7 +159,10 @@ class AffectedApplications:
         self._all = frozenset(service.applications)
         initial: tuple[str, ...] = ()
         meter = StateMeter(
-            trial.world.kernel, "harm/struck", lambda: tuple(service.failing), initial=initial
+            trial.world.kernel,
+            "harm/struck",
+            lambda: tuple(service.failing_applications),
+            initial=initial,
         )
         meter.listen(lambda names, start_ns, end_ns: self._affected.update(names))
         self._meter = meter

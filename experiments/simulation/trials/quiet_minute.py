@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
-from sengu.experiments.simulation.trials.still_failing import still_failing
+from sengu.experiments.simulation.trials.still_failing import describe_failures
 from sengu.experiments.simulation.trials.trial import TrialConfig, run_trial
 from sengu.experiments.simulation.world.world import World
 from sengu.models.application.application import Application
@@ -25,21 +25,21 @@ class Failure(NamedTuple):
 def failure_without_faults(design: DesignSpec) -> Failure | None:
     """Return why a design is down or split without any fault; None if it is healthy."""
     world = run_trial(TrialConfig(design, (), _LASTS_NS)).world
-    if world.service.second not in ("down", "split-brain"):
+    if world.service.availability_class not in ("down", "split-brain"):
         return None
-    reasons = still_failing(world)
+    reasons = describe_failures(world)
     for name, instances in world.applications.items():
         for instance in instances:
             if reason := reasons.get(instance.process.path):
                 return _failure(world, design, name, instance, reason)
-    return Failure(f"its state is {world.service.second}", ())
+    return Failure(f"its state is {world.service.availability_class}", ())
 
 
 def _failure(
     world: World, design: DesignSpec, name: str, instance: Application, reason: str
 ) -> Failure:
     for pool in instance.pools:
-        if pool.writes_to is None:
+        if pool.write_target is None:
             server = pool.server
             option = server.refusal[1] if server is not None and server.is_master else ""
             path = _place_of(design, pool.store, option)

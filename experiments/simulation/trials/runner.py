@@ -12,8 +12,8 @@ from sengu.experiments.simulation.trials.trial import (
     Attach,
     Trial,
     TrialConfig,
+    build_idle_trial,
     inject_faults,
-    trial_at_rest,
 )
 
 
@@ -29,13 +29,13 @@ class TrialRunner:
         self._beginning = Resettable(partial(_build_settled_trial, config, *attach))
         self.names = self._beginning.reset().world.targets.names
 
-    def at_rest(self) -> Trial:
+    def reset(self) -> Trial:
         """Reset the world to its checkpoint, for callers that drive the trial themselves."""
         return self._beginning.reset()
 
     def run(self, faults: tuple[FaultCommand, ...], until_ns: int) -> Trial:
         """Run the next trial; raises ValueError for a fault whose target does not exist."""
-        trial = self.at_rest()
+        trial = self.reset()
         collect_after_trial()
         return inject_faults(
             replace(trial, config=replace(self._config, faults=faults, until_ns=until_ns))
@@ -43,6 +43,6 @@ class TrialRunner:
 
 
 def _build_settled_trial(config: TrialConfig, *attach: Attach) -> Trial:
-    trial = trial_at_rest(config, *attach)
+    trial = build_idle_trial(config, *attach)
     trial.world.kernel.settle()
     return trial

@@ -13,13 +13,13 @@ FAILING: Final[frozenset[SecondClass]] = frozenset({"down", "degraded", "split-b
 """The availability classes in which requests fail, or writes will be lost later."""
 
 
-def still_failing(world: World) -> dict[str, str]:
+def describe_failures(world: World) -> dict[str, str]:
     """Return why requests fail or writes will be lost, by the path of each affected process.
 
     Also reports a split brain that users do not notice. Dead instances are not reported while all
     requests succeed.
     """
-    if world.service.second not in FAILING:
+    if world.service.availability_class not in FAILING:
         return {}
     reasons = {
         instance.process.path: _describe_failure(world, instance) for instance in world.instances
@@ -27,7 +27,7 @@ def still_failing(world: World) -> dict[str, str]:
     masters = {
         server.address: "both accept writes"
         for store in world.stores.values()
-        for server in (store.accepting if len(store.accepting) > 1 else ())
+        for server in (store.writable_masters if len(store.writable_masters) > 1 else ())
     }
     return masters | {path: reason for path, reason in reasons.items() if reason}
 
@@ -38,7 +38,7 @@ def _describe_failure(world: World, instance: Application) -> str:
     reasons = (_describe_pool_failure(world, pool) for pool in instance.pools)
     if reason := next(filter(None, reasons), ""):
         return reason
-    if instance.overloaded:
+    if instance.is_overloaded:
         return "more requests than it can serve"
     for call in instance.calls:
         if call.success_share_for(()) < 1.0:
@@ -70,8 +70,8 @@ def _describe_pool_failure(world: World, pool: Pool) -> str:
         return (
             f"no connection to {addresses}" if addresses else f"no master of {pool.store} is found"
         )
-    if pool.writes_to is not None:
-        replaced = world.managers[pool.store].superseded(server)
+    if pool.write_target is not None:
+        replaced = world.managers[pool.store].is_superseded(server)
         return f"writes to {server.address}, which has been replaced" if replaced else ""
     if pool.reached_server is None:
         return f"no answer from {server.address}"

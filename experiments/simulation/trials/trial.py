@@ -75,7 +75,7 @@ class ServerMeter:
             return sum(pool.offered_per_s(server) for pool in pools if server.accepts_writes)
 
         acks = StateMeter(kernel, f"inject/{server.address}/acks", acked_per_s, initial=0.0)
-        self._accepts, self._acked = accepts.keep(), acks.keep()
+        self._accepts, self._acked = accepts.record_intervals(), acks.record_intervals()
         self._meters = accepts, acks
 
     def close(self) -> None:
@@ -84,27 +84,27 @@ class ServerMeter:
             meter.close()
 
     @property
-    def accepting(self) -> list[tuple[int, int]]:
+    def accepting_intervals(self) -> list[tuple[int, int]]:
         """The intervals (start, end) in which it accepted writes, in ns and in order."""
         return [(start_ns, end_ns) for accepts, start_ns, end_ns in self._accepts if accepts]
 
-    def acked(self, start_ns: int, end_ns: int) -> float:
+    def count_acked(self, start_ns: int, end_ns: int) -> float:
         """Return the writes that it acknowledged between two times, from its clients' rates."""
         return sum(
             rate * max(0, min(end, end_ns) - max(start, start_ns)) / NS_PER_S
             for rate, start, end in self._acked
         )
 
-    def acks_from(self, at_ns: int) -> int | None:
+    def next_ack_ns(self, at_ns: int) -> int | None:
         """Return the first time from ``at_ns`` on at which it acknowledged a write, or None."""
-        return _first_from(at_ns, self._acked)
+        return _next_positive_ns(at_ns, self._acked)
 
-    def accepts_from(self, at_ns: int) -> int | None:
+    def next_accept_ns(self, at_ns: int) -> int | None:
         """Return the first time from ``at_ns`` on at which it accepted writes, or None."""
-        return _first_from(at_ns, self._accepts)
+        return _next_positive_ns(at_ns, self._accepts)
 
 
-def _first_from(at_ns: int, intervals: Iterable[tuple[float, int, int]]) -> int | None:
+def _next_positive_ns(at_ns: int, intervals: Iterable[tuple[float, int, int]]) -> int | None:
     """Return the first time from ``at_ns`` on at which a meter's value was positive."""
     later = (start_ns for value, start_ns, end_ns in intervals if value > 0 and end_ns > at_ns)
     return next((max(start_ns, at_ns) for start_ns in later), None)
@@ -144,7 +144,9 @@ class Trial:
     @property
     def writes_lost(self) -> float:
         """The acknowledged writes that were lost, excluding those from before the script."""
-        acked = sum(meter.acked(self.start_ns, self.end_ns) for meter in self.servers.values())
+        acked = sum(
+            meter.count_acked(self.start_ns, self.end_ns) for meter in self.servers.values()
+        )
         return min(self.recorder.writes_lost, acked)
 
     @property
@@ -181,7 +183,7 @@ def list_targets(design: DesignSpec) -> TargetNames:
     return build_world(design, no_faults(), Kernel(), traced=False).targets.names
 
 
-def runs_on_ns(design: DesignSpec, command: FaultCommand) -> int:
+def settle_time_ns(design: DesignSpec, command: FaultCommand) -> int:
     """Return the time that a trial allows for an operation after its command has ended."""
     if command.kind != "rolling-update":
         return _RESTART_NS if command.kind == "stop-all" else 0
@@ -197,10 +199,10 @@ def parse_script(design: DesignSpec, texts: tuple[str, ...]) -> tuple[FaultComma
 
 def run_trial(config: TrialConfig, *attach: Attach) -> Trial:
     """Run one trial to its end; raises ValueError for a fault whose target does not exist."""
-    return inject_faults(trial_at_rest(config, *attach))
+    return inject_faults(build_idle_trial(config, *attach))
 
 
-def trial_at_rest(config: TrialConfig, *attach: Attach) -> Trial:
+def build_idle_trial(config: TrialConfig, *attach: Attach) -> Trial:
     """Build a trial with its meters, without scheduling any fault."""
     profile = no_faults().model_copy(update={"people": config.people})
     numbers = config.seed, config.replication
@@ -213,7 +215,7 @@ def trial_at_rest(config: TrialConfig, *attach: Attach) -> Trial:
         for name, store in world.stores.items()
         for address, server in store.servers.items()
     }
-    trial = Trial(config, world, recorder, servers, rest_ns, recorder.classes.keep())
+    trial = Trial(config, world, recorder, servers, rest_ns, recorder.classes.record_intervals())
     _trace_calls(world)
     for hook in attach:
         hook(trial)
@@ -224,7 +226,7 @@ def _trace_calls(world: World) -> None:
     """Add trace events for calls between applications that fail, fully or partly."""
 
     def listen(instance: Application, call: Call) -> None:
-        def failing() -> float:
+        def failure_share() -> float:
             return round(1.0 - call.success_share_for(()), 3) if instance.process.running else 0.0
 
         def record(share: float) -> None:
@@ -233,7 +235,7 @@ def _trace_calls(world: World) -> None:
             world.trace.add(world.kernel.now, instance.process.path, event, **fields)
 
         path = f"inject/{instance.process.path}/{call.callee}"
-        Watch(world.kernel, path, failing, record, initial=0.0)
+        Watch(world.kernel, path, failure_share, record, initial=0.0)
 
     for instance in world.instances:
         for call in instance.calls:

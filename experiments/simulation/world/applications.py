@@ -111,7 +111,7 @@ def _connect_store(
         for number, connection in enumerate(connections):
             process, network, place = instance.process, ground.network, (number, len(connections))
             pool = Pool(ground.kernel, process, store.name, pool_spec, network, resolve, place)
-            pool.held_ns, pool.co_writers = store.held_ns, store.co_writers
+            pool.held_ns, pool.co_writers = store.write_block_ns, store.co_writers
             pool.settle(*connection)
             if pool_spec.reads is not None and not number:
                 pool.reads = _connect_reads(ground, instance, store, spec, directory)
@@ -136,7 +136,7 @@ def _connect_reads(
     overrides = {"write_rate": spec.reads.rate, "buffer": None, "leaves_on_read_only": False}
     pool_spec = spec.model_copy(update=overrides)
     process = instance.process
-    resolve = directory.replicas(store, spec, process)
+    resolve = directory.replica_resolver(store, spec, process)
     pool = ReadPool(
         ground.kernel, process, f"{store.name}/reads", pool_spec, ground.network, resolve
     )

@@ -149,7 +149,7 @@ def _start_runbook_users(
         runbooks[name] = kind.runbook(world.stores[name], world.managers[name], world.clusters)
     start_operators(world, ground, runbooks, on_call)
     for name, manager in world.managers.items():
-        manager.begin(runbooks[name])
+        manager.set_runbook(runbooks[name])
     start_scripts(world, ground, runbooks)
 
 
@@ -204,7 +204,7 @@ def _build_targets(
     for program in ground.design.programs():
         if program.system.stores_data and program.group:
             members[program.group] = (*members.get(program.group, ()), program.host)
-    begin_swap = {name: partial(begin, name) for name in ground.design.swapped}
+    begin_swap = {name: partial(begin, name) for name in ground.design.swapped_stores}
     switchovers = {name: partial(hand_over, name) for name in ground.design.stores}
     aliases = {
         name: host

@@ -123,7 +123,7 @@ def _host_callees(world: World) -> Iterator[tuple[str, Callee]]:
         dig = None
         if consul is not None:
             dig = consul.name_servers.get(name) or partial(consul.dns.answer, from_host=name)
-        addresses = _assignable_addresses(name, world.fronts.get("address"))
+        addresses = _assignable_addresses(name, world.frontends.get("address"))
         subject = HostContext(host, world.processes, world.stores, written, dig, addresses)
         yield name, Callee(host, None, HOSTS, subject, lambda: True)
 
@@ -170,7 +170,7 @@ def _program_callees(world: World) -> Iterator[tuple[str, Callee]]:
         yield program.process.path, Callee.program(program.process, APPLICATION_COMMANDS, program)
     for manager in world.managers.values():
         for program in manager.programs:
-            listens = partial(manager.listens, program)
+            listens = partial(manager.is_listening, program)
             yield (
                 program.process.path,
                 Callee.program(program.process, manager.commands, program, listens),

@@ -87,7 +87,7 @@ class Directory:
             return None
         proxies = self.fronts[block]
         assert isinstance(proxies, RoutingProxies)
-        proxy: RoutingProxy = proxies.near(store.name, process.host.name)
+        proxy: RoutingProxy = proxies.nearest_proxy(store.name, process.host.name)
         return proxy
 
     def lookup_name(self, target: str, resolver: str, lookup: str | None) -> str:
@@ -116,7 +116,7 @@ class Directory:
             return self._consul_lookup(name, process.host.name)
         name_service = self.endpoints if resolver == "endpoint" else self.names
         assert name_service is not None
-        cached = name_service.cached(process, name, runtime)
+        cached = name_service.cached_name(process, name, runtime)
 
         def resolve_cached() -> Answer:
             answer = cached.answer
@@ -143,7 +143,7 @@ class Directory:
         if use.resolver in get_args(VipProvider):
             return self._virtual_ip_resolver(store, use, process, use.haproxy)
         if use.haproxy is not None:
-            section = self.proxies.near(use.haproxy, process.host.name)
+            section = self.proxies.nearest_section(use.haproxy, process.host.name)
             return store_resolver(section, store, End(process, self.network), use)
         if proxy := self._routing_proxy(store, use, process):
             return proxy.make_resolver(End(process, self.network), use)
@@ -212,7 +212,7 @@ class Directory:
         wait_ns = silent * use.connect_timeout
         return Resolution(masters, checks_role=True, wait_ns=wait_ns, silent_first=silent)
 
-    def replicas(
+    def replica_resolver(
         self, store: Store, use: StoreUseSpec, process: Process
     ) -> Callable[[], Resolution]:
         """Return a function that finds the servers that an instance can read from."""
@@ -222,7 +222,7 @@ class Directory:
                 self.address(use), listen
             ):
                 return self._virtual_ip_resolver(store, use, process, listen)
-            section = self.proxies.near(listen, process.host.name)
+            section = self.proxies.nearest_section(listen, process.host.name)
             return store_resolver(section, store, End(process, self.network), use)
 
         def find() -> Resolution:
@@ -277,11 +277,13 @@ class Directory:
         writes.
         """
         if proxy := self._routing_proxy(store, use, process):
-            return [(store.servers[name], proxy.lines[name], None) for name in proxy.routes_to]
+            return [
+                (store.servers[name], proxy.lines[name], None) for name in proxy.target_addresses
+            ]
         relay, address = self._initial_route(store, use, process)
         if use.haproxy is None or len(store.co_writers(store.first_master)) == 1:
             return [(store.first_master, relay, address)]
-        lines = self.proxies.near(use.haproxy, process.host.name).used
+        lines = self.proxies.nearest_section(use.haproxy, process.host.name).active_servers
         return [(store.servers[line.address], line, address) for line in lines]
 
     def _initial_route(
@@ -294,7 +296,7 @@ class Directory:
             host, address = virtual_ip.first.host, virtual_ip.get_arp_entry(host)
         if use.haproxy is None:
             return None, address
-        lines = self.proxies.near(use.haproxy, host).lines
+        lines = self.proxies.nearest_section(use.haproxy, host).lines
         master = store.first_master.address
         return next(line for line in lines if line.address == master), address
 
@@ -308,7 +310,8 @@ class Directory:
             return self._virtual_ip_backends(callee, call, process)
         if call.haproxy is not None:
             return backend_resolver(
-                self.proxies.near(call.haproxy, process.host.name), self.applications[callee]
+                self.proxies.nearest_section(call.haproxy, process.host.name),
+                self.applications[callee],
             )
         name = self.lookup_name(callee, call.resolver, call.lookup)
         answer = self.make_lookup(call.resolver, name, process, call.runtime)
@@ -364,7 +367,7 @@ def _resolve_first_host(store: Store, use: StoreUseSpec, client: End) -> Resolut
 def _reachable_masters(store: Store, client: End) -> tuple[Server, ...]:
     """Return the masters, or only the first reachable one if they replicate the same writes."""
     masters: list[Server] = []
-    for master in store.accepting:
+    for master in store.writable_masters:
         peers = store.co_writers(master)
         masters.append(next((peer for peer in peers if client.receives_from(peer.process)), master))
     return tuple(masters)
@@ -408,7 +411,7 @@ class PublishedName(Entity):
         if len(hosts) > 1:
             return "double"
         server = self.store.server_on(hosts[0])
-        return "right" if server in self.store.accepting else "wrong"
+        return "right" if server in self.store.writable_masters else "wrong"
 
 
 def published_names(

@@ -47,7 +47,9 @@ class Restorer:
         self.busy = False
         nothing: tuple[str, ...] = ()
         path = f"{operator.path}/astray"
-        Watch(operator.kernel, path, runbook.misconfigured, self._on_change, initial=nothing)
+        Watch(
+            operator.kernel, path, runbook.misconfigured_servers, self._on_change, initial=nothing
+        )
 
     def _on_change(self, broken: tuple[str, ...]) -> None:
         if not broken:
@@ -62,12 +64,12 @@ class Restorer:
 
     def _restore(self) -> bool:
         self.busy = False
-        broken = self.runbook.misconfigured()
-        can_restore = bool(broken) and bool(self.runbook.store.accepting)
+        broken = self.runbook.misconfigured_servers()
+        can_restore = bool(broken) and bool(self.runbook.store.writable_masters)
         if can_restore:
             self.operator.record("restores", what=" ".join(broken))
             self.runbook.reconfigure()
-        if self.runbook.misconfigured():
+        if self.runbook.misconfigured_servers():
             self._schedule()
         return can_restore
 
@@ -91,7 +93,9 @@ def start_operators(
     for name, runbook in sorted(runbooks.items()):
         if on_call is not None:
             written = world.directory.written[name]
-            addresses = world.fronts.get("vip_manager") if name in ground.design.patroni else None
+            addresses = (
+                world.frontends.get("vip_manager") if name in ground.design.patroni else None
+            )
             is_misrouted = partial(find_stale_daemons, addresses, runbook.store)
             add_stuck_client_alert(
                 on_call, _store_pools(world, name), runbook, written, is_misrouted
@@ -100,7 +104,7 @@ def start_operators(
         if on_call is not None:
             if name in spec.promote_by_hand:
                 add_promotion_alert(on_call, runbook)
-            if not runbook.manager.demotes:
+            if not runbook.manager.demotes_second_master:
                 add_split_brain_alert(on_call, runbook)
         if spec.restore_redundancy is not None:
             Restorer(spec.restore_redundancy, runbook, _add_operator(world, f"restorer/{name}"))
@@ -137,7 +141,7 @@ def _sorted_processes(world: World) -> list[Process]:
 
 def _is_user_visible(service: ServiceState) -> bool:
     """Return whether the service is down or has a split brain."""
-    return service.second in ("down", "split-brain")
+    return service.availability_class in ("down", "split-brain")
 
 
 def _add_operator(world: World, name: str) -> Operator:

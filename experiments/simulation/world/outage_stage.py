@@ -95,7 +95,7 @@ class OutageStage(Entity):
 
     def blocker(self) -> Blocker | None:
         """Return the cause that is furthest from recovery, or None if the service is not down."""
-        if self.service.second != "down":
+        if self.service.availability_class != "down":
             return None
         return self.ranked_blockers()[0]
 
@@ -105,7 +105,7 @@ class OutageStage(Entity):
 
     def _blockers(self) -> Iterator[Blocker]:
         visited: set[Application] = set()
-        for name in self.service.failing:
+        for name in self.service.failing_applications:
             yield from self._application_blockers(self.service.applications[name], visited)
 
     # Applications ----------------------------------------------------------------------------
@@ -134,9 +134,9 @@ class OutageStage(Entity):
         if not instance.process.running:
             return
         for pool in instance.pools:
-            if not pool.serves:
+            if not pool.is_serving:
                 yield Blocker(self._pool_stage(pool), instance, pool)
-            elif pool.reads is not None and not pool.reads.serves:
+            elif pool.reads is not None and not pool.reads.is_serving:
                 yield Blocker("reconnect", instance, pool)
             elif pool.success_share < _FULL_SHARE:
                 # Some new connections reach a replica, or packet loss delays the replies.
@@ -182,11 +182,13 @@ class OutageStage(Entity):
         if self.runbooks[store.name].planned:
             return "planned-swap"
         is_false_alarm = any(alarm.store == store.name for alarm in self.false_alarms)
-        if not store.accepting:
+        if not store.writable_masters:
             return (
                 "false-alarm" if is_false_alarm else self.service.managers[store.name].current_stage
             )
-        masters = [server for master in store.accepting for server in store.co_writers(master)]
+        masters = [
+            server for master in store.writable_masters for server in store.co_writers(master)
+        ]
         host = pool.process.host.name
         if not any(self._is_reachable(host, server) for server in masters):
             return "path"
@@ -220,9 +222,9 @@ class OutageStage(Entity):
         """Return whether all clients use one master again, or the old master has died as master."""
         if alarm.replaced.is_master and not alarm.replaced.process.alive:
             return True
-        masters = self.service.stores[alarm.store].accepting
+        masters = self.service.stores[alarm.store].writable_masters
         pools = (pool for pool in self.service.pools[alarm.store] if pool.process.running)
-        return len(masters) == 1 and all(pool.writes_to is masters[0] for pool in pools)
+        return len(masters) == 1 and all(pool.write_target is masters[0] for pool in pools)
 
     def _remove_alarms(self, resolved: tuple[FalseAlarm, ...]) -> None:
         self.false_alarms = tuple(alarm for alarm in self.false_alarms if alarm not in resolved)

@@ -54,7 +54,7 @@ def preemption_commands(world: World, target: str) -> Iterator[str]:
 
 
 def _vrrp_instances(world: World) -> list[VrrpInstance]:
-    fronts = (front for front in world.fronts.values() if isinstance(front, Addresses))
+    fronts = (front for front in world.frontends.values() if isinstance(front, Addresses))
     holders = (
         holder for front in fronts for address in front.values() for holder in address.holders
     )
@@ -74,7 +74,7 @@ class ManualAddressMoves:
         self._stopped: dict[VrrpInstance, tuple[str, Callable[[], object]]] = {}
 
     @property
-    def settled(self) -> bool:
+    def is_settled(self) -> bool:
         """Whether no host is about to take over an address."""
         running = (instance for instance in self._vrrp_instances if instance.process.running)
         return all(instance.role != "BACKUP" or instance.leaders for instance in running)
@@ -83,7 +83,7 @@ class ManualAddressMoves:
         """Return the stores whose master must move back before their keepalived is restarted."""
         return sorted({store for store, _ in self._stopped.values()})
 
-    def follow(self, store: str, old: Server, successor: Server) -> Iterator[None]:
+    def move_address(self, store: str, old: Server, successor: Server) -> Iterator[None]:
         """Move the address during a switchover, yielding whenever the operator has to wait.
 
         The address may move first, to a read-only replica that is still being promoted.
@@ -97,11 +97,11 @@ class ManualAddressMoves:
         if previous is None or new is None:
             return
         was_stopped = new in self._stopped
-        if successor.read_only and not servers.accepting:
+        if successor.read_only and not servers.writable_masters:
             self._move(store, new)
-        while {*servers.accepting} <= {old}:
+        while {*servers.writable_masters} <= {old}:
             yield
-        new = by_host.get(servers.accepting[0].process.host.name, new)
+        new = by_host.get(servers.writable_masters[0].process.host.name, new)
         self._move(store, new)
         runbook.execute(lambda: None, _AWAIT_ADDRESS.format(new.host))
         undo = (_systemctl(previous, "start"), _systemctl(new, "stop"))

@@ -193,7 +193,7 @@ class Round:
         Consul's leadership cannot be moved in advance.
         """
         host = target.rpartition("@")[2]
-        fronts = [front for front in self.world.fronts.values() if isinstance(front, Addresses)]
+        fronts = [front for front in self.world.frontends.values() if isinstance(front, Addresses)]
         holders = [holder for front in fronts for vip in front.values() for holder in vip.holders]
         leads = int(consul_leader_host(self.world) == host)
         return leads + len(
@@ -216,19 +216,24 @@ class Round:
     def _hand_over(self, name: str, target: str) -> _Activity:
         runbook, mode = self.world.runbooks[name], self.policy.switchover_mode(name)
         candidate = runbook.candidate()
-        if self.given_up or candidate is None or mode == "no" or len(runbook.store.accepting) != 1:
+        if (
+            self.given_up
+            or candidate is None
+            or mode == "no"
+            or len(runbook.store.writable_masters) != 1
+        ):
             return
         if self.work.kind == "down" and not self.world.managers[name].can_switch_to_newer:
             return
         fenced = mode == "safely" and not self.world.managers[name].has_lossless_switchover
         options, targets = FaultOptions(fenced=fenced), self.world.targets
-        (old,) = runbook.store.accepting
+        (old,) = runbook.store.writable_masters
         runbook.undoes = ""
         self._add_step("switchover", name, (name,), (), old.address, candidate.address)
         effect = build_effect(self.cause, "switchover", name, targets, options)
         fault = self.world.board.begin(self.cause, "switchover", name, effect, 0)
         last_s = self.env.now + _REPAIR_AFTER_S
-        for _ in self.addresses.follow(name, old, candidate):
+        for _ in self.addresses.move_address(name, old, candidate):
             if self.env.now > last_s:
                 break
             yield self.env.timeout(_FAST_POLL_S)
@@ -308,14 +313,16 @@ class Round:
 
     def _repair_replicas(self) -> None:
         for _, runbook in sorted(self.world.runbooks.items()):
-            if runbook.misconfigured() and runbook.store.accepting:
+            if runbook.misconfigured_servers() and runbook.store.writable_masters:
                 runbook.reconfigure()
 
     def _may_continue(self, target: str) -> bool:
         if self.policy.waits == "answers":
             return self._is_up(target)
         if not (
-            self._is_everything_running() and self._are_stores_in_sync() and self.addresses.settled
+            self._is_everything_running()
+            and self._are_stores_in_sync()
+            and self.addresses.is_settled
         ):
             return False
         return self.policy.waits == "in-step" or self._are_clients_served()
@@ -346,18 +353,21 @@ class Round:
         return all(self._is_in_sync(store) for store in self.world.stores.values())
 
     def _is_in_sync(self, store: Store) -> bool:
-        if len(store.accepting) != 1 or self.world.runbooks[store.name].planned:
+        if len(store.writable_masters) != 1 or self.world.runbooks[store.name].planned:
             return False
-        (master,) = store.accepting
+        (master,) = store.writable_masters
         if not self.world.managers[store.name].reports_all_healthy:
             return False
-        return len({replica.address for replica in store.in_sync(master)}) == len(store.servers) - 1
+        return (
+            len({replica.address for replica in store.in_sync_replicas(master)})
+            == len(store.servers) - 1
+        )
 
     def _are_clients_served(self) -> bool:
         """Return whether each client can write, and would reconnect to the same server."""
         for pools in self.world.service.pools.values():
             for pool in pools:
-                resolution, server = pool.resolution, pool.writes_to
+                resolution, server = pool.resolution, pool.write_target
                 resolves_to_server = resolution.checks_role or {*resolution.servers} == {server}
                 if pool.process.running and (server is None or not resolves_to_server):
                     return False
@@ -374,7 +384,7 @@ class Round:
         )
 
     def _stops_master(self, name: str, target: str) -> bool:
-        for server in self.world.stores[name].accepting:
+        for server in self.world.stores[name].writable_masters:
             process = server.process
             if target in (process.host.name, process.path):
                 return True

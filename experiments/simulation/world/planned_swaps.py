@@ -95,8 +95,8 @@ class Swaps(Entity):
     def _promote_if_ready(self) -> None:
         """Promote the replica, or roll back if it is no longer ready."""
         candidate = self.runbook.candidate()
-        ready = candidate is not None and self.runbook.caught_up(candidate)
-        if self.runbook.store.accepting or candidate is None or not ready:
+        ready = candidate is not None and self.runbook.has_caught_up(candidate)
+        if self.runbook.store.writable_masters or candidate is None or not ready:
             self._abandon()
             return
         draw = self.kernel.stream(self.path, "goes-wrong").uniform_at(self.number)
@@ -112,17 +112,17 @@ class Swaps(Entity):
         """Abandon the swap, and resume writes on the old master unless another one accepts them."""
         self.skipped += 1
         self.operator.record("swap-given-up")
-        if not self.runbook.store.accepting:
+        if not self.runbook.store.writable_masters:
             self.runbook.resume_writes()
         self.runbook.planned = False
 
     def _repair(self) -> None:
         """Complete a swap that went wrong, once the on-call operator has found the missed step."""
         candidate = self.runbook.candidate()
-        if candidate is not None and not self.runbook.store.accepting:
+        if candidate is not None and not self.runbook.store.writable_masters:
             self._promote(candidate)
             return
-        if not self.runbook.store.accepting:
+        if not self.runbook.store.writable_masters:
             self.runbook.resume_writes()
         self.runbook.planned = False
 
@@ -149,17 +149,17 @@ class Swaps(Entity):
         if self.runbook.is_promoting:
             self._schedule_verification()
             return
-        if not self.runbook.store.accepting:
+        if not self.runbook.store.writable_masters:
             self.operator.record("swap-back")
             self.runbook.resume_writes()
         fallback = self.runbook.candidate()
-        if self.runbook.store.accepting or fallback is None:
+        if self.runbook.store.writable_masters or fallback is None:
             self.runbook.planned = False
         else:
             self._hand_over(fallback)
 
     def _is_new_master_published(self) -> bool:
-        masters, manager = self.runbook.store.accepting, self.runbook.manager
+        masters, manager = self.runbook.store.writable_masters, self.runbook.manager
         is_new = (
             len(masters) == 1
             and masters[0] is not self.old_master
@@ -177,7 +177,7 @@ class Swaps(Entity):
     def _restart_clients(self) -> None:
         """Close the connections that still go to the old master."""
         for pool in self.pools:
-            if pool.writes_to is None:
+            if pool.write_target is None:
                 pool.disconnect("swap")
 
 
@@ -236,7 +236,9 @@ class Switchovers(Swaps):
         if self.is_delegated or not self.waits_for_name:
             return None
         others = (
-            server for server in self.runbook.store.accepting if server is not self.old_master
+            server
+            for server in self.runbook.store.writable_masters
+            if server is not self.old_master
         )
         return next(filter(self.runbook.manager.reports_as_master, others), None)
 
@@ -252,7 +254,7 @@ class Switchovers(Swaps):
             self.skipped += 1
             self.operator.record("switchover-refused")
             return
-        (self.old_master,) = runbook.store.accepting
+        (self.old_master,) = runbook.store.writable_masters
         self.begun_ns = self.kernel.now
         self.is_delegated = not fenced and runbook.request_switchover(candidate)
         if not self.is_delegated:
@@ -266,7 +268,7 @@ class Switchovers(Swaps):
     def _promote_if_ready(self) -> None:
         candidate = self.runbook.candidate()
         late = self.kernel.now - self.begun_ns > _CATCH_UP_LIMIT_NS
-        if late or candidate is None or self.runbook.caught_up(candidate):
+        if late or candidate is None or self.runbook.has_caught_up(candidate):
             super()._promote_if_ready()
         else:
             self._schedule(_POLL_NS, self._promote_if_ready)

@@ -64,7 +64,7 @@ def _replicated_runbooks(world: World, pod: str) -> list[Runbook]:
 
 
 def _master_hosts(runbook: Runbook) -> list[str]:
-    return [master.process.host.name for master in runbook.store.accepting]
+    return [master.process.host.name for master in runbook.store.writable_masters]
 
 
 def may_evict(world: World, pod: str, waited_ns: int) -> bool:
@@ -76,7 +76,7 @@ def may_evict(world: World, pod: str, waited_ns: int) -> bool:
             return False
         has_moved = any(
             master.process.host.name != pod and manager.reports_as_master(master)
-            for master in runbook.store.accepting
+            for master in runbook.store.writable_masters
         )
         if has_moved or waited_ns >= (_HOOK_NS if is_hook else _BUDGET_NS):
             continue
@@ -108,7 +108,7 @@ def _is_last_spare_replica(world: World, pod: str, runbook: Runbook) -> bool:
 def _switch_over(runbook: Runbook, pod: str, *, fenced: bool) -> None:
     """Ask the manager to move the master away from the pod, if that is possible now."""
     manager = runbook.manager
-    replica = next(filter(manager.accepts, runbook.in_sync()), None)
+    replica = next(filter(manager.accepts, runbook.in_sync_replicas()), None)
     if _master_hosts(runbook) != [pod] or replica is None or manager.is_promoting:
         return
     if manager.request_switchover(replica) and fenced:
@@ -164,8 +164,8 @@ class RollingUpdate:
             )
 
         def is_ready() -> bool:
-            follows = server in runbook.in_sync() and runbook.manager.accepts(server)
-            return follows or server in runbook.store.accepting
+            follows = server in runbook.in_sync_replicas() and runbook.manager.accepts(server)
+            return follows or server in runbook.store.writable_masters
 
         is_replicated_master = server.is_master and len(runbook.store.servers) > 1
         if (

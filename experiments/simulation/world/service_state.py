@@ -60,9 +60,9 @@ class ServiceState(Entity):
         self.published = published
 
     @computed
-    def accepting(self) -> tuple[Server, ...]:
+    def accepting_masters(self) -> tuple[Server, ...]:
         """The masters of all stores that would acknowledge a write."""
-        return tuple(server for store in self.stores.values() for server in store.accepting)
+        return tuple(server for store in self.stores.values() for server in store.writable_masters)
 
     @computed
     def has_split_writes(self) -> bool:
@@ -70,7 +70,7 @@ class ServiceState(Entity):
         return any(len(_find_write_targets(pools)) >= 2 for pools in self.pools.values())
 
     @computed
-    def shares(self) -> Mapping[str, float]:
+    def success_shares(self) -> Mapping[str, float]:
         """The share of successful requests of each application; 0 if no instance can serve.
 
         Instances count by their :attr:`Application.request_weight`.
@@ -103,21 +103,21 @@ class ServiceState(Entity):
     @computed
     def success_share(self) -> float:
         """The share of all requests that succeed, weighting applications by instance count."""
-        shares = self.shares
+        shares = self.success_shares
         total = sum(shares[name] * len(group) for name, group in self.applications.items())
         return total / len(self.instances)
 
     @computed
-    def protected(self) -> bool:
+    def is_protected(self) -> bool:
         """Whether the service would survive the loss of any one master or backend host."""
-        return all(manager.protected for manager in self.managers.values()) and all(
+        return all(manager.is_protected for manager in self.managers.values()) and all(
             _has_spare(group) for group in self.applications.values()
         )
 
     @property
-    def failing(self) -> tuple[str, ...]:
+    def failing_applications(self) -> tuple[str, ...]:
         """The applications whose share of successful requests is below ``down_below``."""
-        return self.find_failing_applications(self.shares)
+        return self.find_failing_applications(self.success_shares)
 
     def find_failing_applications(self, shares: Mapping[str, float]) -> tuple[str, ...]:
         """Return the applications that count as down at these success rates."""
@@ -130,20 +130,20 @@ class ServiceState(Entity):
         return any(instance.is_buffering for instance in self.instances)
 
     @computed
-    def second(self) -> SecondClass:
+    def availability_class(self) -> SecondClass:
         """The current availability class."""
-        if any(len(store.accepting) >= 2 for store in self.stores.values()):
+        if any(len(store.writable_masters) >= 2 for store in self.stores.values()):
             return "split-brain"
         return self.user_class
 
     @property
     def user_class(self) -> SecondClass:
         """The availability class that users experience, whether or not there is a split brain."""
-        if self.failing:
+        if self.failing_applications:
             return "down"
         if self.success_share < 1.0 or self.is_buffering:
             return "degraded"
-        return "good" if self.protected else "unprotected"
+        return "good" if self.is_protected else "unprotected"
 
     @computed
     def names(self) -> frozenset[NameState]:

@@ -74,7 +74,7 @@ class World:
         return self.directory.names
 
     @property
-    def fronts(self) -> dict[str, Front]:
+    def frontends(self) -> dict[str, Front]:
         """The proxies and virtual IPs, keyed by design block."""
         return self.directory.fronts
 

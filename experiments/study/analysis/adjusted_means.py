@@ -17,7 +17,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.experiments.results.metrics import ADJUSTED, Metric
-from sengu.experiments.results.parquet import batches, read_columns, read_row_ranges
+from sengu.experiments.results.parquet import iter_batches, read_columns, read_row_ranges
 from sengu.experiments.results.statistics.control_variates import adjusted
 from sengu.experiments.results.statistics.differences import (
     difference,
@@ -94,7 +94,7 @@ def adjusted_means(directory: Path, metrics: Sequence[Metric] = ADJUSTED) -> lis
             point = (str(design), str(profile))
             row_range = row_ranges.get(point)
             control_batches = (
-                batches(directory, "controls", ("replication", "control", "value"), *row_range)
+                iter_batches(directory, "controls", ("replication", "control", "value"), *row_range)
                 if row_range is not None
                 else ()
             )

@@ -55,8 +55,11 @@ def describe_typical_years(rankings: Sequence[Ranking], profile: str) -> list[st
         )
         if verdict.more.p_any_high is None
     ]
-    typical = [f"{verdict.text()}." for verdict in open_means if not verdict.is_open]
-    return [*typical, *(verdict.close for verdict in open_means if verdict.close)]
+    typical = [f"{verdict.text()}." for verdict in open_means if not verdict.is_inconclusive]
+    return [
+        *typical,
+        *(verdict.upper_bound_text for verdict in open_means if verdict.upper_bound_text),
+    ]
 
 
 def confidence_levels(stopping: Stopping | None) -> dict[Metric, float]:
@@ -64,7 +67,7 @@ def confidence_levels(stopping: Stopping | None) -> dict[Metric, float]:
 
     At these levels, `rankings` and `describe_decisions` agree on what is significant.
     """
-    return {stopping.decided: CONFIDENCE} if stopping and stopping.decided else {}
+    return {stopping.decision_metric: CONFIDENCE} if stopping and stopping.decision_metric else {}
 
 
 def describe_decisions(rankings: Sequence[Ranking], stopping: Stopping) -> list[str]:
@@ -76,7 +79,7 @@ def describe_decisions(rankings: Sequence[Ranking], stopping: Stopping) -> list[
     pairs = [
         (verdict, ranking.profile)
         for ranking in rankings
-        if ranking.metric == stopping.decided
+        if ranking.metric == stopping.decision_metric
         for verdict in verdicts(ranking)
     ]
     # Stored studies may have stopped after too few years to contain a rare cause.
@@ -91,7 +94,7 @@ def describe_decisions(rankings: Sequence[Ranking], stopping: Stopping) -> list[
         for pair, known in zip(pairs, decided, strict=True)
         if known is wanted
     ]
-    if stopping.reached and all(decided):
+    if stopping.is_goal_reached and all(decided):
         singles = f" and {look.incidents:,} single incidents of each design"
         period = pairs[0][0].period
         seen = f"{look.years:,} {period}s{singles if look.incidents else ''}"
@@ -129,13 +132,13 @@ def _describe_decided(verdict: Verdict, profile: str, worth: float) -> str:
 def _describe_undecided(verdict: Verdict, profile: str) -> str:
     """Describe an inconclusive comparison, with bounds on the difference."""
     low, high, number = verdict.more.low or 0.0, verdict.more.high or 0.0, verdict.metric.format
-    limits = verdict.close
+    limits = verdict.upper_bound_text
     if not limits and low < 0 < high:
         limits = (
             f"The difference ({verdict.other} minus {verdict.best}) is between -{number(-low)} "
             f"and +{number(high)} a year."
         )
-    return f"{verdict.undecided} under {profile}. {limits}".rstrip()
+    return f"{verdict.undecided_text} under {profile}. {limits}".rstrip()
 
 
 def render_comparison(

@@ -30,7 +30,7 @@ def differs_materially(first_s: float, mean_s: float) -> bool:
 
 def describe_first_years(result: StudyResult) -> Iterator[str]:
     """Yield a sentence for each point whose first year differs materially and significantly."""
-    runs = result.only("runs", _COLUMNS).runs
+    runs = result.load_columns("runs", _COLUMNS).runs
     runs = runs[runs["status"] != "failed"].dropna()
     has_profiles = runs["profile"].nunique() > 1
     for (design, profile), years in runs.groupby(["design", "profile"], sort=False):

@@ -105,7 +105,7 @@ class Effect(NamedTuple):
 def read_runs(result: StudyResult, metric: str) -> pd.DataFrame:
     """Return the columns of a study's runs that `effects_from_runs` needs."""
     columns = ("design", "profile", "replication", "status", "horizon_s", MEASURES[metric].column)
-    return result.only("runs", columns).runs
+    return result.load_columns("runs", columns).runs
 
 
 def effects(result: StudyResult, ranges: Sequence[Range], metric: str) -> list[Effect]:
@@ -123,7 +123,7 @@ def effects_from_runs(
     if base is None:
         return []
 
-    def end(path: str, value: str) -> End | None:
+    def build_end(path: str, value: str) -> End | None:
         name = f"{path}={value}"
         mean = numbers.get(name)
         difference = difference_between(runs, summaries, measure, name, BASELINE)
@@ -131,7 +131,7 @@ def effects_from_runs(
 
     results = []
     for span in ranges:
-        low, high = end(span.path, span.low), end(span.path, span.high)
+        low, high = build_end(span.path, span.low), build_end(span.path, span.high)
         if low is not None and high is not None:
             results.append(Effect(span.path, measure.number, base, low, high))
     return sorted(results, key=lambda effect: -effect.width)

@@ -19,7 +19,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.experiments.results.metrics import CLASS_DOWN, COMPARED, DOWNTIME, Metric
-from sengu.experiments.results.statistics.compound_poisson import rare_mean
+from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
 from sengu.experiments.results.statistics.differences import difference_of_designs, subtract_paired
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.statistics.rates import proportion
@@ -104,14 +104,14 @@ def rankings(
     for profile, runs in tables.runs.groupby("profile", sort=False):
         profile_summaries = [summary for summary in summaries if summary.profile == profile]
         for metric in RANKED:
-            ranking = ranking_by(runs, profile_summaries, metric, confidences.get(metric, 0.95))
+            ranking = rank_by_metric(runs, profile_summaries, metric, confidences.get(metric, 0.95))
             if ranking is None:
                 raise ValueError(f"no replication under {profile} was finished by every design")
             results.append(ranking)
     return results
 
 
-def ranking_by(
+def rank_by_metric(
     runs: pd.DataFrame,
     summaries: Sequence[DesignSummary],
     metric: Metric,
@@ -154,7 +154,8 @@ def collect_means(
     """
     summary_means = {summary.design: summary.numbers.get(metric.number) for summary in summaries}
     return {
-        design: summary_means.get(design) or rare_mean(years) for design, years in values.items()
+        design: summary_means.get(design) or rare_event_mean(years)
+        for design, years in values.items()
     }
 
 

@@ -55,7 +55,7 @@ def count_periods(horizon_s: float, period: str) -> int:
     return int(horizon_s / PERIODS[period] + _PERIOD_TOLERANCE)
 
 
-def by_period(runs: pd.DataFrame, incidents: pd.DataFrame, period: str) -> pd.DataFrame:
+def split_by_period(runs: pd.DataFrame, incidents: pd.DataFrame, period: str) -> pd.DataFrame:
     """Return a row for each period of each successful run, including uneventful ones.
 
     Columns: design, profile, replication, the period (its number in the run, from 1) and `HARMS`.
@@ -129,8 +129,10 @@ def count_bad_periods(
         yield str(design), str(profile), BadPeriodCounts(counts, int(point_periods[period].max()))
 
 
-def chances(periods: pd.DataFrame, column: str, more_than: float, period: str) -> pd.DataFrame:
-    """Return the probability that a period exceeds a limit in a column of `by_period`.
+def exceedance_probabilities(
+    periods: pd.DataFrame, column: str, more_than: float, period: str
+) -> pd.DataFrame:
+    """Return the probability that a period exceeds a limit in a column of `split_by_period`.
 
     Columns: design, profile, chance, low and high (its 95 % CI), seen (periods over the limit) and
     periods (all of them).

@@ -28,18 +28,18 @@ from sengu.experiments.results.statistics.shares import estimate_runs_needed, sh
 from sengu.experiments.results.statistics.unknown_rates import (
     RateUncertainty,
     add_rate_uncertainty,
-    least_known,
+    most_uncertain_cause,
 )
 from sengu.experiments.results.wording import CAUSES
-from sengu.experiments.spec.phrases import capital
+from sengu.experiments.spec.phrases import capitalise_first
 from sengu.experiments.study.analysis.periods import (
     HARMS,
     NOT_STORED,
     PERIODS,
     BadPeriodCounts,
-    by_period,
     count_bad_periods,
     downtime_column,
+    split_by_period,
 )
 from sengu.experiments.study.spec_json import study_from_document
 from sengu.experiments.study.storage import read_document
@@ -153,8 +153,9 @@ class Promise(NamedTuple):
     @property
     def text(self) -> str:
         """The verdict and the frequency of misses, in words."""
-        head = f"{percent(self.share)} with {self.design} under {self.profile}: {self.answer}"
-        limit, needed = f"{percent(self.at_most)} of months", self._describe_needed()
+        target = format_exact_percent(self.share)
+        head = f"{target} with {self.design} under {self.profile}: {self.answer}"
+        limit, needed = f"{format_exact_percent(self.at_most)} of months", self._describe_needed()
         verdicts = {
             "yes": f", the SLO is missed in at most {limit}",
             "no": f", the SLO is missed in more than {limit}",
@@ -208,9 +209,9 @@ class Promise(NamedTuple):
         """Describe how many months exceed the error budget, and the main cause."""
         about = f"about {self.rate}" if self.rate.startswith("1 ") else self.rate
         have = "have" if 2 * self.months.seen > self.months.periods else "has"
-        allowed = format_elapsed(allowed_s("month", self.share))
+        allowed = format_elapsed(error_budget_s("month", self.share))
         cause_note = f", {self.worst}" if self.worst else ""
-        return f"{capital(about)} {have} more than {allowed} of downtime{cause_note}"
+        return f"{capitalise_first(about)} {have} more than {allowed} of downtime{cause_note}"
 
     def _describe_needed(self) -> str:
         if self.too_few:
@@ -222,7 +223,7 @@ class Promise(NamedTuple):
         return f"about {self.years_needed:,} years would settle it"
 
 
-def percent(share: float) -> str:
+def format_exact_percent(share: float) -> str:
     """Format a share with all its digits: ``99.95 %``."""
     return f"{100 * share:.10g} %"
 
@@ -235,8 +236,8 @@ def _format_years(number: float) -> str:
 
 def check_slo(result: StudyResult, share: float, at_most: float = AT_MOST) -> list[Promise]:
     """Return the verdicts on an SLO for a finished study; see `evaluate_slo`."""
-    runs = result.only("runs", _NEEDED["runs"]).runs
-    incidents = result.only("incidents", _NEEDED["incidents"]).incidents
+    runs = result.load_columns("runs", _NEEDED["runs"]).runs
+    incidents = result.load_columns("incidents", _NEEDED["incidents"]).incidents
     points = study_from_document(read_document(result.directory), result.directory).points
     profiles = {point.profile_name: point.profile for point in points}
     for name, profile in profiles.items():
@@ -278,11 +279,11 @@ def evaluate_slo(
     """
     column = downtime_column(incidents)
     incidents = incidents.assign(unserved_s=incidents[column])
-    months, years = (by_period(runs, incidents, period) for period in ("month", "year"))
+    months, years = (split_by_period(runs, incidents, period) for period in ("month", "year"))
     if months.empty:
         raise ValueError("SLOs are checked per month, but every run is shorter than a month")
     bad_years = dict(_count_misses(years, "year", share))
-    too_long = months["unserved_s"] > allowed_s("month", share)
+    too_long = months["unserved_s"] > error_budget_s("month", share)
     causes = _worst_causes(runs, incidents, months[too_long])
     too_few = {(summary.design, summary.profile): summary.too_few for summary in summaries}
     unknown = {(summary.design, summary.profile): summary.unknown for summary in summaries}
@@ -326,7 +327,7 @@ def _apply_rate_uncertainty(
     if answer != "not sure yet" and (deciding.low or 0.0) <= verdict.at_most < (
         deciding.high or 0.0
     ):
-        answer, to_count = "not sure yet", least_known(parts, unknown)
+        answer, to_count = "not sure yet", most_uncertain_cause(parts, unknown)
     return verdict._replace(
         months=verdict.months.with_bounds(printed),
         too_few="",
@@ -336,7 +337,7 @@ def _apply_rate_uncertainty(
     )
 
 
-def allowed_s(period: str, share: float) -> float:
+def error_budget_s(period: str, share: float) -> float:
     """Return the error budget of an SLO for a period, in seconds."""
     return (1 - share) * PERIODS[period]
 
@@ -346,7 +347,7 @@ def _count_misses(
 ) -> Iterator[tuple[Point, BadPeriodCounts]]:
     """Yield each point's counts of the periods that miss the SLO."""
     for design, profile, bad in count_bad_periods(
-        periods, "unserved_s", allowed_s(period, share), period
+        periods, "unserved_s", error_budget_s(period, share), period
     ):
         yield (design, profile), bad
 
@@ -379,7 +380,7 @@ def _worst_causes(
     costs = bad[keys]
     causes = sorted(map(str, incidents["cause"].unique()))
     for cause in causes:
-        cause_months = by_period(runs, incidents[incidents["cause"] == cause], "month")
+        cause_months = split_by_period(runs, incidents[incidents["cause"] == cause], "month")
         cost = cause_months[[*keys, "unserved_s"]].rename(columns={"unserved_s": cause})
         costs = costs.merge(cost, on=keys)
     by_point: dict[Point, list[str]] = {}

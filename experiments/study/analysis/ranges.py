@@ -34,7 +34,7 @@ class Range:
         low, high = self._parsed_ends()
         return low > 0 and high / low >= DECADE
 
-    def at(self, share: float) -> str:
+    def value_at(self, share: float) -> str:
         """Return the value at ``share`` (0 to 1) of the way from low to high, as text."""
         low, high = self._parsed_ends()
         if self.is_logarithmic:

@@ -84,7 +84,7 @@ class Recommendation:
     def to_json(self) -> dict[str, object]:
         """Convert to JSON data, with metrics by command-line name, such as ``split-brain``."""
 
-        def plain(pairs: Mapping[_Pair, tuple[Metric, ...]]) -> list[dict[str, object]]:
+        def pairs_to_json(pairs: Mapping[_Pair, tuple[Metric, ...]]) -> list[dict[str, object]]:
             return [
                 {"design": design, "than": other, "in": [metric.word for metric in metrics]}
                 for (design, other), metrics in pairs.items()
@@ -95,8 +95,8 @@ class Recommendation:
             "design": self.design or None,
             "outcome": self.outcome,
             "text": self.text,
-            "significantly_better": plain(self.better),
-            "decisively_better": plain(self.decisive),
+            "significantly_better": pairs_to_json(self.better),
+            "decisively_better": pairs_to_json(self.decisive),
             "undecided": [metric.word for metric in self.undecided],
         }
 
@@ -131,13 +131,13 @@ def recommend(
     ] or [*designs]
     outcome, reason = _choose_outcome(evidence, designs, contenders, decided)
     if outcome == "take" and decided:
-        costs = [*evidence.advantages(designs, contenders, metrics)]
+        costs = [*evidence.describe_advantages(designs, contenders, metrics)]
         reason += f" But {'; '.join(costs)}." if costs else ""
     if minor := [
         *evidence.describe_minor_costs(contenders, designs if outcome == "take" else contenders)
     ]:
         reason += f" Too small to matter: {'; '.join(minor)}."
-    undecided = evidence.undecided(contenders if len(contenders) > 1 else designs)
+    undecided = evidence.undecided_metrics(contenders if len(contenders) > 1 else designs)
     if undecided and outcome in ("take", "trade-off"):
         names = join_words([metric.name for metric in undecided], "or")
         reason += f" No significant difference in {names}."
@@ -150,11 +150,11 @@ def _choose_outcome(
 ) -> tuple[str, str]:
     """Return the outcome and its reason; ``contenders`` are the designs that no other one beats."""
     counted = [decided] if decided else evidence.metrics
-    conflicts = [*evidence.advantages(contenders, contenders, counted)]
+    conflicts = [*evidence.describe_advantages(contenders, contenders, counted)]
     if len(conflicts) > 1:
         return "trade-off", f"{'; '.join(conflicts)}."
-    lead = "; ".join(evidence.advantages(contenders, designs, counted))
-    if short := evidence.too_few(counted):
+    lead = "; ".join(evidence.describe_advantages(contenders, designs, counted))
+    if short := evidence.describe_shortfall(counted):
         so_far = f" So far, {lead}." if lead else ""
         return "too few years", f"{short}.{so_far}"
     first, *tied = contenders
@@ -233,7 +233,7 @@ class _Evidence:
         wins, losses = self.decisive[design, other], self.decisive[other, design]
         return bool({*wins} & {*counted}) and not {*losses} & {*counted}
 
-    def advantages(
+    def describe_advantages(
         self, designs: Sequence[str], others: Sequence[str], counted: Sequence[Metric]
     ) -> Iterator[str]:
         """Describe the advantages of each design that is decisively better than some others."""
@@ -248,7 +248,7 @@ class _Evidence:
                 clauses = (f"{wins} than {join_words(names)}" for wins, names in beaten.items())
                 yield f"{design} has significantly {', and '.join(clauses)}"
 
-    def undecided(self, designs: Sequence[str]) -> tuple[Metric, ...]:
+    def undecided_metrics(self, designs: Sequence[str]) -> tuple[Metric, ...]:
         """Return the metrics in which the designs differ, but not significantly."""
         pairs = [*permutations(designs, 2)]
         return tuple(
@@ -258,7 +258,7 @@ class _Evidence:
             and not any(metric in self.better[pair] for pair in pairs)
         )
 
-    def too_few(self, counted: Sequence[Metric]) -> str:
+    def describe_shortfall(self, counted: Sequence[Metric]) -> str:
         """Describe the metric that needs the most additional years; empty if none does."""
         needs = {
             (less.needed, metric.name, less.period)

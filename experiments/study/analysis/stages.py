@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.results.metrics import DOWNTIME
-from sengu.experiments.results.parquet import batches
+from sengu.experiments.results.parquet import iter_batches
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.wording import STAGES
@@ -40,7 +40,7 @@ def detection_times(directory: Path) -> dict[Point, Interval]:
     for point, incident, seconds in _stage_rows(directory, ("detect", "agree")):
         spent_s[*point, *incident] += seconds
     samples = defaultdict[Point, list[float]](list)
-    for rows in batches(directory, "incidents", (*_INCIDENT, "failovers_true")):
+    for rows in iter_batches(directory, "incidents", (*_INCIDENT, "failovers_true")):
         for *key, failovers in zip(*rows.to_pydict().values(), strict=True):
             if failovers and tuple(key) in spent_s:
                 samples[key[0], key[1]].append(spent_s[tuple(key)] / failovers)
@@ -55,7 +55,7 @@ def _stage_rows(
     from pyarrow import compute
 
     try:
-        for rows in batches(directory, "stages", (*_INCIDENT, "stage", "downtime_s")):
+        for rows in iter_batches(directory, "stages", (*_INCIDENT, "stage", "downtime_s")):
             chosen = rows.filter(compute.is_in(rows["stage"], pyarrow.array(stages)))
             for row in chosen.to_pylist():
                 incident = row["replication"], row["incident"]

@@ -28,7 +28,7 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.statistics.differences import subtract_paired
 from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.spec.phrases import capital, join_words
+from sengu.experiments.spec.phrases import capitalise_first, join_words
 from sengu.experiments.study.analysis.paired_comparison import difference_between, paired_years
 from sengu.experiments.study.analysis.recommendation import is_material
 from sengu.experiments.study.analysis.sweep import group_into_lines, swept_values
@@ -78,12 +78,12 @@ class Effect(NamedTuple):
     years: YearsApart | None = None
 
     @property
-    def rises(self) -> bool:
+    def is_increase(self) -> bool:
         """Whether the metric is higher at the second point."""
         return self.after.estimate > self.before.estimate
 
     @property
-    def has_levels(self) -> bool:
+    def has_reliable_means(self) -> bool:
         """Whether the sample is large enough to quote both means."""
         return not (self.before.needed or self.after.needed)
 
@@ -112,7 +112,7 @@ def conclude(
         return ""
     first, last, others = _step_values(step)
     changes = _join_effects(step, _describe_change)
-    return capital(f"from {step.name}={first} to {last}{others}, {changes}.")
+    return capitalise_first(f"from {step.name}={first} to {last}{others}, {changes}.")
 
 
 def format_conclusion_title(
@@ -130,7 +130,7 @@ def format_conclusion_title(
         return f"{verdict} of {varied} on {join_words([metric.name for metric in metrics], 'or')}"
     first, last, others = _step_values(step)
     changes = _join_effects(step, _describe_ratio)
-    return capital(f"{changes} as {step.name} goes from {first} to {last}{others}")
+    return capitalise_first(f"{changes} as {step.name} goes from {first} to {last}{others}")
 
 
 def _main_step(
@@ -196,16 +196,18 @@ def _significant_effect(
         return None
     if not metric.column:
         is_apart = _is_entirely_below(before, after) or _is_entirely_below(after, before)
-        return effect if is_apart and effect.has_levels else None
+        return effect if is_apart and effect.has_reliable_means else None
     change = difference_between(runs, points, metric, end.design, start.design, 1 - error_rate)
-    if change is not None and change.is_significant and effect.has_levels:
+    if change is not None and change.is_significant and effect.has_reliable_means:
         return effect
     values = paired_years(runs[runs["design"].isin([start.design, end.design])], metric)
     if values is None or len(values) < 2:
         return None
     changes = subtract_paired(values[end.design], values[start.design])
     years = YearsApart(int((changes < 0).sum()), int((changes > 0).sum()), changes.size)
-    is_consistent = years.is_significant(error_rate) and (years.more > years.less) == effect.rises
+    is_consistent = (
+        years.is_significant(error_rate) and (years.more > years.less) == effect.is_increase
+    )
     return effect._replace(years=years) if is_consistent else None
 
 
@@ -224,7 +226,7 @@ def _step_values(step: Step) -> tuple[str, str, str]:
 def _join_effects(step: Step, describe: Callable[[Effect], str]) -> str:
     """Describe the falling and the rising metrics, joined by "but"."""
     ways = (
-        [describe(effect) for effect in step.effects if effect.rises == rises][:_MAX_EACH_WAY]
+        [describe(effect) for effect in step.effects if effect.is_increase == rises][:_MAX_EACH_WAY]
         for rises in (False, True)
     )
     return ", but ".join(join_words(way) for way in ways if way)
@@ -233,7 +235,7 @@ def _join_effects(step: Step, describe: Callable[[Effect], str]) -> str:
 def _describe_direction(effect: Effect) -> str:
     metric = effect.metric
     is_plural = bool(metric.column) and not metric.unit
-    return f"{metric.name} {'rise' if effect.rises else 'fall'}{'' if is_plural else 's'}"
+    return f"{metric.name} {'rise' if effect.is_increase else 'fall'}{'' if is_plural else 's'}"
 
 
 def _format_year_count(effect: Effect) -> str:
@@ -245,7 +247,7 @@ def _format_year_count(effect: Effect) -> str:
 
 def _describe_change(effect: Effect) -> str:
     """Describe an absolute change: ``split brain falls from 15 min to 11 s a year``."""
-    if not effect.has_levels:
+    if not effect.has_reliable_means:
         return f"{_describe_direction(effect)} {_format_year_count(effect)}"
     years = f" ({_format_year_count(effect)})" if effect.years else ""
     return f"{_describe_direction(effect)} {_describe_levels(effect)}{years}"
@@ -269,7 +271,7 @@ def _describe_levels(effect: Effect) -> str:
 
 def _describe_ratio(effect: Effect) -> str:
     """Describe a relative change: ``downtime rises 6-fold``, ``split brain falls by 40 %``."""
-    if not effect.has_levels:
+    if not effect.has_reliable_means:
         return _describe_change(effect)
     before, after = effect.before.estimate, effect.after.estimate
     low, high = sorted((before, after))

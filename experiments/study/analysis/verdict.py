@@ -63,7 +63,7 @@ class Verdict(NamedTuple):
     best_mean: float = 0.0
 
     @property
-    def is_open(self) -> bool:
+    def is_inconclusive(self) -> bool:
         """Whether neither the mean nor the paired years show which design is better."""
         is_decided = self.more.is_significantly_positive or self.apart.is_significant()
         return self.more.p_any_high is None and not is_decided
@@ -80,8 +80,8 @@ class Verdict(NamedTuple):
             amount = self.more.text(self.metric.format, " a year")
             return f"{best} has {less} than {other}{under}, by {amount}"
         fewer, more, years = self.apart
-        if self.is_open:
-            return f"{self.undecided}{under}"
+        if self.is_inconclusive:
+            return f"{self.undecided_text}{under}"
         if fewer > more:
             return (
                 f"{best} has {less} than {other} in {fewer} of {years} {self.period}s; a rare "
@@ -93,7 +93,7 @@ class Verdict(NamedTuple):
         )
 
     @property
-    def undecided(self) -> str:
+    def undecided_text(self) -> str:
         """The sentence for a comparison that is inconclusive."""
         return (
             f"Not decided after {self.apart.years:,} {self.period}s: which of {self.best} and "
@@ -101,7 +101,7 @@ class Verdict(NamedTuple):
         )
 
     @property
-    def close(self) -> str:
+    def upper_bound_text(self) -> str:
         """A sentence with an upper bound on the difference; empty if the difference may be large.
 
         Only the downtime interval allows for causes that the sample barely contains. For other

@@ -224,7 +224,11 @@ class _Service(ContainerPrograms):
         if not self.project.is_active(entry):
             return "inactive profile"
         count = entry.text("deploy", "replicas") or entry.text("scale")
-        return "0 replicas" if count == "0" and entry.words[0] not in self.project.scaled else ""
+        return (
+            "0 replicas"
+            if count == "0" and entry.words[0] not in self.project.scaled_services
+            else ""
+        )
 
     def report_gaps(self) -> None:
         """Report the constructs that were not evaluated, if the service runs a known program."""
@@ -277,7 +281,7 @@ class _Service(ContainerPrograms):
         guesses = []
         if entry.text("restart") == "no":
             guesses.append("that a crashed container is restarted (restart: no)")
-        if count in ("", "0", "1") and (scaled := self.project.scaled.get(entry.words[0])):
+        if count in ("", "0", "1") and (scaled := self.project.scaled_services.get(entry.words[0])):
             count = scaled[0]
             guesses.append(f"that {entry.words[0]} is scaled as in {scaled[1]}")
         instance = replace(instance or self._build_instance(), guesses=(*guesses,))

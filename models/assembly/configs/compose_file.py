@@ -185,7 +185,7 @@ class ComposeFile:
         return self.is_rendered or not profiles or "*" in active or bool(profiles & active)
 
     @cached_property
-    def scaled(self) -> dict[str, tuple[str, str]]:
+    def scaled_services(self) -> dict[str, tuple[str, str]]:
         """The services that a Makefile or script scales, each with the count and the file name.
 
         If there are several counts, the first one is used.
@@ -212,7 +212,7 @@ class ComposeFile:
             return line
         mark = line.mark
 
-        def example(reference: re.Match[str]) -> str:
+        def substitute_example(reference: re.Match[str]) -> str:
             nonlocal mark
             if (variable := self._examples.get(reference[1] or reference[2])) is None:
                 return reference[0]
@@ -220,7 +220,9 @@ class ComposeFile:
             mark = attach_gap(mark, Gap(guess, variable.mark.source, "copy it to .env"))
             return variable.value
 
-        words = tuple(re.sub(r"\$\{(\w+)\}|\$(\w+)", example, word) for word in line.words)
+        words = tuple(
+            re.sub(r"\$\{(\w+)\}|\$(\w+)", substitute_example, word) for word in line.words
+        )
         return Directive(words, mark, tuple(map(self._fill_from_examples, line.inside)))
 
     def _read(self, file: Path) -> list[Directive]:

@@ -101,7 +101,7 @@ class Draft(Inventory):
             or (block == "sentinel" and name in self.stores)  # too few for their quorum
             or block in ("zookeeper", "raft")  # simulated as etcd
         }
-        proxies = [g for g in self.groups_of("haproxy", "keepalived", "pgbouncer") if g.known]
+        proxies = [g for g in self.groups_of("haproxy", "keepalived", "pgbouncer") if g.known_hosts]
         used = {word for use in self.stores.values() for word in (*use, use["resolver"])}
         used |= {"pgbouncer"} | ({"haproxy"} if "bypass HAProxy" in str(self.guesses) else set())
         bypassed = (group for group in proxies if self.stores and group.block not in used)
@@ -185,7 +185,7 @@ class Draft(Inventory):
             operator["promote-by-hand"] = Sourced([*others, store], origin)
         operator["restore-redundancy"] = Sourced({"after": "1h"}, ASSUMED)
 
-    def not_simulated(self) -> list[str]:
+    def list_unsimulated(self) -> list[str]:
         """List the skipped files and the settings that are not simulated, one line per file."""
         unfilled = [f"value not understood: {option}" for option in self.unfilled]
         lines = (*self.deployment.unread, *self.unused_options(), *unfilled, *self.omitted)

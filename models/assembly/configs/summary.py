@@ -60,7 +60,7 @@ class Summary:
         for name, group in self.programs:
             is_store = group.block in _STORES or (group.block == "consul" and not draft.stores)
             if (guessed := _guessed_hosts(group)) and is_store:
-                counts = f"{len(group.known)} in the files, {len(group.hosts)} simulated"
+                counts = f"{len(group.known_hosts)} in the files, {len(group.hosts)} simulated"
                 uncertain.append(f"the number of servers of {name} ({counts})")
             elif guessed:
                 guesses.append(f"{name} on {_format_hosts(guessed)}")
@@ -169,9 +169,13 @@ class Summary:
                 *ellipsis,
             )
             details = ", ".join(filter(None, facts))
-            hosts = sorted(group.known, key=natural_key) if name == "Redis Cluster" else group.known
+            hosts = (
+                sorted(group.known_hosts, key=natural_key)
+                if name == "Redis Cluster"
+                else group.known_hosts
+            )
             line = f"{name} on {_format_hosts(hosts)}" + f" ({details})" * bool(details)
-            lines += [line] * bool(group.known)
+            lines += [line] * bool(group.known_hosts)
         return lines
 
     def json(self) -> dict[str, Any]:
@@ -240,16 +244,20 @@ def _describe_layout(group: Group) -> str:
         return f"{len(group.voters)} masters, {len(group.hosts) - len(group.voters)} replicas"
     if group.block == "galera" and (others := [v for v in group.voters if v not in group.hosts]):
         return f"garbd on {_format_hosts(others)}"
-    return f"{len(group.known)} processes" if len({*group.known}) < len(group.known) else ""
+    return (
+        f"{len(group.known_hosts)} processes"
+        if len({*group.known_hosts}) < len(group.known_hosts)
+        else ""
+    )
 
 
 def _guessed_hosts(group: Group) -> list[str]:
-    return [host for host in group.hosts if host not in group.known]
+    return [host for host in group.hosts if host not in group.known_hosts]
 
 
 def _source_files(group: Group) -> list[str]:
     """Return the files that name a group's members, without line numbers."""
-    evidence = (member.evidence for member in group.members if member.host in group.known)
+    evidence = (member.evidence for member in group.members if member.host in group.known_hosts)
     places = (place for places in evidence for place in places.split("; ") if place)
     return [*dict.fromkeys(re.sub(r":[\d,]+$", "", place) for place in places)]
 

@@ -149,7 +149,7 @@ class DesignSpec(StrictModel):
         return frozenset(self.provenance.assumed_hosts if self.provenance else ()) & {*self.hosts}
 
     @property
-    def swapped(self) -> tuple[str, ...]:
+    def swapped_stores(self) -> tuple[str, ...]:
         """The data stores whose master and replica are swapped on a schedule."""
         planned = self.operator.swaps if self.operator is not None else None
         return planned.stores if planned is not None else ()
@@ -190,9 +190,11 @@ class DesignSpec(StrictModel):
         return tuple(sorted({program.host for program in programs}))
 
     @property
-    def stated(self) -> tuple[str, ...]:
+    def fixed_failover_notes(self) -> tuple[str, ...]:
         """Descriptions of the failover times that are design inputs rather than simulated."""
-        descriptions = (endpoint.in_words(name) for name, endpoint in self.endpoint.items())
+        descriptions = (
+            endpoint.describe_failover_time(name) for name, endpoint in self.endpoint.items()
+        )
         return tuple(text for text in descriptions if text)
 
     def programs(self) -> Iterator[PlacedProgram]:

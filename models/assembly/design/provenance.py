@@ -30,11 +30,11 @@ class ProvenanceSpec(StrictModel):
     """Open questions about the files, and how to resolve them."""
 
     @property
-    def read_as(self) -> str:
+    def summary_line(self) -> str:
         """A one-line summary, such as ``Read as: Galera on ga, gb. Guessed: the application.``"""
         return describe_reading(self.read, (*self.uncertain, *self.guessed))
 
     def as_json(self) -> dict[str, Any]:
         """Return the summary and all fields as plain values."""
-        summary = {"read_as": self.read_as, "conclusive": not self.uncertain}
+        summary = {"read_as": self.summary_line, "conclusive": not self.uncertain}
         return summary | self.model_dump(mode="json")

@@ -50,7 +50,7 @@ def kill_backend(fault: FaultContext) -> Effect:
     """Send SIGKILL to one backend process of a server."""
     # CloudNativePG turns ``restart_after_crash`` off (``pkg/postgres/configuration.go``).
     exits = f"instance-manager@{fault.process.host.name}" in fault.targets.processes
-    return Effect(fault.process.kill if exits else fault.process.renew, lambda: None)
+    return Effect(fault.process.kill if exits else fault.process.restart_in_place, lambda: None)
 
 
 @register_effect(
@@ -102,7 +102,7 @@ def _keep_stopped(fault: FaultContext, *, crash: bool) -> Effect:
         if holds[name] == 0:
             process.enabled = True
             # A booting host starts the process on its own schedule; Patroni starts PostgreSQL.
-            if not process.start_timer.pending and process.boot is not None:
+            if not process.start_timer.is_pending and process.boot is not None:
                 process.start()
 
     return Effect(begin, end)
@@ -194,7 +194,7 @@ def hang_process(fault: FaultContext) -> Effect:
 
     def end() -> None:
         if process.alive and process.incarnation == hung_incarnation:
-            process.proceed()
+            process.end_hang()
 
     return Effect(begin, end)
 
@@ -282,7 +282,7 @@ def stall_disk(fault: FaultContext) -> Effect:
 def isolate_host(fault: FaultContext) -> Effect:
     """Block the network paths of one host."""
     around = partial(
-        fault.targets.network.around,
+        fault.targets.network.host_fault_paths,
         fault.target.text,
         inward=fault.options.direction != "outbound",
         outward=fault.options.direction != "inbound",

@@ -133,7 +133,7 @@ def resolve_target(kind: str, text: str, names: TargetNames) -> Target:
     Raises ValueError if the target does not exist or cannot have this fault.
     """
     fault_kind = FAULT_KINDS[kind]
-    if kind == "cut" and text in names.ends:
+    if kind == "cut" and text in names.link_endpoints:
         peers = names.site_of if text in names.site_of else {*names.site_of.values()}
         examples = [f", or cut {text}-{peer}" for peer in sorted(peers) if peer != text]
         advice = f"isolate {text} to cut it off from all others{''.join(examples[:1])}"

@@ -155,7 +155,7 @@ def _evict(fault: FaultContext, waits_for_switchover: Callable[[], bool]) -> Eff
     def end() -> None:
         nonlocal is_over
         is_over = True
-        if not poll.pending:
+        if not poll.is_pending:
             shutdown.end()
 
     return Effect(begin, end)

@@ -71,7 +71,7 @@ class TargetNames:
 
     def find_leader_alias(self, text: str) -> str | None:
         """Return the leader alias that a target uses, unless a host or process has that name."""
-        names = (*self.ends, *self.also, *self.processes, *self.stores)
+        names = (*self.link_endpoints, *self.also, *self.processes, *self.stores)
         aliases = (alias for alias in self.leaders if alias in text)
         return next((alias for alias in aliases if all(alias not in name for name in names)), None)
 
@@ -84,7 +84,7 @@ class TargetNames:
         return self.runs.get(process, process.partition("@")[0])
 
     @property
-    def ends(self) -> tuple[str, ...]:
+    def link_endpoints(self) -> tuple[str, ...]:
         """The possible ends of a link: hosts and sites, sorted."""
         return tuple(sorted({*self.site_of, *self.site_of.values()}))
 
@@ -142,12 +142,12 @@ class TargetNames:
             return Target(sort, text, (text,)) if text in self.stores else None
         if sort == "group":
             ends = text.split(",")
-            return Target(sort, text, tuple(ends)) if {*ends} <= {*self.ends} else None
+            return Target(sort, text, tuple(ends)) if {*ends} <= {*self.link_endpoints} else None
         return self._find_pair(text)
 
     def _resolve_group(self, text: str) -> Target:
         """Return one side of a partition, with its hosts as ``names``. Raises ValueError."""
-        if text not in self.ends and self._find_pair(text):
+        if text not in self.link_endpoints and self._find_pair(text):
             raise ValueError(f"'{text}' is a link; write cut {text}, or name one side, as in a,b")
         if "" in text.split(","):
             raise ValueError(f"'{text}': list the hosts of one side without spaces, as in a,b")
@@ -166,7 +166,7 @@ class TargetNames:
         return Target("process", matches[0], (matches[0],)) if matches else None
 
     def _find_pair(self, text: str) -> Target | None:
-        ends = self.ends
+        ends = self.link_endpoints
         dashes = [index for index, letter in enumerate(text) if letter == "-"]
         matches = [
             (first, second)
@@ -194,11 +194,11 @@ class TargetNames:
             known += self.site_of.values()
         if "store" in sorts:
             known += self.stores
-        if "pair" in sorts and len(self.ends) <= _MAX_ENDS:
+        if "pair" in sorts and len(self.link_endpoints) <= _MAX_ENDS:
             known += [
                 f"{first}-{second}"
-                for first in self.ends
-                for second in self.ends
+                for first in self.link_endpoints
+                for second in self.link_endpoints
                 if first != second
             ]
         return known
@@ -275,7 +275,9 @@ class Targets:
         end of a pair to the second, or those that leave a group.
         """
         if target.sort == "host":
-            return tuple(sorted(self.network.around(target.names[0]), key=lambda path: path.path))
+            return tuple(
+                sorted(self.network.host_fault_paths(target.names[0]), key=lambda path: path.path)
+            )
         pairs = set(
             self._pairs_across(target)
             if target.sort == "group"

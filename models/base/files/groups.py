@@ -47,7 +47,7 @@ class Group:
         return [member.host for member in self.members]
 
     @property
-    def known(self) -> list[str]:
+    def known_hosts(self) -> list[str]:
         """The hosts that the files name, as opposed to assumed hosts."""
         return [host for host, evidence, _ in self.members if not evidence.startswith(ASSUMED)]
 

@@ -49,7 +49,7 @@ class KnownOptions:
         return table
 
     @cached_property
-    def _harmless(self) -> re.Pattern[str]:
+    def _harmless_pattern(self) -> re.Pattern[str]:
         return re.compile("|".join(map(translate, self._table["harmless"].split())))
 
     @property
@@ -59,7 +59,7 @@ class KnownOptions:
 
     def is_harmless(self, name: str) -> bool:
         """Return whether an option or a section is listed as harmless."""
-        return self._harmless.match(name) is not None
+        return self._harmless_pattern.match(name) is not None
 
     def is_significant(self, name: str, values: Sequence[str]) -> bool:
         """Return whether an option is under ``[defaults]``, and its value is not a harmless one."""

@@ -41,7 +41,7 @@ class HostsFile(Entity):
         self.manual_lines = lines
 
     @computed
-    def by_name(self) -> Mapping[str, tuple[str, ...]]:
+    def address_table(self) -> Mapping[str, tuple[str, ...]]:
         """The addresses of each name in lower case, in file order."""
         return addresses_by_name(self.manual_lines + self.lines)
 
@@ -67,7 +67,7 @@ class HostsEntry(Entity):
     @computed
     def addresses(self) -> tuple[str, ...]:
         """The addresses of this name, in file order."""
-        return self.file.by_name.get(self.name, ())
+        return self.file.address_table.get(self.name, ())
 
 
 # The hosts of a world write similar files, and often return to an earlier content.

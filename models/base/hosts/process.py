@@ -124,7 +124,7 @@ class Process(Entity):
         host.pause_listeners = (*host.pause_listeners, self._on_host_pause_changed)
 
     @property
-    def halt(self) -> str:
+    def halt_label(self) -> str:
         """The timeline label of a process that is not running ("frozen" or "down"); else empty."""
         if self.running:
             return ""
@@ -136,7 +136,7 @@ class Process(Entity):
         return self.alive and self.host.running
 
     @property
-    def refuses(self) -> bool:
+    def refuses_connections(self) -> bool:
         """Whether connections are refused at once, as the host is up but the process is dead."""
         return not self.alive and self.host.running
 
@@ -202,7 +202,7 @@ class Process(Entity):
             self.given_up = True
             self.record("start-limit-hit")
 
-    def renew(self) -> None:
+    def restart_in_place(self) -> None:
         """Restart at once after the crash of a child process, losing memory and connections.
 
         During a shutdown it only exits (``PostmasterStateMachine`` in PostgreSQL's postmaster.c).
@@ -266,7 +266,7 @@ class Process(Entity):
         self._update_running()
         self._track_freeze()
 
-    def proceed(self) -> None:
+    def end_hang(self) -> None:
         """Undo one ``hang``."""
         self.hung -= 1
         self._update_running()

@@ -126,14 +126,14 @@ class Connection(NamedTuple):
     address: Address | None = None
 
     @classmethod
-    def opened(
+    def open(
         cls, server: Server, relay: Relay | None = None, address: Address | None = None
     ) -> Connection:
         """Open a connection now."""
         server_fields = server, server.process.incarnation, server.disconnections
         if relay is None:
             return cls(*server_fields, address=address)
-        return cls(*server_fields, relay, relay.process.incarnation, relay.closings, address)
+        return cls(*server_fields, relay, relay.process.incarnation, relay.close_count, address)
 
     @property
     def _has_address_moved(self) -> bool:
@@ -162,10 +162,11 @@ class Connection(NamedTuple):
 
     def _is_open_at_relay(self, relay: Relay) -> bool:
         return (
-            relay.process.incarnation == self.relay_incarnation and relay.closings == self.closings
+            relay.process.incarnation == self.relay_incarnation
+            and relay.close_count == self.closings
         )
 
-    def answered(self, client: End) -> bool:
+    def is_responsive(self, client: End) -> bool:
         """Return whether a request sent now gets a reply."""
         end, server = self._connecting_end(client), self.server.process
         if self._has_address_moved:
@@ -174,7 +175,7 @@ class Connection(NamedTuple):
             self._is_relay_working(client) and end.receives_from(server) and self._is_open_at_server
         )
 
-    def silent(self, client: End) -> bool:
+    def is_silent(self, client: End) -> bool:
         """Return whether a request gets neither a reply nor an error."""
         relay = self.relay
         if self._has_address_moved or (
@@ -183,7 +184,7 @@ class Connection(NamedTuple):
             return True
         return not self._connecting_end(client).receives_from(self.server.process)
 
-    def closed(self, client: End) -> bool:
+    def is_closed(self, client: End) -> bool:
         """Return whether the client can see that the connection is closed."""
         if self._has_address_moved:
             # The new host does not know the connection, and resets it.

@@ -79,4 +79,4 @@ class NextAttempt(NamedTuple):
         """Whether a proxy has closed the pending attempt."""
         if not any(server.sends_greeting for server in self.resolution.servers):
             return False
-        return self.closings != tuple(relay.closings for relay in self.resolution.relays)
+        return self.closings != tuple(relay.close_count for relay in self.resolution.relays)

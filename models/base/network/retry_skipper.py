@@ -26,11 +26,11 @@ class RetrySkipper:
         self.read_state = read_state
         self.failed, self.since_ns, self.takes_ns = 0, 0, 0
 
-    def succeeded(self) -> None:
+    def record_success(self) -> None:
         """Reset the count of failures."""
         self.failed = 0
 
-    def count(self) -> int:
+    def record_failure(self) -> int:
         """Count a failed attempt, and return how long further attempts can be skipped, in ns."""
         if not self.failed:
             self.since_ns = self.kernel.now
@@ -43,12 +43,12 @@ class RetrySkipper:
 
     def skip_failures(self) -> Work[bool]:
         """Count a failure and wait while retries would fail too. Return whether it waited."""
-        wait_ns = self.count()
+        wait_ns = self.record_failure()
         if not wait_ns:
             return False
         before = self.read_state()
         yield Wait(self.kernel.now + wait_ns, lambda: self.read_state() != before)
         if self.read_state() != before:
-            self.succeeded()
+            self.record_success()
             yield Wait(self.kernel.now + round(self.draws.uniform() * self.takes_ns))
         return True

@@ -102,7 +102,7 @@ class Server(Entity):
         for listener in self.role_listeners:
             listener()
 
-    def takes_ns(self, duration: Distribution) -> int:
+    def draw_duration_ns(self, duration: Distribution) -> int:
         """Draw the duration of some work in ns, scaled by the host's current slowdown."""
         drawn_ns = duration.sample_ns(self.kernel.stream(self.path, "work"))
         return round(drawn_ns * self.process.host.slow_factor)
@@ -151,7 +151,7 @@ class Relay(Entity):
         self.silence_ns = silence_ns
 
     @property
-    def closings(self) -> int:
+    def close_count(self) -> int:
         """The number of times that the proxy has closed all its connections to the server."""
         return self.closed
 

@@ -91,7 +91,7 @@ class TcpDirection(Entity):
         self.resume_timer = Timer(kernel, f"{path}/return")
         Watch(kernel, f"{path}/cut", sender.cut, self._on_cut_changed, initial=False)
 
-    def renew(self) -> None:
+    def reset(self) -> None:
         """Reset after the connection was closed or replaced: nothing awaits retransmission."""
         self.resume_timer.clear()
         self.carries = True

@@ -136,11 +136,11 @@ def add_promotion_alert(on_call: OnCall, runbook: Runbook) -> None:
     store = runbook.store
 
     def needs_promotion() -> bool:
-        return not (runbook.planned or store.accepting) and runbook.candidate() is not None
+        return not (runbook.planned or store.writable_masters) and runbook.candidate() is not None
 
     def promote(operator: Operator) -> bool:
         candidate = runbook.candidate()
-        if store.accepting or candidate is None:
+        if store.writable_masters or candidate is None:
             return False
         operator.record("promotes", server=candidate.address)
         runbook.promote(candidate)
@@ -158,11 +158,11 @@ def add_split_brain_alert(on_call: OnCall, runbook: Runbook) -> None:
     store = runbook.store
 
     def has_two_masters() -> bool:
-        return not runbook.planned and len(store.accepting) > 1
+        return not runbook.planned and len(store.writable_masters) > 1
 
     def resolve(operator: Operator) -> bool:
         if has_two_masters():
-            operator.record("puts-right", what=" ".join(runbook.misconfigured()))
+            operator.record("puts-right", what=" ".join(runbook.misconfigured_servers()))
             runbook.reconfigure()
             return True  # One of the masters may have been unreachable.
         return False
@@ -209,16 +209,16 @@ def add_stuck_client_alert(
     by_hand = store.name in on_call.spec.promote_by_hand
 
     def is_failing() -> bool:
-        if runbook.planned or (by_hand and not store.accepting):
+        if runbook.planned or (by_hand and not store.writable_masters):
             return False  # Planned work is in progress, or the promotion alert applies.
-        return any(pool.process.running and pool.writes_to is None for pool in pools)
+        return any(pool.process.running and pool.write_target is None for pool in pools)
 
     def reconnect(operator: Operator) -> bool:
         if not is_failing():
             return False
         runbook.restore_service()
-        if len(store.accepting) == 1 and static_address.server not in store.accepting:
-            static_address.correct(*store.accepting)
+        if len(store.writable_masters) == 1 and static_address.server not in store.writable_masters:
+            static_address.write_all(*store.writable_masters)
             operator.record(
                 "corrects-settings", store=store.name, server=static_address.server.address
             )
@@ -237,8 +237,8 @@ def add_stuck_client_alert(
 
 def _is_stuck(pool: Pool, runbook: Runbook) -> bool:
     """Return whether a pool is failing in a way that a reconnect or a corrected name can fix."""
-    if not pool.process.running or pool.writes_to is not None:
+    if not pool.process.running or pool.write_target is not None:
         return False
     if pool.server is not None and pool.server.process.running:
         return True
-    return bool(runbook.store.accepting) and runbook.is_name_stale()
+    return bool(runbook.store.writable_masters) and runbook.is_name_stale()

@@ -37,7 +37,7 @@ class ServerTarget(NamedTuple, Generic[S, R]):
     server: S
     runbook: R
 
-    def other(self, server: S | None, host: str) -> S:
+    def require_other_server(self, server: S | None, host: str) -> S:
         """Return ``server``. Raises ValueError unless it is another server of this group."""
         if server is None or server is self.server:
             raise ValueError(f"'{host}' does not run another server of this group")

@@ -43,7 +43,7 @@ class Branches:
         self._fork_of.append(head)
         return head._replace(branch=len(self._fork_of) - 1)
 
-    def common(self, first: Head, second: Head) -> float:
+    def count_shared_writes(self, first: Head, second: Head) -> float:
         """Return how many acknowledged writes two data sets share."""
         return self._common_prefix(first, second).offset
 
@@ -59,14 +59,14 @@ class Branches:
                 first = self._project_onto_parent(first)
             else:
                 second = self._project_onto_parent(second)
-        return _shorter(first, second)
+        return _earlier_head(first, second)
 
     def discard(self, head: Head, surviving: list[Head]) -> float:
         """Discard a data set, and return the number of its writes that no survivor has.
 
         These writes are counted as lost.
         """
-        lost = self.missing(head, surviving)
+        lost = self.count_missing_writes(head, surviving)
         self.lost += max(0.0, lost - self._stranded.pop(head.branch, 0.0))
         return lost
 
@@ -77,7 +77,7 @@ class Branches:
         """
         surviving, stranded = [current], defaultdict[int, float](float)
         for head in heads:
-            if (writes := self.missing(head, surviving)) >= 0.5:
+            if (writes := self.count_missing_writes(head, surviving)) >= 0.5:
                 stranded[head.branch] += writes
                 surviving.append(head)
         for branch, writes in stranded.items():
@@ -85,16 +85,18 @@ class Branches:
             self._stranded[branch] = max(counted, writes)
             self.lost += self._stranded[branch] - counted
 
-    def missing(self, head: Head, surviving: list[Head]) -> float:
+    def count_missing_writes(self, head: Head, surviving: list[Head]) -> float:
         """Return the number of writes in ``head`` that no ``surviving`` head has."""
-        shared = max((self.common(head, survivor) for survivor in surviving), default=0.0)
+        shared = max(
+            (self.count_shared_writes(head, survivor) for survivor in surviving), default=0.0
+        )
         return max(0.0, head.offset - shared)
 
     def _project_onto_parent(self, head: Head) -> Head:
         fork = self._fork_of[head.branch]
-        return _shorter(fork, head)
+        return _earlier_head(fork, head)
 
 
-def _shorter(first: Head, second: Head) -> Head:
+def _earlier_head(first: Head, second: Head) -> Head:
     checkpoints = min(first.checkpoints, second.checkpoints)
     return Head(first.branch, min(first.offset, second.offset), checkpoints)

@@ -60,9 +60,9 @@ class ConsensusData(ReplicatedData):
         self.source, self.follows = None, False
         self.head, self.head_since_ns = donor_head, self.kernel.now
         surviving: list[Head] = [donor_head, *(server.current_head() for server in others)]
-        if self.branches.missing(own_head, surviving) >= 0.5:
+        if self.branches.count_missing_writes(own_head, surviving) >= 0.5:
             self.record("writes-lost", count=round(self.branches.discard(own_head, surviving)))
 
     def schedule_transition(self, delay: Distribution, call: Callable[[], object]) -> None:
         """Schedule the next phase transition, replacing any pending one."""
-        self.change.set(self.kernel.now + self.takes_ns(delay), call)
+        self.change.set(self.kernel.now + self.draw_duration_ns(delay), call)

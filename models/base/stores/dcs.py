@@ -61,18 +61,18 @@ class EtcdConnection(Protocol):
         """The member's copy of the keys. Observable."""
 
     @property
-    def answers(self) -> bool:
+    def is_reachable(self) -> bool:
         """Whether packets reach the member's host and come back. Observable."""
 
     @property
-    def refused(self) -> bool:
+    def is_refused(self) -> bool:
         """Whether the member's host refuses connections. Observable."""
 
     @property
     def knows_leader(self) -> bool:
         """Whether the member believes that the cluster has a leader. Observable."""
 
-    def serves(self, kind: Kind) -> bool:
+    def can_serve(self, kind: Kind) -> bool:
         """Return whether the member would serve such a request now. Observable."""
 
     @property
@@ -93,7 +93,7 @@ class ConsulApi(Protocol):
     """The HTTP API of the Consul agent on a host."""
 
     @property
-    def works(self) -> bool:
+    def can_commit(self) -> bool:
         """Whether a call would be committed now. Observable."""
 
     @property

@@ -66,16 +66,18 @@ class ManagerOf(Entity, Generic[D_co]):
     # For meters --------------------------------------------------------------------------------
 
     @computed
-    def protected(self) -> bool:
+    def is_protected(self) -> bool:
         """Whether the store would survive the loss of the master's host now.
 
         That requires an in-sync replica that would be promoted.
         """
-        if len(self.store.accepting) != 1:
+        if len(self.store.writable_masters) != 1:
             return False
-        (master,) = self.store.accepting
+        (master,) = self.store.writable_masters
         host = master.process.host.name
-        return any(self.would_promote(replica, host) for replica in self.store.in_sync(master))
+        return any(
+            self.would_promote(replica, host) for replica in self.store.in_sync_replicas(master)
+        )
 
     def would_promote(self, replica: Server, without: str) -> bool:
         """Return whether ``replica`` would be promoted if the host ``without`` failed now."""
@@ -109,7 +111,7 @@ class ManagerOf(Entity, Generic[D_co]):
         return ""
 
     @property
-    def isolation(self) -> str:
+    def partition_note(self) -> str:
         """A description of the partition that made the manager demote the master, if any."""
         return ""
 
@@ -128,9 +130,9 @@ class ManagerOf(Entity, Generic[D_co]):
         """The maximum failure detection time that its configuration implies, in ns."""
         return 0
 
-    def superseded(self, server: Server) -> bool:
+    def is_superseded(self, server: Server) -> bool:
         """Return whether a master has been replaced, so that writes to it will be lost."""
-        return self.store.superseded(server)
+        return self.store.is_superseded(server)
 
     @property
     def loops(self) -> Mapping[Process, Ticker]:
@@ -179,12 +181,12 @@ class ManagerOf(Entity, Generic[D_co]):
         """The manager's programs, each of which has a ``process`` attribute."""
         return ()
 
-    def listens(self, program: Any) -> bool:
+    def is_listening(self, program: Any) -> bool:
         """Return whether one of its programs accepts connections."""
         return bool(program.process.alive)
 
     @property
-    def demotes(self) -> bool:
+    def demotes_second_master(self) -> bool:
         """Whether the manager demotes a second master without help from an operator."""
         return False
 
@@ -234,7 +236,7 @@ class ManagerOf(Entity, Generic[D_co]):
         """Request a fresh copy of a server's data. Return False if operators must make it."""
         return False
 
-    def needs_restart(self, master: Server) -> tuple[str, ...]:
+    def programs_to_restart(self, master: Server) -> tuple[str, ...]:
         """Return the programs that must be restarted before they can fail this master over."""
         return ()
 
@@ -251,7 +253,7 @@ class ManagerOf(Entity, Generic[D_co]):
         """Set up manual maintenance of the programs, and return the operators who act unpaged."""
         return ()
 
-    def begin(self, runbook: Runbook) -> None:
+    def set_runbook(self, runbook: Runbook) -> None:
         """Store the runbook, for managers that perform the same steps as an operator."""
 
 

@@ -128,6 +128,6 @@ class StaticAddress(Entity):
         others = (entry for entry in self.on_hosts if entry[0] != host)
         self.on_hosts = (*others, (host, server))
 
-    def correct(self, server: Server) -> None:
+    def write_all(self, server: Server) -> None:
         """Set the address on all hosts."""
         self.server, self.on_hosts = server, ()

@@ -175,7 +175,7 @@ class LeasedKeys(Entity):
         """Revoke the leases that expired while the leader had no quorum."""
         if can_commit:
             for number, lease in tuple(self.leases.items()):
-                if not lease.ending.pending and lease.renewals is None:
+                if not lease.ending.is_pending and lease.renewals is None:
                     self._expire(number)
 
     def _expire(self, number: int) -> None:

@@ -50,7 +50,7 @@ class ReplicatedData(Server):
                 source = max(visited, key=lambda server: server.head_since_ns)
                 break
             visited.append(source)
-            behind += source.in_flight()
+            behind += source.in_flight_writes()
             source = master
         elapsed_s = to_seconds(self.kernel.now - source.head_since_ns)
         offset = source.head.offset + source.write_rate_per_s * elapsed_s
@@ -60,7 +60,7 @@ class ReplicatedData(Server):
         """Return the replication lag in ns, which is the one-way network delay."""
         return self.network.path(master.process.host.name, self.process.host.name).delay_ns
 
-    def in_flight(self) -> float:
+    def in_flight_writes(self) -> float:
         """Return the number of acknowledged writes that have not arrived yet."""
         master = self.replication_source()
         assert master is not None
@@ -93,7 +93,9 @@ class WriteMeter:
         self.server = server
         self.offered_per_s = server.offered_per_s = offered_per_s
         kernel = server.kernel
-        Watch(kernel, f"{server.path}/writes", self._accepted, server.accept_rate, initial=0.0)
+        Watch(
+            kernel, f"{server.path}/writes", self._accepted_per_s, server.accept_rate, initial=0.0
+        )
 
-    def _accepted(self) -> float:
+    def _accepted_per_s(self) -> float:
         return self.offered_per_s() if self.server.accepts_writes else 0.0

@@ -57,7 +57,7 @@ class RoutingProxy(Entity):
         process.program = self
 
     @property
-    def routes_to(self) -> tuple[str, ...]:
+    def target_addresses(self) -> tuple[str, ...]:
         """The addresses of the servers that new connections go to."""
         raise NotImplementedError
 
@@ -70,15 +70,15 @@ class RoutingProxy(Entity):
         """Return the lookup function of a client that connects through this proxy."""
 
         def find() -> Resolution:
-            servers = tuple(self.servers[address] for address in self.routes_to)
-            relays = tuple(self.lines[address] for address in self.routes_to)
+            servers = tuple(self.servers[address] for address in self.target_addresses)
+            relays = tuple(self.lines[address] for address in self.target_addresses)
             return Resolution(servers, relays=relays, proxy=self.process)
 
         return make_proxy_resolver(self.process, client, use.connect_timeout, find)
 
     def record_route(self) -> None:
         """Trace a change of routing."""
-        self.process.record("leads-to", servers=" ".join(self.routes_to))
+        self.process.record("leads-to", servers=" ".join(self.target_addresses))
 
     # Lifecycle ---------------------------------------------------------------------------------
 
@@ -127,7 +127,7 @@ class RoutingProxies(dict[str, list[P]], Generic[P]):
                 proxy.settle()
                 self[name].append(proxy)
 
-    def near(self, store: str, host: str) -> P:
+    def nearest_proxy(self, store: str, host: str) -> P:
         """Return the store's proxy on this host, or else its first proxy."""
         proxies = self[store]
         return next((proxy for proxy in proxies if proxy.process.host.name == host), proxies[0])
@@ -144,4 +144,6 @@ class RoutingProxies(dict[str, list[P]], Generic[P]):
     @property
     def retained_state(self) -> dict[str, list[tuple[str, ...]]]:
         """The current routes of each proxy."""
-        return {name: [proxy.routes_to for proxy in proxies] for name, proxies in self.items()}
+        return {
+            name: [proxy.target_addresses for proxy in proxies] for name, proxies in self.items()
+        }

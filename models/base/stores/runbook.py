@@ -73,10 +73,12 @@ class RunbookOf(Entity, Generic[D_co]):
         """Return the running replicas that may be promoted, excluding those known to be broken."""
         raise NotImplementedError
 
-    def in_sync(self) -> Sequence[Server]:
+    def in_sync_replicas(self) -> Sequence[Server]:
         """Return the replicas that are in sync with a master."""
         return [
-            replica for master in self.store.accepting for replica in self.store.in_sync(master)
+            replica
+            for master in self.store.writable_masters
+            for replica in self.store.in_sync_replicas(master)
         ]
 
     def candidate(self) -> Server | None:
@@ -84,13 +86,13 @@ class RunbookOf(Entity, Generic[D_co]):
 
         Return None if no replica is running.
         """
-        return next(iter([*self.in_sync(), *self.promotable_replicas()]), None)
+        return next(iter([*self.in_sync_replicas(), *self.promotable_replicas()]), None)
 
     # Promotion ---------------------------------------------------------------------------------
 
     def is_ready_to_swap(self) -> bool:
         """Return whether exactly one master accepts writes and a replica is in sync with it."""
-        return len(self.store.accepting) == 1 and bool(self.in_sync())
+        return len(self.store.writable_masters) == 1 and bool(self.in_sync_replicas())
 
     def stop_writes(self) -> None:
         """Make the master reject writes, the first step of a switchover."""
@@ -100,7 +102,7 @@ class RunbookOf(Entity, Generic[D_co]):
         """Abort a switchover by undoing :meth:`stop_writes`, where it still applies."""
         raise NotImplementedError
 
-    def caught_up(self, server: Server) -> bool:
+    def has_caught_up(self, server: Server) -> bool:
         """Return whether a replica has every write that was acknowledged before writes stopped."""
         raise NotImplementedError
 
@@ -135,7 +137,7 @@ class RunbookOf(Entity, Generic[D_co]):
     def restore_service(self) -> None:
         """Complete a partial failover: publish the master's name and make it writable."""
 
-    def misconfigured(self) -> tuple[str, ...]:
+    def misconfigured_servers(self) -> tuple[str, ...]:
         """Return the names of the running servers that an operator must reconfigure."""
         raise NotImplementedError
 

@@ -63,7 +63,7 @@ class StoreOf(Entity, Generic[S_co]):
     # Current state -----------------------------------------------------------------------------
 
     @computed
-    def accepting(self) -> tuple[S_co, ...]:
+    def writable_masters(self) -> tuple[S_co, ...]:
         """The masters that would acknowledge a write now. Two or more mean a split brain."""
         return tuple(server for server in self.servers.values() if server.accepts_writes)
 
@@ -76,7 +76,7 @@ class StoreOf(Entity, Generic[S_co]):
         """Return ``master`` and, in a multi-primary store, the other writers."""
         return (master,)
 
-    def held_ns(self, every_ns: int) -> int:
+    def write_block_ns(self, every_ns: int) -> int:
         """Return how long a demoted master blocks a client that writes once per ``every_ns``."""
         return 0
 
@@ -96,12 +96,12 @@ class StoreOf(Entity, Generic[S_co]):
             and server.can_become_master
         ]
 
-    def in_sync(self, master: Server) -> Iterable[S_co]:
+    def in_sync_replicas(self, master: Server) -> Iterable[S_co]:
         """Return the replicas that are in sync with ``master``."""
         raise NotImplementedError
 
     @property
-    def lost(self) -> float:
+    def lost_writes(self) -> float:
         """The number of acknowledged writes lost so far."""
         raise NotImplementedError
 
@@ -125,18 +125,18 @@ class StoreOf(Entity, Generic[S_co]):
             counted.append(server)
         return stranded
 
-    def promoted(self, address: str) -> bool:
+    def was_promoted(self, address: str) -> bool:
         """Return whether a master was promoted, rather than started as a master."""
         raise NotImplementedError
 
-    def superseded(self, server: Server) -> bool:
+    def is_superseded(self, server: Server) -> bool:
         """Return whether the replication state shows that this master has been replaced."""
         return False
 
     # For other models --------------------------------------------------------------------------
 
     @property
-    def registered_as(self) -> str | None:
+    def consul_node(self) -> str | None:
         """The Consul node under which scripts register the master, if any."""
         return None
 
@@ -191,11 +191,13 @@ class BranchingStore(StoreOf[R_co]):
         self.branches = branches
 
     @property
-    def lost(self) -> float:
+    def lost_writes(self) -> float:
         """The number of acknowledged writes lost so far."""
         return self.branches.lost
 
     def count_exclusive_writes(self, server: Server, others: Collection[Server]) -> float:
         """Return the number of acknowledged writes that ``server`` has and the ``others`` lack."""
         heads = [self.servers[other.address].recoverable_head() for other in others]
-        return self.branches.missing(self.servers[server.address].recoverable_head(), heads)
+        return self.branches.count_missing_writes(
+            self.servers[server.address].recoverable_head(), heads
+        )

@@ -92,8 +92,8 @@ class _Nodes:
         )
 
     def _fail(self, source: FaultSource, repair_h: float | None = None) -> None:
-        if repair_h is not None and source.length is not None:
-            _, repairs = source.length
+        if repair_h is not None and source.duration_source is not None:
+            _, repairs = source.duration_source
             repairs.put(-math.expm1(-repair_h / MTTR_H))
         source.trigger()
         self.kernel.settle()

@@ -43,7 +43,7 @@ def test_design_determines_which_faults_cause_outages(capsys: pytest.CaptureFixt
     assert main([*words, *YEARS, "--workers", "1"]) == 0
     out, err = capsys.readouterr()
     cut = parse_profile(out).spec.faults["cut"]
-    assert cut.every == Counted.in_years(3, 3)
+    assert cut.every == Counted.from_event_count(3, 3)
     assert cut.source.endswith("one in 3 such faults causes an outage in rooms")
     assert "sengu: 3 outages in 3 years, from 2024-01-01 to 2027-01-01.\n" in err
     assert (

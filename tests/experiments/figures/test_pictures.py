@@ -17,7 +17,7 @@ from sengu.experiments.figures import fonts, palette
 from sengu.experiments.figures.ccdf import plot_downtime_distribution
 from sengu.experiments.figures.picture import make_target, new_figure, save, to_picture
 from sengu.experiments.figures.size import DOCUMENT, parse_size
-from sengu.experiments.figures.style import LOOKS, house_style
+from sengu.experiments.figures.style import LOOKS, figure_style
 from tests.support.parameters import one_in
 
 YEAR_S = 365.25 * 86_400
@@ -114,7 +114,7 @@ def test_other_suffixes_are_refused_and_the_style_does_not_leak(tmp_path: Path) 
     with pytest.raises(ValueError, match=r"\.png, \.svg or \.pdf"):
         save(Figure(), tmp_path / "figure.jpeg")
     before = matplotlib.rcParams["font.size"]
-    with house_style(9.0):
+    with figure_style(9.0):
         assert matplotlib.rcParams["font.size"] == 9.0
     assert matplotlib.rcParams["font.size"] == before
 
@@ -161,7 +161,7 @@ def test_a_figure_fits_into_the_callers_subplots() -> None:
         right.set_title("my own")
         place = make_target(left, "slide")
         ax = place.axes()
-        assert ax is left and not place.grows and not ax.get_lines()
+        assert ax is left and not place.is_resizable and not ax.get_lines()
         plot_downtime_distribution(make_runs("deck-redis-never-moved", [5.0] * 30), ax)
         figure.draw_without_rendering()
         title = ax._left_title.get_window_extent()  # type: ignore[attr-defined]

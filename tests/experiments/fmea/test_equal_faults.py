@@ -19,10 +19,12 @@ def test_only_identical_hosts_are_interchangeable() -> None:
     """A host with a Sentinel, or at another site, would never be simulated."""
     symmetry = HostSymmetry(Design.of(sengu.design(SHOP)).spec)
     hosts = ("a", "b", "c", "app1", "app2", "app3", "app4")
-    assert {host: symmetry.first(host) for host in hosts if symmetry.first(host) != host} == {
-        "app2": "app1"
-    }
-    assert symmetry.first("web3@app2") == "web2@app1"
+    assert {
+        host: symmetry.representative(host)
+        for host in hosts
+        if symmetry.representative(host) != host
+    } == {"app2": "app1"}
+    assert symmetry.representative("web3@app2") == "web2@app1"
 
 
 def test_equal_faults_have_the_same_consequences() -> None:
@@ -54,13 +56,15 @@ def test_the_nodes_of_a_large_cluster_are_tried_once_for_each_zone() -> None:
     }
     spec = Design.of(design).spec
     symmetry = HostSymmetry(spec, shards=True)
-    tried = {symmetry.first(node) for node in nodes}
+    tried = {symmetry.representative(node) for node in nodes}
     assert sorted(spec.hosts[node].site for node in tried) == ["z0", "z1", "z2"]
-    assert symmetry.renaming("n0", "n3") == {
+    assert symmetry.name_mapping("n0", "n3") == {
         **{"n0": "n3", "n3": "n0"},
         **{"cache-2": "cache-5", "cache-1": "cache-4"},
     }
     is_replica = {
         f"{program.process}@{program.host}": bool(program.copies) for program in spec.programs()
     }
-    assert all(is_replica[symmetry.first(name)] == copies for name, copies in is_replica.items())
+    assert all(
+        is_replica[symmetry.representative(name)] == copies for name, copies in is_replica.items()
+    )

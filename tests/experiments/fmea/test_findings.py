@@ -10,7 +10,7 @@ from sengu.experiments.fmea.candidates import candidate_fixes, guessed_fixes
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.findings import SHOWN, build_finding, rank_findings
-from sengu.experiments.fmea.remedies import survey_placements, verify_cause, with_remedies
+from sengu.experiments.fmea.remedies import add_remedies, survey_placements, verify_cause
 from sengu.experiments.fmea.survey import survey_faults
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.base.system import ProposedChange
@@ -197,7 +197,7 @@ def test_findings_cover_the_master_after_a_failover():
 def test_a_fix_is_simulated():
     """Users would be told to move a host without knowing the result."""
     outcomes = survey(TWO_ROOMS, "down room-b", "down room-a")
-    (lost_site,) = with_remedies(ranked(TWO_ROOMS, outcomes)[:1], TWO_ROOMS, outcomes, map)
+    (lost_site,) = add_remedies(ranked(TWO_ROOMS, outcomes)[:1], TWO_ROOMS, outcomes, map)
     assert lost_site.title == "When the site room-b is lost, nobody can write until it is repaired."
     assert lost_site.advice.startswith("Put witness at a third site. Then half of the users wait")
 
@@ -232,7 +232,7 @@ haproxy: {lb: [lb1]}
 applications: {web: {instances: [app1], stores: [db]}}
 """)
     outcomes = survey(design, "down dc", "down lb1")
-    (proxy,) = with_remedies(ranked(design, outcomes), design, outcomes, map)
+    (proxy,) = add_remedies(ranked(design, outcomes), design, outcomes, map)
     assert proxy.cause == "haproxy on lb1 is down, and there is no second one."
     assert proxy.advice.startswith("Run HAProxy on each host of the application.")
     verdict = design_verdict(design.spec, outcomes, [proxy])
@@ -254,14 +254,14 @@ def test_the_usual_fix_is_offered(design, fault, fix):
     """If this fails, users get no fix for a common mistake, or only half of one."""
     outcomes = survey(design, fault)
     outages = [finding for finding in ranked(design, outcomes) if finding.harm == "outage"]
-    (finding,) = with_remedies(outages, design, outcomes, map)
+    (finding,) = add_remedies(outages, design, outcomes, map)
     assert fix in finding.advice
 
 
 def test_two_equal_sites_get_a_tiebreaker():
     """Moving a member from one site to the other would only move the weakness."""
     outcomes = survey(TIED_GROUP, "down north", "down south")
-    (finding,) = with_remedies(ranked(TIED_GROUP, outcomes), TIED_GROUP, outcomes, map)
+    (finding,) = add_remedies(ranked(TIED_GROUP, outcomes), TIED_GROUP, outcomes, map)
     assert finding.advice.startswith("Add a member of db on a new host at a third site.")
 
 

@@ -15,7 +15,7 @@ import sengu
 from sengu.experiments.commands.run.data_frames import add_swept_columns, convert_to_numpy_types
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.statistics.shares import share_of_periods
-from sengu.experiments.study.analysis.periods import HARMS, by_period, count_periods
+from sengu.experiments.study.analysis.periods import HARMS, count_periods, split_by_period
 from sengu.sim.clock import YEAR_S
 from tests.support.paths import RELEASES
 
@@ -40,7 +40,7 @@ def test_numpy_and_scipy_accept_the_tables(results: sengu.Results) -> None:
         assert kinds <= {"int64", "float64", "str"}
     values = results.tables.runs[["downtime_s", "split_brain_s"]]
     assert np.cov(values.T).shape == (2, 2)
-    assert np.isfinite(np.log(values.to_numpy() + 1)).all()
+    assert np.isfinite(np.log(values.to_numpy() + 1)).find_all()
     factors = np.column_stack([np.ones(len(values)), values["split_brain_s"]])
     assert np.linalg.lstsq(factors, values["downtime_s"].to_numpy(), rcond=None)[0].shape == (2,)
     assert stats.linregress(values["split_brain_s"], values["downtime_s"]).rvalue <= 1
@@ -66,7 +66,7 @@ def test_swept_parameters_have_columns(tmp_path: Path) -> None:
     assert len(names) == 2
     assert all(runs[name].dtype in ("int64", "float64") for name in names)
     pivoted = runs.pivot_table(index=names[0], columns=names[1], values="downtime_s")
-    assert pivoted.notna().all(axis=None)
+    assert pivoted.notna().find_all(axis=None)
     assert set(names) <= set(swept.summary().frame.columns)
 
 
@@ -97,7 +97,7 @@ def test_an_outage_is_divided_among_its_months() -> None:
     row |= {"start_s": 0.5 * month_s, "end_s": 3.0 * month_s, "writes_lost": 5.0}
     incidents = pd.DataFrame([{**row, "downtime_s": 2.5 * month_s, "split_brain_s": 0.0}])
     incidents["unserved_s"] = 3.0 * month_s
-    months = by_period(runs.assign(horizon_s=YEAR_S), incidents, "month")
+    months = split_by_period(runs.assign(horizon_s=YEAR_S), incidents, "month")
     assert months["downtime_s"][:4].tolist() == pytest.approx([month_s / 2, month_s, month_s, 0.0])
     assert months[list(HARMS)].sum().tolist() == pytest.approx([2.5 * month_s, 0, 5, 3 * month_s])
 
@@ -121,7 +121,7 @@ def test_the_probability_of_a_bad_month_has_an_interval(results: sengu.Results) 
         assert row["seen"] == (own["downtime_s"] > 1800).sum()
         assert row["periods"] == len(own) == 72
         assert 0 <= row["low"] <= row["chance"] <= row["high"] <= 1
-    assert (results.exceeds("0s", per="year")["chance"] == 1).all()
+    assert (results.exceeds("0s", per="year")["chance"] == 1).find_all()
     with pytest.raises(ValueError, match=r"period: expected one of .*; got 'moth'; did you mean"):
         results.exceeds("30min", per="moth")
     with pytest.raises(ValueError, match="amount: expected a number of writes"):

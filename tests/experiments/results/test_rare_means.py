@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from sengu.experiments.results.estimates import MINUTES_PER_YEAR
-from sengu.experiments.results.statistics.compound_poisson import rare_mean
+from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
 from sengu.experiments.results.statistics.interval import KNOWN_LONGEST
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.statistics.rates import poisson_rate
@@ -93,7 +93,7 @@ def test_coverage_is_measured_on_the_printed_intervals(outage: str) -> None:
     last = np.cumsum(drawn.counts)
     for k, count in enumerate(drawn.counts):
         parts = drawn.parts[last[k] - count : last[k]]
-        interval = rare_mean(drawn.totals[k], parts, largest=MINUTES_PER_YEAR)
+        interval = rare_event_mean(drawn.totals[k], parts, largest=MINUTES_PER_YEAR)
         assert (interval.low, interval.high) == (pytest.approx(low[k]), pytest.approx(high[k]))
         hall = mean(drawn.totals[k], largest=MINUTES_PER_YEAR)
         assert (hall.low or 0) == pytest.approx(max(hall_low[k], 0))
@@ -105,7 +105,7 @@ def test_interval_is_finite_and_contains_its_estimate(
     parts: list[float], n: int, confidence: float
 ) -> None:
     """If this fails, a report would show a mean outside its own bounds, or a NaN."""
-    interval = rare_mean(in_years(parts, n), parts, confidence)
+    interval = rare_event_mean(in_years(parts, n), parts, confidence)
     assert interval.low is not None and interval.high is not None
     assert 0 <= interval.low <= interval.estimate <= interval.high < math.inf
     assert interval.estimate == pytest.approx(sum(parts) / n)
@@ -119,7 +119,7 @@ def test_more_confidence_never_shortens_the_interval(
     """If this fails, a higher confidence level would give a narrower interval."""
     less, more = min(less, more), max(less, more)
     years = in_years(parts, n)
-    inner, outer = rare_mean(years, parts, less), rare_mean(years, parts, more)
+    inner, outer = rare_event_mean(years, parts, less), rare_event_mean(years, parts, more)
     slack = 1e-9 * inner.estimate
     assert (outer.low or 0) <= (inner.low or 0) + slack
     assert (outer.high or 0) >= (inner.high or 0) - slack
@@ -128,8 +128,8 @@ def test_more_confidence_never_shortens_the_interval(
 @given(parts=LENGTHS, n=st.integers(2, 50), scale=st.floats(1e-9, 1e9))
 def test_the_interval_is_scale_invariant(parts: list[float], n: int, scale: float) -> None:
     """If this fails, the interval would depend on the unit of the metric."""
-    plain = rare_mean(in_years(parts, n), parts)
-    scaled = rare_mean(in_years(parts, n) * scale, np.array(parts) * scale)
+    plain = rare_event_mean(in_years(parts, n), parts)
+    scaled = rare_event_mean(in_years(parts, n) * scale, np.array(parts) * scale)
     assert scaled.low == pytest.approx((plain.low or 0) * scale, rel=1e-6)
     assert scaled.high == pytest.approx((plain.high or 0) * scale, rel=1e-6)
 
@@ -139,7 +139,7 @@ def test_equal_outages_have_the_exact_poisson_interval() -> None:
     the rate.
     """
     years = np.tile([0.0, 3.0, 0.0, 3.0, 6.0], 100)
-    interval = rare_mean(years, np.full(400, 3.0))
+    interval = rare_event_mean(years, np.full(400, 3.0))
     exact = poisson_rate(400, 500.0)
     assert interval.low == pytest.approx(3 * (exact.low or 0))
     # It is higher only by the allowance for an unseen, longer outage.
@@ -150,8 +150,10 @@ def test_bursts_are_wider_than_independent_outages() -> None:
     """If this fails, twenty outages in one year would count as twenty independent ones."""
     parts = np.ones(200)
     burst, calm = np.repeat([0.0, 20.0], [90, 10]), np.full(100, 2.0)
-    assert (rare_mean(burst, parts).high or 0) > 1.3 * (rare_mean(calm, parts).high or 0)
-    assert (rare_mean(burst, parts).low or 0) < 0.7 * (rare_mean(calm, parts).low or 0)
+    assert (rare_event_mean(burst, parts).high or 0) > 1.3 * (
+        rare_event_mean(calm, parts).high or 0
+    )
+    assert (rare_event_mean(burst, parts).low or 0) < 0.7 * (rare_event_mean(calm, parts).low or 0)
 
 
 def test_a_sample_of_zeros_is_bounded_by_the_longest_possible_outage() -> None:
@@ -159,15 +161,15 @@ def test_a_sample_of_zeros_is_bounded_by_the_longest_possible_outage() -> None:
     all.
     """
     years = np.zeros(1000)
-    unknown = rare_mean(years)
+    unknown = rare_event_mean(years)
     assert (unknown.low, unknown.high, unknown.p_any_high) == (
         0.0,
         None,
         pytest.approx(0.00299, abs=1e-5),
     )
-    year = rare_mean(years, largest=MINUTES_PER_YEAR)
+    year = rare_event_mean(years, largest=MINUTES_PER_YEAR)
     assert year.high == pytest.approx(1573, rel=1e-3)
-    day = rare_mean(years, largest=MINUTES_PER_YEAR, longest=1440.0)
+    day = rare_event_mean(years, largest=MINUTES_PER_YEAR, longest=1440.0)
     assert day.high == pytest.approx(3.689 / 1000 * 1440, rel=1e-3)
     assert KNOWN_LONGEST in day.method
     assert KNOWN_LONGEST not in year.method
@@ -177,9 +179,9 @@ def test_few_outages_have_bounds_and_state_their_assumption() -> None:
     """If this fails, a few short outages would be treated as the worst case."""
     years = np.zeros(1000)
     years[:3] = (SECOND_MIN, 2 * SECOND_MIN, SECOND_MIN)
-    short = rare_mean(years)
+    short = rare_event_mean(years)
     assert "times the longest seen" in short.method
-    long = rare_mean(years, longest=1440.0)
+    long = rare_event_mean(years, longest=1440.0)
     assert KNOWN_LONGEST in long.method
     assert (long.high or 0) > 3 * 1440 / 1000 > (short.high or 0)
     assert "(rough, " in str(short)
@@ -200,4 +202,4 @@ def test_invalid_samples_are_rejected(
 ) -> None:
     """If this fails, a mean would get its interval from the outages of a different sample."""
     with pytest.raises(ValueError, match=message):
-        rare_mean(values, parts)
+        rare_event_mean(values, parts)

@@ -21,12 +21,12 @@ from sengu.experiments.results.statistics.unknown_rates import (
 )
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.summary_table import render_summary
-from sengu.experiments.study.rare_causes import with_ranges
+from sengu.experiments.study.rare_causes import add_uncertainty_ranges
 from sengu.sim.distributions import Counted, Ranged
 
 YEAR_S = 365.25 * 86_400
-FEW = Counted.in_years(2, 8)
-MANY = Counted.in_years(20_000, 80_000)
+FEW = Counted.from_event_count(2, 8)
+MANY = Counted.from_event_count(20_000, 80_000)
 
 
 def minutes(estimate: float, apart: float = 0.05) -> Interval:
@@ -90,8 +90,8 @@ def test_the_text_names_the_main_uncertainty(apart: float, narrowed: str) -> Non
     parts = {"cut": minutes(4, apart), "crash": minutes(0.1)}
     numbers = {"unserved_minutes_per_year": minutes(4.1, apart)}
     summary = make_summary(numbers, parts)
-    known = Counted.in_years(8, 8) if apart > 0.5 else FEW
-    text = with_ranges(summary, RateUncertainty({"cut": known, "crash": FEW})).range_told
+    known = Counted.from_event_count(8, 8) if apart > 0.5 else FEW
+    text = add_uncertainty_ranges(summary, RateUncertainty({"cut": known, "crash": FEW})).range_told
     assert text.startswith("With uncertain rates, the downtime of a is 4.1 min a year (")
     assert text.endswith(narrowed)
 
@@ -107,7 +107,7 @@ def test_other_metrics_include_rate_uncertainty(harm: str) -> None:
         make_summary(numbers, {"cut": minutes(4)}), harm_by_cause={harm: {"cut": split}}
     )
     # An undersampled cause is assumed to cost downtime, but not to lose writes.
-    ranged = with_ranges(
+    ranged = add_uncertainty_ranges(
         summary, RateUncertainty({"cut": FEW}, (UndersampledCause("zone", 500.0, 1),))
     )
     downtime, interval = (ranged.rate_range(name) for name in numbers)
@@ -122,7 +122,7 @@ def test_the_table_is_consistent_about_the_downtime() -> None:
     numbers = {"nines": few, "unserved_minutes_per_year": few, "pages_per_year": minutes(2)}
     plain = make_summary(numbers, {"cut": minutes(4)})
     assert [plain.in_table(name) for name in numbers] == [*numbers.values()]
-    ranged = with_ranges(
+    ranged = add_uncertainty_ranges(
         plain, RateUncertainty({"cut": FEW}, (UndersampledCause("zone", 500.0, 1),))
     )
     for summary, has_range in ((plain, False), (ranged, True)):

@@ -18,7 +18,7 @@ NO_RECOVERY = "mysql.foo-db.crash-recovery=1s"
 
 
 def masters(world: OperatorWorld, store: str) -> list[str]:
-    return [server.address for server in world.world.stores[store].accepting]
+    return [server.address for server in world.world.stores[store].writable_masters]
 
 
 def run_manual_design(*faults: str, until_s: float, sets: tuple[str, ...] = ()) -> OperatorWorld:
@@ -41,7 +41,7 @@ def test_operators_promote_after_alert_and_page(store: str, old: str, new: str) 
     assert at_s == pytest.approx(100.0 + CALLED_S)
     assert fields["server"] == new
     assert masters(world, store) == [new]
-    assert world.world.service.second in ("good", "unprotected")
+    assert world.world.service.availability_class in ("good", "unprotected")
 
 
 def test_a_recovered_master_is_not_replaced() -> None:
@@ -107,7 +107,7 @@ def test_operators_keep_the_serving_master() -> None:
     )
     world.run_until(5000.0)
     assert masters(world, "foo-db") == ["mysql@db01"]
-    assert world.world.service.second in ("good", "unprotected")
+    assert world.world.service.availability_class in ("good", "unprotected")
 
 
 def test_the_old_mysql_master_is_restored_as_a_replica() -> None:
@@ -134,7 +134,7 @@ def test_the_old_mysql_master_is_restored_as_a_replica() -> None:
     assert tool.master.address == "mysql@db02"
     assert [slave.address for slave in tool.slaves] == ["mysql@db01"]
     assert tool.command_line.force
-    assert world.world.service.second == "good"
+    assert world.world.service.availability_class == "good"
 
 
 def test_after_restoring_the_next_failure_is_survived() -> None:
@@ -151,7 +151,7 @@ def test_after_restoring_the_next_failure_is_survived() -> None:
     world.run_until(6500.0 + RESTORE_S + 60.0)
     assert masters(world, "foo-db") == ["mysql@db01"]
     assert len(world.log("restores")) == 2
-    assert world.world.service.second == "good"
+    assert world.world.service.availability_class == "good"
 
 
 def test_without_restoring_the_second_failure_is_not_survived() -> None:
@@ -214,7 +214,7 @@ def test_a_returned_redis_master_without_sentinels_is_made_a_replica() -> None:
     # It returns at 1000 s; the alert, the page and the manual failover follow.
     world.run_until(1000.0 + CALLED_S + 10.0)
     assert masters(world, "foo") == ["redis@a02"]
-    assert world.world.managers["foo"].protected
+    assert world.world.managers["foo"].is_protected
 
 
 def test_operators_keep_the_mysql_master_that_has_the_clients() -> None:
@@ -228,13 +228,13 @@ def test_operators_keep_the_mysql_master_that_has_the_clients() -> None:
     assert masters(world, "foo-db") == ["mysql@db01"]
     group = world.world.stores["foo-db"]
     assert group.authoritative is group.servers["mysql@db01"]
-    assert group.group.acked_writes.lost < 50.0
+    assert group.group.acked_writes.lost_count < 50.0
     consul = world.world.consul
     assert consul is not None
     assert dict(consul.catalogue.external) == {"foo-db-master": "db01", "foo-db-slave": "db02"}
     (tool,) = world.world.managers["foo-db"].programs
     assert tool.master.address == "mysql@db01"
-    assert world.world.service.second == "good"
+    assert world.world.service.availability_class == "good"
 
 
 def test_the_last_master_is_never_made_to_follow_a_dead_server() -> None:
@@ -256,7 +256,7 @@ def test_a_replica_with_stopped_threads_is_restored() -> None:
     slave.stop_sql_thread()
     world.world.kernel.settle()
     world.run_until(110.0 + RESTORE_S)
-    assert slave.sql_running and slave.io_thread.flows
+    assert slave.sql_running and slave.io_thread.is_receiving
     assert [fields["what"] for _, fields in world.log("restores")] == ["mysql@db02"]
 
 
@@ -287,7 +287,10 @@ def test_runbook_queries_draw_no_random_numbers() -> None:
     manager = world.world.managers["foo-db"]
     hands = MySqlRunbook(manager.store, manager, world.world.clusters)
     world.run_until(100.0)
-    looks = {(hands.candidate(), hands.is_ready_to_swap(), hands.misconfigured()) for _ in range(5)}
+    looks = {
+        (hands.candidate(), hands.is_ready_to_swap(), hands.misconfigured_servers())
+        for _ in range(5)
+    }
     assert len(looks) == 1
 
 
@@ -365,8 +368,8 @@ def test_recovery_debt_lasts_until_the_replica_is_back() -> None:
     world.run_until(8000.0)
     recorder = world.close()
     held_s = recorder.debt.totals_ns[True] / 1e9
-    split_s = recorder.seconds("split-brain")
-    unprotected_s = recorder.seconds("unprotected")
+    split_s = recorder.class_seconds("split-brain")
+    unprotected_s = recorder.class_seconds("unprotected")
     assert split_s == pytest.approx(RESTORE_S, abs=30.0)
     assert held_s == pytest.approx(unprotected_s, abs=1.0)
     assert 400.0 < held_s < 500.0
@@ -387,7 +390,7 @@ def test_a_mysql_failover_is_false_if_the_old_master_could_serve(
     world = OperatorWorld("deck-mysql", faults=faults)
     world.run_until(1000.0)
     counted = world.close().failovers
-    assert (counted.true, counted.false) == (true, false)
+    assert (counted.true_count, counted.false_count) == (true, false)
 
 
 def test_operators_stop_once_the_split_brain_is_over() -> None:
@@ -416,7 +419,7 @@ def test_operators_are_on_call_by_default() -> None:
     world.run_until(2000.0)
     started = {fields["program"] for _, fields in world.log("starts")}
     assert started == {"s2@b", "s3@c", "redis@a"}
-    assert world.world.service.second in ("good", "unprotected")
+    assert world.world.service.availability_class in ("good", "unprotected")
 
 
 def test_an_unneeded_program_stays_dead_until_users_are_down() -> None:
@@ -437,7 +440,7 @@ def test_on_call_can_be_disabled() -> None:
     world.run_until(20_000.0)
     assert not world.log("page")
     # The writer never looks for another master.
-    assert world.world.service.second == "down"
+    assert world.world.service.availability_class == "down"
 
 
 def test_operators_configure_the_new_master() -> None:
@@ -446,7 +449,7 @@ def test_operators_configure_the_new_master() -> None:
     world.run_until(2000.0)
     ((_, fields),) = world.log("corrects-settings")
     assert fields["server"] == masters(world, "foo")[0] != "redis@a"
-    assert world.world.service.second in ("good", "unprotected")
+    assert world.world.service.availability_class in ("good", "unprotected")
 
 
 def test_operators_resolve_a_split_brain_without_patroni() -> None:
@@ -510,7 +513,7 @@ def test_operators_are_paged_once_per_problem() -> None:
     assert world.world.crews[1].pages == 1
     ((_, fields),) = world.log("nothing-helps")
     assert fields["until"] == "etcd@b etcd@c"
-    assert world.world.service.second == "good"
+    assert world.world.service.availability_class == "good"
 
 
 def test_operators_restart_a_stale_vip_manager() -> None:
@@ -524,4 +527,4 @@ def test_operators_restart_a_stale_vip_manager() -> None:
     )
     world.run_until(3600.0)
     assert [fields["program"] for _, fields in world.log("restarts")] == ["vip-manager@a"]
-    assert world.world.service.second == "good"
+    assert world.world.service.availability_class == "good"

@@ -39,11 +39,11 @@ def test_arrivals_are_centred_on_the_waiting_time() -> None:
     controls = Controls()
     counted = controls.arrivals("every/cut", Exponential(3600.0))
     assert counted is not None
-    counted.wait(0)
+    counted.start_exposure(0)
     assert controls.values(HOUR_NS) == {"every/cut": -1.0}
-    counted.arrive(2 * HOUR_NS)
+    counted.record_arrival(2 * HOUR_NS)
     assert controls.values(5 * HOUR_NS) == {"every/cut": -1.0}
-    counted.wait(6 * HOUR_NS)
+    counted.start_exposure(6 * HOUR_NS)
     assert controls.values(7 * HOUR_NS) == {"every/cut": -2.0}
 
 
@@ -58,7 +58,7 @@ def test_sources_of_one_name_are_added_up() -> None:
     for _ in range(2):
         counted = controls.arrivals("every/cut", Exponential(3600.0))
         assert counted is not None
-        counted.wait(0)
+        counted.start_exposure(0)
     assert controls.values(HOUR_NS) == {"every/cut": -2.0}
 
 

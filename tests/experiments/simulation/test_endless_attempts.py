@@ -65,7 +65,7 @@ def test_recovery_is_as_fast_after_a_long_failure() -> None:
     short, long = (
         sorted(
             run_faults("patroni-3-hosts", *CUT_OFF, lasts_s=lasts_s, seed=seed)
-            .recorder.seconds("down") - lasts_s
+            .recorder.class_seconds("down") - lasts_s
             for seed in range(9)
         )
         for lasts_s in (200, 3 * DAY_S)
@@ -79,4 +79,4 @@ def test_a_late_failure_ends_like_an_early_one() -> None:
     spec = design_of("patroni-3-hosts")
     script = parse_script(spec, ("down b at 100d for 400s", "down c at 100d for 400s"))
     trial = run_trial(TrialConfig(spec, script, from_seconds(101 * DAY_S)))
-    assert trial.recorder.seconds("down") < 500
+    assert trial.recorder.class_seconds("down") < 500

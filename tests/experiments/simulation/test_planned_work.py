@@ -32,7 +32,7 @@ def no_master_s(world: OperatorWorld, store: str, until_s: int) -> float:
     gap = 0
     for tenth in range(600, until_s * 10):
         world.run_until(tenth / 10)
-        gap += not world.world.stores[store].accepting
+        gap += not world.world.stores[store].writable_masters
     return gap / 10
 
 
@@ -42,14 +42,14 @@ def test_a_switchover_moves_the_master(
 ) -> None:
     """If this fails, a planned switchover counts as a failure, does nothing, or seems free."""
     world = OperatorWorld(design, *sets, faults=(f"switchover {store} at 60s",), on_call=False)
-    (old,) = world.world.stores[store].accepting
+    (old,) = world.world.stores[store].writable_masters
     assert low_s <= no_master_s(world, store, 150) <= high_s
-    (new,) = world.world.stores[store].accepting
+    (new,) = world.world.stores[store].writable_masters
     assert new is not old
     recorder = world.close()
     assert recorder.writes_lost == pytest.approx(lost, rel=0.2)
     failovers = recorder.failovers
-    assert (failovers.true, failovers.false, failovers.missed) == (0, 0, 0)
+    assert (failovers.true_count, failovers.false_count, failovers.missed_count) == (0, 0, 0)
     assert not world.world.runbooks[store].planned
 
 
@@ -61,7 +61,7 @@ def test_a_reboot_costs_less_than_a_power_failure() -> None:
             "patroni-3-hosts", faults=(f"{word} a at 60s for 30s",), on_call=False
         )
         world.run_until(200.0)
-        down_s[word] = world.close().seconds("down")
+        down_s[word] = world.close().class_seconds("down")
     assert down_s["reboot"] == pytest.approx(down_s["shutdown"], abs=0.5)
     assert down_s["reboot"] < 0.25 * down_s["down"]
 

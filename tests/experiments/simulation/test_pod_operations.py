@@ -45,7 +45,7 @@ def test_the_update_method_decides_whether_a_replica_is_promoted(
     script = parse_script(spec, ("rolling-update orders at 60s",))
     trial = run_trial(TrialConfig(spec, script, from_seconds(900), engine="audit"))
     store = trial.world.stores["orders"]
-    (master,) = store.accepting
+    (master,) = store.writable_masters
     assert (master.process.host.name == "node-a") is stays
     assert {server.process.incarnation for server in store.servers.values()} == {2}
     assert least_s < dict(trial.class_seconds())["down"] < most_s
@@ -89,7 +89,7 @@ def test_all_pods_start_only_when_the_last_has_stopped() -> None:
     trials = sengu.inject(
         "cloudnative-pg", "stop-all orders at 60s for 10s", trials=6, until="10min"
     )
-    assert trials.milestones["down_s"].between(120, 150).all()
+    assert trials.milestones["down_s"].between(120, 150).find_all()
     # A replica that passes its probe first is not promoted while the primary is up.
     assert not trials.milestones["db_lost"].any()
 

@@ -13,7 +13,7 @@ NO_PEOPLE = "operator.restore-redundancy=null"
 def second(design: str, *faults: str, at_s: float = 100.0, sets: tuple[str, ...] = ()) -> str:
     world = OperatorWorld(design, *sets, faults=faults)
     world.run_until(at_s)
-    return world.world.service.second
+    return world.world.service.availability_class
 
 
 @pytest.mark.parametrize(
@@ -56,10 +56,10 @@ def test_two_mysql_masters_are_a_split_brain_and_harmful_only_if_written() -> No
         faults=("down mysql@db01 at 100s for 10min",),
     )  # fmt: skip
     world.run_until(800.0)
-    assert world.world.service.second == "split-brain"
+    assert world.world.service.availability_class == "split-brain"
     assert not world.world.service.has_split_writes
     recorder = world.close()
-    assert recorder.seconds("split-brain") == pytest.approx(99.0, abs=5.0)
+    assert recorder.class_seconds("split-brain") == pytest.approx(99.0, abs=5.0)
     assert recorder.written.totals_ns.get(True, 0) == 0
 
 
@@ -89,10 +89,10 @@ def test_both_masters_get_writes_after_a_false_mysql_failover() -> None:
     """If this fails, pools that stay on an unfenced old master lose nothing."""
     world = OperatorWorld("deck-mysql", NO_PEOPLE, faults=("cut admin01-db01 at 100s refuse",))
     world.run_until(400.0)
-    assert world.world.service.second == "split-brain"
+    assert world.world.service.availability_class == "split-brain"
     # Nothing has closed their connections: all write to the old master, and lose those writes.
     assert not world.world.service.has_split_writes
-    assert world.world.stores["foo-db"].lost > 1000.0
+    assert world.world.stores["foo-db"].lost_writes > 1000.0
 
 
 def test_any_of_several_names_can_set_the_state() -> None:
@@ -112,5 +112,5 @@ def test_half_of_the_instances_without_their_store_is_down_below_95_percent() ->
         world.run_until(100.0)
         shares = [instance.success_share for instance in world.world.applications["foo-app"]]
         assert sorted(shares) == [0.0, 1.0], shares
-        assert world.world.service.second == expected
+        assert world.world.service.availability_class == expected
         assert world.world.service.success_share == pytest.approx(0.75)

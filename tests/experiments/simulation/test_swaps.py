@@ -35,7 +35,7 @@ def make_world(design: str, store: str, *faults: str, p_wrong: float = 0.0) -> O
 
 
 def masters(world: OperatorWorld, store: str) -> list[str]:
-    return [server.address for server in world.world.stores[store].accepting]
+    return [server.address for server in world.world.stores[store].writable_masters]
 
 
 @pytest.mark.parametrize(("design", "store", "old", "new"), STORES)
@@ -51,13 +51,13 @@ def test_a_clean_swap_costs_only_its_pause_and_loses_nothing(
     world.run_until(EVERY_S + 300.0)
     assert masters(world, store) == [new]
     recorder = world.close()
-    down_s = recorder.seconds("down")
+    down_s = recorder.class_seconds("down")
     assert TAKES_S < down_s < TAKES_S + PUBLISHED_S
     assert recorder.writes_lost == 0.0
-    assert recorder.seconds("split-brain") == 0.0
+    assert recorder.class_seconds("split-brain") == 0.0
     assert world.world.service.success_share == 1.0
     # The new master's host has two Sentinels until one is moved; the others are unchanged.
-    assert world.world.managers[store].protected is (design != "deck-redis")
+    assert world.world.managers[store].is_protected is (design != "deck-redis")
     acts = sum(operator.acts for operator in world.world.operators)
     assert acts == 1 and not world.log("page")
 
@@ -79,11 +79,11 @@ def test_a_database_without_patroni_is_swapped_by_hand() -> None:
     world = OperatorWorld("patroni-3-hosts", swaps("pg"), *alone)
     world.run_until(EVERY_S + 300.0)
     assert masters(world, "pg") == ["postgresql@b"]
-    in_step = world.world.stores["pg"].servers["postgresql@b"].streaming
+    in_step = world.world.stores["pg"].servers["postgresql@b"].streaming_standbys
     assert {server.address for server in in_step} == {"postgresql@a", "postgresql@c"}
     recorder = world.close()
-    assert TAKES_S < recorder.seconds("down") < TAKES_S + 2.0
-    assert recorder.seconds("split-brain") == recorder.writes_lost == 0.0
+    assert TAKES_S < recorder.class_seconds("down") < TAKES_S + 2.0
+    assert recorder.class_seconds("split-brain") == recorder.writes_lost == 0.0
 
 
 def test_a_lagging_replica_is_not_promoted() -> None:
@@ -109,7 +109,7 @@ def test_a_swap_is_skipped_if_the_replica_is_not_in_sync(
     world.run_until(EVERY_S + 1800.0)
     assert len(world.log("swap-skipped")) == 1
     assert not world.log("swap-begins")
-    assert world.close().seconds("down") == 0.0
+    assert world.close().class_seconds("down") == 0.0
     world.run_until(2 * EVERY_S + 1800.0)
     assert masters(world, store) == [new]
 
@@ -124,7 +124,7 @@ def test_a_swap_is_abandoned_if_the_replica_is_lost(
     assert len(world.log("swap-given-up")) == 1
     assert masters(world, store) == [old]
     recorder = world.close()
-    assert recorder.seconds("down") == pytest.approx(TAKES_S, abs=2.0)
+    assert recorder.class_seconds("down") == pytest.approx(TAKES_S, abs=2.0)
     assert recorder.writes_lost == 0.0
 
 
@@ -151,7 +151,7 @@ def test_the_on_call_operator_repairs_a_failed_swap(
     assert masters(world, store) == [new]
     recorder = world.close()
     down_s = TAKES_S + ACKNOWLEDGE_S + RESTART_S
-    assert down_s < recorder.seconds("down") < down_s + PUBLISHED_S
+    assert down_s < recorder.class_seconds("down") < down_s + PUBLISHED_S
     assert recorder.writes_lost == 0.0
     assert world.log("page")[0][1]["job"] == f"swaps/{store}/1"
 
@@ -177,7 +177,7 @@ def test_a_swap_reveals_a_broken_replica_and_rolls_back(
     assert world.world.processes[new].latent_noticed
     assert world.world.service.success_share == 1.0
     recorder = world.close()
-    assert 2 * TAKES_S <= recorder.seconds("down") < 2 * (TAKES_S + PUBLISHED_S)
+    assert 2 * TAKES_S <= recorder.class_seconds("down") < 2 * (TAKES_S + PUBLISHED_S)
     assert recorder.writes_lost == 0.0
     # It is known to be broken, so no swap uses it until it has been repaired.
     world.run_until(2 * EVERY_S + 1800.0)
@@ -196,7 +196,7 @@ def test_writes_resume_if_sentinels_refuse_the_failover() -> None:
     world.run_until(EVERY_S + 1800.0)
     assert masters(world, "foo") == ["redis@a01"]
     recorder = world.close()
-    assert recorder.seconds("down") == pytest.approx(2 * TAKES_S, abs=2.0)
+    assert recorder.class_seconds("down") == pytest.approx(2 * TAKES_S, abs=2.0)
     assert recorder.writes_lost == 0.0
 
 
@@ -239,7 +239,7 @@ def test_automation_still_works_after_a_swap() -> None:
     assert world.log("failover-complete")
     assert masters(world, "foo-db") == ["mysql@db01"]
     assert world.world.service.success_share == 1.0
-    assert world.world.stores["foo-db"].group.acked_writes.lost < 50.0
+    assert world.world.stores["foo-db"].group.acked_writes.lost_count < 50.0
 
 
 def test_sentinels_are_rebalanced_after_a_swap() -> None:
@@ -276,7 +276,7 @@ def test_all_stores_of_the_whole_system_can_be_swapped() -> None:
             ["mysql@db02"],
         ]
         assert recorder.writes_lost == 0.0
-        assert recorder.seconds("split-brain") == 0.0
+        assert recorder.class_seconds("split-brain") == 0.0
         assert world.world.service.success_share == 1.0
 
 

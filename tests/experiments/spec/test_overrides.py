@@ -85,7 +85,7 @@ _DAY_S = 86_400.0
     [
         (["zone-cut.every.mean=7d"], Exponential(7 * _DAY_S)),
         (["pause.every.mean=7d"], Exponential(7 * _DAY_S)),
-        (["pause.every.events=7", "pause.every.years=7"], Counted.in_years(7, 7)),
+        (["pause.every.events=7", "pause.every.years=7"], Counted.from_event_count(7, 7)),
         (
             ["pause.every.low=3d", "pause.every.high=9d", "pause.every.mean=7d"],
             Ranged(7 * _DAY_S, 3 * _DAY_S, 9 * _DAY_S),

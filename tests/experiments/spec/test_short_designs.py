@@ -19,7 +19,7 @@ from sengu.experiments.spec.catalogue import find
 from sengu.experiments.spec.completion import complete_document
 from sengu.experiments.spec.json_schema import editor_schema
 from sengu.experiments.spec.load import parse_spec
-from sengu.experiments.spec.nodes import plain
+from sengu.experiments.spec.nodes import to_plain
 from sengu.experiments.spec.resolved import resolved_yaml
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.spec.yaml_document import parse_document
@@ -293,8 +293,8 @@ def test_stating_an_assumed_value_changes_nothing(text: str) -> None:
         complete_document(parse_document(text, "d.yaml"), DesignSpec),
     )
     # A short design gives hosts and instances as lists of names.
-    whole = plain(completed.document)
-    short = {**plain(parse_document(text, "d.yaml")), "title": whole["title"]}
+    whole = to_plain(completed.document)
+    short = {**to_plain(parse_document(text, "d.yaml")), "title": whole["title"]}
     for key in ("network", "etcd", "operator"):
         if key in whole:
             short[key] = whole[key]
@@ -409,9 +409,9 @@ def test_editor_schema_accepts_short_designs(text: str) -> None:
     """If this fails, an editor would flag a valid design."""
     validator = editor()
     document = parse_document(text, "d.yaml")
-    assert not [*validator.iter_errors(plain(document))]
-    assert not [*validator.iter_errors(plain(complete_document(document, DesignSpec).document))]
-    assert [*validator.iter_errors({**plain(document), "hosts": 5})]
+    assert not [*validator.iter_errors(to_plain(document))]
+    assert not [*validator.iter_errors(to_plain(complete_document(document, DesignSpec).document))]
+    assert [*validator.iter_errors({**to_plain(document), "hosts": 5})]
 
 
 def test_range_expands_to_its_names() -> None:

@@ -13,7 +13,7 @@ import sengu
 from sengu.experiments.cli import main
 from sengu.experiments.commands.review.plan import plan_page
 from sengu.experiments.results.formatting import format_minutes
-from sengu.experiments.results.statistics.decision import distance
+from sengu.experiments.results.statistics.decision import decision_distance
 from sengu.experiments.study.analysis.comparison_table import describe_decisions
 from sengu.experiments.study.analysis.paired_comparison import rankings
 from sengu.experiments.study.decision import Decision
@@ -29,22 +29,22 @@ YEARS = np.tile([0.0, 2.0, 4.0, 1.0, 0.0, 3.0], 20)
 
 def test_a_clear_difference_decides_and_a_noisy_one_does_not() -> None:
     """If this fails, a comparison would never stop, or would stop on noise."""
-    assert distance(YEARS + 2, YEARS, 0.05) <= 1
+    assert decision_distance(YEARS + 2, YEARS, 0.05) <= 1
     noise = np.tile([1.0, -1.0, 0.5, -0.4], 30)
-    assert distance(YEARS + noise + 1, YEARS + 1, 0.05) > 1
+    assert decision_distance(YEARS + noise + 1, YEARS + 1, 0.05) > 1
 
 
 def test_equal_designs_are_decided_with_enough_years() -> None:
     """If this fails, two designs that never differ would be simulated up to the limit."""
-    assert distance(YEARS, YEARS, 0.05) > 1
-    assert distance(np.tile(YEARS, 20), np.tile(YEARS, 20), 0.05) <= 1
-    assert distance(np.zeros(100), np.zeros(100), 0.05) == math.inf
+    assert decision_distance(YEARS, YEARS, 0.05) > 1
+    assert decision_distance(np.tile(YEARS, 20), np.tile(YEARS, 20), 0.05) <= 1
+    assert decision_distance(np.zeros(100), np.zeros(100), 0.05) == math.inf
 
 
 def test_a_higher_confidence_needs_more_years() -> None:
     """If this fails, ten checks at 95 % each would find differences that do not exist."""
     nominal, strict = (
-        distance(1.3 * YEARS, YEARS, 0.05, confidence=share) for share in (0.95, 0.999)
+        decision_distance(1.3 * YEARS, YEARS, 0.05, confidence=share) for share in (0.95, 0.999)
     )
     assert strict > nominal
 

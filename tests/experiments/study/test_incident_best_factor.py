@@ -21,7 +21,9 @@ from sengu.experiments.study.estimators.importance_sampling.weighted_sample impo
     IncidentStream,
     WeightedSample,
 )
-from sengu.experiments.study.estimators.importance_sampling.yearly_mean import best_factor
+from sengu.experiments.study.estimators.importance_sampling.yearly_mean import (
+    max_variance_reduction,
+)
 
 BASE = BaseProposals.of(
     FaultDistributions(np.array([9e-7, 1e-7]), (None, None)),
@@ -61,9 +63,11 @@ def test_biasing_helps_with_rare_faults_but_not_with_random_outcomes(
     """If this fails, the factor would not match the ratio of the total variance to that given the
     start.
     """
-    assert best_factor(make_sample(brings)) == pytest.approx(times / (1 - HIT / 5), rel=0.01)
+    assert max_variance_reduction(make_sample(brings)) == pytest.approx(
+        times / (1 - HIT / 5), rel=0.01
+    )
 
 
 def test_deterministic_outcomes_have_an_infinite_factor() -> None:
     """If this fails, rounding errors would count as variance."""
-    assert best_factor(make_sample({0: 0.1, 1: 0.3}, hit=5)) == math.inf
+    assert max_variance_reduction(make_sample({0: 0.1, 1: 0.3}, hit=5)) == math.inf

@@ -68,7 +68,7 @@ def test_incidents_decide_between_the_designs_of_an_undecided_profile() -> None:
     goal = Decision("downtime", incidents=True)
     open_, closed = Reach("b", LAB, "downtime", 7.0, 3), Reach("b", "cloud", "downtime", 0.5, 90)
     names = [("a", LAB), ("b", LAB), ("a", "cloud"), ("b", "cloud")]
-    assert goal.wanted([open_, closed], names) == [A, B]
+    assert goal.pending_means([open_, closed], names) == [A, B]
     reaches = list(
         goal.measure_with_incident_means(
             [open_, closed], {A: estimate(9, 0.1), B: estimate(3, 0.1)}
@@ -95,10 +95,13 @@ def test_years_continue_if_they_are_cheaper() -> None:
     goal = Precision(0.05, incidents=True)
     looks = IncidentLooks(Study((point,), 1000, precision=goal), map, lambda incidents: None)
     near = Look(100, (Reach("a", LAB, "downtime", 1.05 * goal.bound, 50),))
-    assert looks.take(near, Costs(1000.0, 100.0), lambda times: True) is None and not looks.studies
+    assert (
+        looks.run_check(near, Costs(1000.0, 100.0), lambda times: True) is None
+        and not looks.studies
+    )
     unsupported = Look(100, (Reach("a", LAB, "recovery-debt", 9.0, 50),))
     assert (
-        looks.take(unsupported, Costs(1000.0, 100.0), lambda times: True) is None
+        looks.run_check(unsupported, Costs(1000.0, 100.0), lambda times: True) is None
         and not looks.studies
     )
 
@@ -109,11 +112,11 @@ def test_incident_mode_pauses_when_over_budget() -> None:
     study = Study((POINT,), 10_000, precision=goal)
     open_ = (Reach("toy", "toy", "downtime", math.inf, 0),)
     at_once, halted = (ToyIncidents(study, 0, {"toy": 1.0}) for _ in range(2))
-    direct = at_once.take(Look(100, open_), Costs(1e6, 1.0), lambda times: True)
-    assert halted.take(Look(100, open_), Costs(100.0, 1.0), lambda times: True) is None
+    direct = at_once.run_check(Look(100, open_), Costs(1e6, 1.0), lambda times: True)
+    assert halted.run_check(Look(100, open_), Costs(100.0, 1.0), lambda times: True) is None
     (work,) = halted.works.values()
     assert 10_000 < work.events < 12_000 and 0 < work.incidents < 1024
-    later = halted.take(Look(1000, open_), Costs(100.0, 1.0), lambda times: True)
+    later = halted.run_check(Look(1000, open_), Costs(100.0, 1.0), lambda times: True)
     assert direct is not None and later is not None and later.reaches == direct.reaches
 
 
@@ -126,7 +129,7 @@ def test_a_study_can_end_in_incident_mode_and_stores_its_means(tmp_path: Path) -
     result = run_study(study, directory=tmp_path)
     document = json.loads((tmp_path / "complete.json").read_text("utf-8"))["stopping"]
     stopping = Stopping.from_json(document)
-    assert stopping.to_json() == document and stopping.reached
+    assert stopping.to_json() == document and stopping.is_goal_reached
     assert [(look.years, look.incidents) for look in stopping.looks] == [(100, 0), (100, 1024)]
     [summary] = result.summaries()
     number = summary.numbers["unserved_minutes_per_year"]

@@ -18,8 +18,8 @@ import pytest
 
 from sengu.experiments.study.interruption import (
     Terminated,
+    call_interruptibly,
     defer_interruptions,
-    interruptible,
     raise_on_termination,
 )
 from sengu.experiments.study.workers import map_in_order
@@ -48,7 +48,7 @@ def test_a_signal_is_deferred_to_a_safe_point() -> None:
     with raise_on_termination(), pytest.raises(Terminated), defer_interruptions():
         signal.raise_signal(signal.SIGTERM)
         passed.append("held")
-        interruptible(passed.append, "never")
+        call_interruptibly(passed.append, "never")
     assert passed == ["held"]
 
 
@@ -66,7 +66,7 @@ def test_a_signal_in_an_interruptible_call_is_raised_at_once(
         passed.append("never")
 
     with raise_on_termination(), pytest.raises(raised), defer_interruptions():
-        interruptible(long_work)
+        call_interruptibly(long_work)
     assert passed == []
 
 
@@ -98,8 +98,8 @@ def test_several_deferred_signals_count_as_one() -> None:
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGINT):
             signal.raise_signal(number)
         with pytest.raises(Terminated):
-            interruptible(list)
-        assert interruptible(list) == []
+            call_interruptibly(list)
+        assert call_interruptibly(list) == []
 
 
 def test_a_signal_during_restoration_still_restores_the_handlers() -> None:

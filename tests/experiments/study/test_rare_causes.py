@@ -8,7 +8,7 @@ import pytest
 import sengu
 from sengu.experiments.api.planning import ADVANCED_OPTIONS, AdvancedOptions, build_study
 from sengu.experiments.commands.run.answer import Results
-from sengu.experiments.results.statistics.compound_poisson import rare_mean
+from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
 from sengu.experiments.study.execution import run_study
 from sengu.experiments.study.rare_causes import MIN_FAULTS_PER_TARGET, rare_causes
 from tests.support.downtime_samples import downtime_samples, holds
@@ -25,7 +25,9 @@ def coverage(years: int) -> float:
     truth = OUTAGE_MIN / EVERY_YEARS + FAILOVERS * FAILOVER_MIN
     # Treat a year's failovers as one part, because the parts must add up to the years.
     intervals = [
-        rare_mean(item + failovers, np.concatenate([item[item > 0], failovers[failovers > 0]]))
+        rare_event_mean(
+            item + failovers, np.concatenate([item[item > 0], failovers[failovers > 0]])
+        )
         for item, failovers in zip(rare, short, strict=True)
     ]
     return sum(holds(item, truth) for item in intervals) / SAMPLES

@@ -15,7 +15,12 @@ from scipy.stats import kstest
 from sengu.experiments.results.metrics import parse_metric
 from sengu.experiments.simulation.recording.driven_world import RunOrder
 from sengu.experiments.simulation.recording.simulation import simulate
-from sengu.experiments.study.estimators.splitting.restart import Splits, Tree, WorldTrajectory, grow
+from sengu.experiments.study.estimators.splitting.restart import (
+    Splits,
+    Tree,
+    WorldTrajectory,
+    simulate_tree,
+)
 from sengu.experiments.study.estimators.splitting.study import (
     SplittingOrder,
     _z_score,
@@ -51,7 +56,7 @@ class WornWalk(UnitsWalk):
 
 def worn_tree(replication: int, *splits: int) -> Tree:
     """Simulate one root of `WornWalk` with its branches."""
-    return grow(partial(WornWalk, replication), Splits(splits), hours(HORIZON_H))
+    return simulate_tree(partial(WornWalk, replication), Splits(splits), hours(HORIZON_H))
 
 
 @pytest.mark.slow

@@ -14,7 +14,7 @@ from sengu.experiments.results.estimates import unserved_minutes
 from sengu.experiments.results.parquet import read_columns
 from sengu.experiments.results.sample import Sample
 from sengu.experiments.results.schema import TABLES
-from sengu.experiments.results.statistics.compound_poisson import rare_mean
+from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.stopping import (
     GROWTH,
@@ -36,7 +36,7 @@ from sengu.experiments.study.spec_json import (
     study_to_document,
 )
 from sengu.experiments.study.stopping import Look, Stopping
-from sengu.experiments.study.storage import begin, read_stopping, reopen
+from sengu.experiments.study.storage import begin_study, read_stopping, reopen
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import NS_PER_S
 from tests.support.lone_design import LONE
@@ -109,7 +109,7 @@ def test_check_sizes_are_predetermined() -> None:
     assert sizes == [100, 142, 200, 283, 400, 566, 800, 1000]
     assert all(b <= math.ceil(a * GROWTH) for a, b in pairwise(sizes))
     assert list(interim_sample_sizes(100, 100)) == [100]
-    assert list(Precision(0.1).looks(30)) == [30]
+    assert list(Precision(0.1).check_sizes(30)) == [30]
 
 
 def test_the_relative_error_is_met_if_the_interval_covers() -> None:
@@ -124,11 +124,11 @@ def test_the_relative_error_is_met_if_the_interval_covers() -> None:
 
 def test_a_mean_of_few_events_is_not_precise() -> None:
     """If this fails, three equal outages would stop a study at its first check."""
-    few = rare_mean(np.array([1.0] * (MIN_EVENTS - 1) + [0.0] * 100))
-    many = rare_mean(np.array([1.0] * 4 * MIN_EVENTS + [0.0] * 100))
+    few = rare_event_mean(np.array([1.0] * (MIN_EVENTS - 1) + [0.0] * 100))
+    many = rare_event_mean(np.array([1.0] * 4 * MIN_EVENTS + [0.0] * 100))
     assert relative_half_width(few) == math.inf
     assert 0.1 < relative_half_width(many) < 0.5
-    assert relative_half_width(rare_mean(np.zeros(1000), largest=1.0)) == math.inf
+    assert relative_half_width(rare_event_mean(np.zeros(1000), largest=1.0)) == math.inf
     assert relative_half_width(Interval(5.0, None, 6.0, "", 10, 100)) == math.inf
 
 
@@ -137,8 +137,8 @@ def test_the_years_needed_grow_with_the_square() -> None:
     precise_from_142, unknown = (
         Look(100, (Reach(*POINT, "downtime", reach, 50),)) for reach in (0.5, math.inf)
     )
-    assert precise_from_142.needed(Precision(0.25)) == 625
-    assert unknown.needed(Precision(0.25)) is None
+    assert precise_from_142.required_sample_size(Precision(0.25)) == 625
+    assert unknown.required_sample_size(Precision(0.25)) is None
 
 
 @pytest.mark.usefixtures("use_fake_precision")
@@ -149,7 +149,7 @@ def test_a_study_stops_at_the_first_sufficient_check(tmp_path: Path) -> None:
     assert len(result.tables.runs) == 142
     assert list(result.tables.runs["replication"]) == list(range(142))
     stopping = result.stopping
-    assert stopping is not None and stopping.reached
+    assert stopping is not None and stopping.is_goal_reached
     assert [look.years for look in stopping.looks] == [100, 142]
     assert stopping.looks[-1].worst() == Reach(*POINT, "downtime", pytest.approx(0.04), 100)
     assert expected == [100, 400]
@@ -199,7 +199,7 @@ def test_reaching_the_year_limit_is_recorded(tmp_path: Path) -> None:
     """If this fails, a study that hit its limit would look as if it had reached its goal."""
     result = run_study(study(120, metrics=("downtime", "split-brain")), directory=tmp_path)
     stopping = read_stopping(tmp_path)
-    assert stopping is not None and not stopping.reached
+    assert stopping is not None and not stopping.is_goal_reached
     assert (stopping.limit, [look.years for look in stopping.looks]) == ("years", [100, 120])
     assert [reach.metric for reach in stopping.looks[0].reaches] == ["downtime", "split-brain"]
     assert len(result.tables.runs) == 120
@@ -261,7 +261,7 @@ def test_the_precision_is_stored_with_the_study(tmp_path: Path) -> None:
     requested = study(metrics=("split-brain", "downtime"), first_look=150)
     document = json.loads(encode_document(study_to_document(requested)))
     assert study_from_document(document, tmp_path) == requested
-    begin(tmp_path, requested)
+    begin_study(tmp_path, requested)
     assert reopen(tmp_path)[0] == requested
     plain = Study(requested.points, 400)
     assert "precision" not in study_to_document(plain)
@@ -290,4 +290,4 @@ def test_the_least_precise_metric_decides() -> None:
     look = Look(100, (Reach(*POINT, "downtime", 0.1, 50), Reach(*POINT, "split-brain", 0.3, 40)))
     assert look.worst().metric == "split-brain"
     assert look.reaches_goal(Precision(0.5)) and not look.reaches_goal(Precision(0.2))
-    assert look.needed(Precision(0.5)) == 81
+    assert look.required_sample_size(Precision(0.5)) == 81

@@ -13,7 +13,7 @@ import pytest
 from sengu.experiments.results.parquet import (
     ROWS_PER_GROUP,
     TableWriter,
-    batches,
+    iter_batches,
     read_tables,
     to_arrow,
 )
@@ -34,7 +34,7 @@ from sengu.experiments.study.spec_json import (
     study_from_document,
     study_to_document,
 )
-from sengu.experiments.study.storage import begin, lock_directory, read_document, reopen
+from sengu.experiments.study.storage import begin_study, lock_directory, read_document, reopen
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.base import StrictModel
 from sengu.sim.distributions import (
@@ -138,7 +138,7 @@ def test_damaged_chunks_are_run_again(damage: object, whole: Path, tmp_path: Pat
 def test_chunks_of_another_study_do_not_count(whole: Path, tmp_path: Path) -> None:
     """If this fails, a file copied from another directory would add another seed's years."""
     other = tmp_path / "other"
-    begin(other, study(seed=4))
+    begin_study(other, study(seed=4))
     interrupted(tmp_path / "this", 2)
     name = sorted((tmp_path / "this" / "chunks").iterdir())[0].name
     foreign = execution.run_and_pack((study(seed=4).order(0, 0),))
@@ -242,7 +242,7 @@ def test_an_inconsistent_spec_is_refused(
     change: dict[str, object], message: str, tmp_path: Path
 ) -> None:
     """If this fails, some of a study's years would come from a different design."""
-    begin(tmp_path, study())
+    begin_study(tmp_path, study())
     path = tmp_path / "spec.json"
     path.write_text(json.dumps(json.loads(path.read_text()) | change))
     with pytest.raises(StudyRefused, match=message):
@@ -251,7 +251,7 @@ def test_an_inconsistent_spec_is_refused(
 
 def test_a_changed_timer_is_named(tmp_path: Path) -> None:
     """If this fails, the reader would have to compare two designs of 300 values."""
-    begin(tmp_path, study())
+    begin_study(tmp_path, study())
     path = tmp_path / "spec.json"
     document = json.loads(path.read_text())
     del document["designs"]["deck-redis"]["sentinel"]["foo"]["failover-timeout"]
@@ -362,9 +362,9 @@ def test_a_file_does_not_depend_on_the_batch_size(whole: Path, tmp_path: Path) -
                 writer.add(to_arrow("incidents", many.iloc[first : first + size]))
         written.append(path.read_bytes())
     assert written[0] == written[1] == written[2]
-    rows = [batch.num_rows for batch in batches(tmp_path, "incidents", ["id"])]
+    rows = [batch.num_rows for batch in iter_batches(tmp_path, "incidents", ["id"])]
     assert rows[:-1] == [ROWS_PER_GROUP] * (len(many) // ROWS_PER_GROUP)
-    part = [b for b in batches(tmp_path, "incidents", ["id"], ROWS_PER_GROUP - 2, 5)]
+    part = [b for b in iter_batches(tmp_path, "incidents", ["id"], ROWS_PER_GROUP - 2, 5)]
     ids = [identity for batch in part for identity in batch["id"].to_pylist()]
     assert ids == list(many["id"].iloc[ROWS_PER_GROUP - 2 : ROWS_PER_GROUP + 3])
     write_tables(tmp_path / "again", read_tables(whole))

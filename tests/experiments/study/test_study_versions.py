@@ -199,7 +199,7 @@ def test_a_new_column_is_not_a_difference(tmp_path: Path, monkeypatch: pytest.Mo
     runs.drop(columns=["failovers_needless"]).to_parquet(tmp_path / "runs.parquet")
     (tmp_path / "complete.json").unlink()
     columns = {name: [column.name for column in table] for name, table in TABLES.items()}
-    stored = partial(parquet.batches, tmp_path)
+    stored = partial(parquet.iter_batches, tmp_path)
     assert not describe_first_difference(
         study(), [(0, 0)], lambda name: stored(name, columns[name])
     )

@@ -17,8 +17,8 @@ import pytest
 
 from sengu.experiments.simulation.recording.garbage import collect_after_run, collect_between_runs
 from sengu.experiments.study import worker_map
-from sengu.experiments.study.container import Limits, limits
-from sengu.experiments.study.workers import WorkStopped, process_pool, processors, submit
+from sengu.experiments.study.container import Limits, read_limits
+from sengu.experiments.study.workers import WorkStopped, count_processors, process_pool, submit
 
 
 class Cycle:
@@ -129,7 +129,7 @@ def test_a_worker_does_not_start_workers() -> None:
     fork.
     """
     with process_pool(1) as pool:
-        assert submit(pool, processors).result() == 1
+        assert submit(pool, count_processors).result() == 1
 
 
 def wait_for_second_process(directory: Path, item: int) -> int:
@@ -188,7 +188,7 @@ def test_the_limits_of_a_container_are_read(
     for name, text in files.items():
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text(f"{text}\n")
-    assert limits(tmp_path) == expected
+    assert read_limits(tmp_path) == expected
 
 
 def test_a_small_container_gets_few_workers(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -196,4 +196,4 @@ def test_a_small_container_gets_few_workers(monkeypatch: pytest.MonkeyPatch) -> 
     monkeypatch.setattr("os.sched_getaffinity", lambda _: range(64), raising=False)
     for allowed, number in (((inf, inf), 64), ((1.5, inf), 2), ((8, 512e6), 2), ((8, 1e8), 1)):
         monkeypatch.setattr("sengu.experiments.study.workers.limits", lambda a=allowed: Limits(*a))
-        assert processors() == number
+        assert count_processors() == number

@@ -62,7 +62,7 @@ def measure_overload(command: Command, n: int) -> tuple[float, list[float]]:
             group = new_trial.world.applications["foo-app"]
 
             def read() -> tuple[bool, ...]:
-                return tuple(instance.overloaded for instance in group)
+                return tuple(instance.is_overloaded for instance in group)
 
             meters.append(Durations(new_trial, "overloaded", read, (), 120.0))
 

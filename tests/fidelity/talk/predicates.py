@@ -28,7 +28,7 @@ def stays_in_class(second: SecondClass, longer_than_s: float) -> Predicate:
 
 def has_no_master(finished: Trial, log: EventLog) -> bool:
     """Return whether no server accepts writes at the end."""
-    return not finished.world.service.accepting
+    return not finished.world.service.accepting_masters
 
 
 def has_wrong_name(finished: Trial, log: EventLog) -> bool:
@@ -38,7 +38,7 @@ def has_wrong_name(finished: Trial, log: EventLog) -> bool:
 
 def has_false_failover(finished: Trial, log: EventLog) -> bool:
     """Return whether a healthy master was replaced."""
-    return finished.recorder.failovers.false > 0
+    return finished.recorder.failovers.false_count > 0
 
 
 def has_lost_writes(finished: Trial, log: EventLog) -> bool:

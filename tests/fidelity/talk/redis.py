@@ -35,7 +35,9 @@ NEVER_MOVED = Command("deck-redis-never-moved", _LOSSES, "1120s")
 
 def count_survivals(command: Command, n: int) -> int:
     """Return the number of trials in which a server accepts writes at the end."""
-    return sum(bool(finished.world.service.accepting) for finished, _ in run_trials(command, n))
+    return sum(
+        bool(finished.world.service.accepting_masters) for finished, _ in run_trials(command, n)
+    )
 
 
 CUT = Command("deck-redis", ("cut east-west at 60s for 45s",), "4min")
@@ -121,7 +123,7 @@ def _both_published(finished: Trial, log: EventLog) -> bool:
 def _name_flaps(finished: Trial, log: EventLog) -> bool:
     """Return whether each master is removed from the name and returns."""
     return all(
-        len(log.all("synced", entity=f"consul@{host}", status=status)) > 1
+        len(log.find_all("synced", entity=f"consul@{host}", status=status)) > 1
         for host in ("a01", "a02")
         for status in ("critical", "passing")
     )

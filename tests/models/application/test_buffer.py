@@ -76,10 +76,10 @@ def test_totals_match_individual_requests(outage_s: float, size: int, timeout_s:
     counted = simulate_requests(outage_s, size, timeout_s)
     turns = outage_s // timeout_s + 1
     assert buffer.saved == pytest.approx(counted.saved, abs=turns + 1)
-    assert buffer.failed_late == pytest.approx(counted.failed_late, abs=turns + 1)
+    assert buffer.late_failures == pytest.approx(counted.failed_late, abs=turns + 1)
     assert buffer.waited_s == pytest.approx(counted.waited_s, rel=0.02, abs=2 * timeout_s)
     arrived = outage_s * RATE_PER_S
-    at_once = arrived - buffer.saved - buffer.failed_late
+    at_once = arrived - buffer.saved - buffer.late_failures
     assert at_once == pytest.approx(counted.failed_at_once, abs=2 * turns + 2)
 
 
@@ -90,10 +90,10 @@ def test_no_request_fails_before_overflow_or_timeout(size: int, timeout_s: float
     outage(world, 10.0, 20.0)
     first_s = simulate_requests(20.0, size, timeout_s).first_failure_s
     world.run_until(10.0 + first_s - 0.1)
-    assert buffer.is_buffering and world.pool.serves
+    assert buffer.is_buffering and world.pool.is_serving
     assert world.application.success_share == 1.0 and world.application.is_buffering
     world.run_until(10.0 + first_s + 0.1)
-    assert not buffer.is_buffering and not world.pool.serves
+    assert not buffer.is_buffering and not world.pool.is_serving
     assert world.application.success_share == 0.0 and not world.application.is_buffering
     world.run_until(31.0)
     assert world.application.success_share == 1.0 and not world.application.is_buffering
@@ -108,7 +108,7 @@ def test_each_outage_begins_with_an_empty_buffer() -> None:
     assert buffer.is_buffering
     world.run_until(20.0)
     assert buffer.saved == pytest.approx(800)
-    assert buffer.failed_late == 0.0
+    assert buffer.late_failures == 0.0
     assert buffer.waited_s == pytest.approx(2 * RATE_PER_S * 2.0**2 / 2)
 
 
@@ -123,7 +123,7 @@ def test_a_dead_instance_drops_waiting_requests() -> None:
     assert not world.application.is_buffering
     world.run_until(40.0)
     # The 400 waiting requests are lost. New ones wait until the first connection is open.
-    assert buffer.failed_late == pytest.approx(400)
+    assert buffer.late_failures == pytest.approx(400)
     assert 0 <= buffer.saved <= RATE_PER_S * 1.0
     assert world.application.success_share == 1.0
 
@@ -133,7 +133,7 @@ def test_a_hung_instance_saves_no_requests() -> None:
     world, buffer = make_world(100_000, 60.0)
     outage(world, 10.0, 20.0)
     world.at(15.0, world.application.process.hang)
-    world.at(18.0, world.application.process.proceed)
+    world.at(18.0, world.application.process.end_hang)
     world.run_until(17.0)
     assert buffer.saved == 0.0 and not buffer.is_buffering
     assert world.application.success_share == 0.0
@@ -150,7 +150,7 @@ def test_an_open_outage_is_included_in_the_totals() -> None:
     world.run_until(100.0)
     counted = simulate_requests(90.0, 1000, 5.0)
     assert buffer.saved == 0.0
-    assert buffer.failed_late == pytest.approx(counted.failed_late, abs=90 / 5 + 2)
+    assert buffer.late_failures == pytest.approx(counted.failed_late, abs=90 / 5 + 2)
     assert buffer.waited_s == pytest.approx(counted.waited_s, rel=0.01)
 
 
@@ -163,7 +163,7 @@ def test_engines_agree_about_a_buffer() -> None:
         outage(world, 10.0, 2.0)
         outage(world, 15.0, 8.1)
         world.at(20.0, world.application.process.hang)
-        world.at(22.0, world.application.process.proceed)
+        world.at(22.0, world.application.process.end_hang)
         world.at(30.0, world.servers[0].process.kill)
         world.at(31.0, world.application.process.kill)
         world.at(35.0, world.application.process.start)
@@ -171,6 +171,6 @@ def test_engines_agree_about_a_buffer() -> None:
         world.run_until(60.0)
         assert world.pool.buffer is not None
         buffer = world.pool.buffer
-        return buffer.saved, buffer.failed_late, buffer.waited_s
+        return buffer.saved, buffer.late_failures, buffer.waited_s
 
     assert sums("naive") == sums("fast") == sums("audit")

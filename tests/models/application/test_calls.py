@@ -145,11 +145,11 @@ def test_an_instance_with_too_many_requests_answers_some_and_fails_its_check() -
     world = CallWorld(capacity=60.0)
     world.spread(1.0, 0.0, 0.0)
     first = world.backs[0]
-    assert first.overloaded and first.health() == "hung"
+    assert first.is_overloaded and first.health() == "hung"
     assert first.served_share == pytest.approx(60 / 80)
     assert world.front.success_share == pytest.approx(60 / 80)
     world.spread(0.5, 0.5)
-    assert not first.overloaded and first.health() == "passing"
+    assert not first.is_overloaded and first.health() == "passing"
     assert world.front.success_share == 1.0
 
 
@@ -157,7 +157,7 @@ def test_load_equal_to_capacity_is_not_overload() -> None:
     """If this fails, a rounding error in the shares overloads an instance that is at capacity."""
     world = CallWorld(capacity=LOAD_PER_S / 3)
     world.spread(1 / 3, 1 / 3, 1 / 3)
-    assert not any(back.overloaded for back in world.backs)
+    assert not any(back.is_overloaded for back in world.backs)
     assert world.front.success_share == 1.0
 
 
@@ -167,7 +167,7 @@ def test_several_callers_add_up() -> None:
     world.spread(1.0)
     world.backs[0].callers = (world.call, world.call)
     assert world.backs[0].load_per_s == 2 * LOAD_PER_S
-    assert world.backs[0].overloaded
+    assert world.backs[0].is_overloaded
 
 
 def test_the_health_of_a_dead_backend_is_critical() -> None:

@@ -30,7 +30,7 @@ def test_a_name_is_looked_up_only_without_a_connection() -> None:
     before = world.lookups
     world.at(1.0, lambda: world.leads_to(world.servers[1]))
     world.run_until(30.0)
-    assert world.pool.writes_to is world.servers[0]
+    assert world.pool.write_target is world.servers[0]
     assert world.lookups == before
     world.at(30.5, world.servers[0].process.kill)
     world.run_until(40.0)
@@ -52,7 +52,7 @@ def test_an_error_reply_keeps_the_connection(condition: str) -> None:
     world.run_until(600.0)
     assert world.pool.server is world.servers[0]
     assert world.pool.reached_server is world.servers[0]
-    assert world.pool.writes_to is None and not world.pool.serves
+    assert world.pool.write_target is None and not world.pool.is_serving
     assert not disconnections(world)
 
 
@@ -67,7 +67,7 @@ def test_an_unanswered_write_drops_the_connection() -> None:
     world.at(1.0, hold)
     world.run_until(20.0)
     assert [reason for _, reason in disconnections(world)] == ["timeout"]
-    assert world.pool.writes_to is world.servers[1]
+    assert world.pool.write_target is world.servers[1]
 
 
 def test_dropped_clients_connect_again_after_the_retry_interval() -> None:
@@ -112,10 +112,10 @@ def test_a_short_silence_keeps_the_connection() -> None:
     world = PoolWorld()
     process = world.servers[0].process
     world.at(10.0, process.hang)
-    world.at(10.0 + READ_S - 0.1, process.proceed)
+    world.at(10.0 + READ_S - 0.1, process.end_hang)
     world.run_until(60.0)
     assert not disconnections(world)
-    assert world.pool.writes_to is world.servers[0]
+    assert world.pool.write_target is world.servers[0]
 
 
 def test_a_connection_to_a_hung_process_opens_and_times_out() -> None:
@@ -152,7 +152,7 @@ def test_open_connections_survive_too_many_connections() -> None:
     world = PoolWorld()
     world.at(10.0, lambda: setattr(world.servers[0], "refuses_logins", True))
     world.run_until(60.0)
-    assert world.pool.writes_to is world.servers[0]
+    assert world.pool.write_target is world.servers[0]
 
 
 def test_a_slow_failed_lookup_delays_the_next_attempt() -> None:
@@ -255,11 +255,11 @@ def test_engines_agree_about_a_pool(engine: str) -> None:
         world.at(10.0, processes[0].kill)
         world.at(12.3, processes[2].hang)
         world.at(13.1, processes[1].kill)
-        world.at(20.0, processes[2].proceed)
+        world.at(20.0, processes[2].end_hang)
         world.at(33.0, world.application.process.hang)
         world.at(35.0, processes[2].kill)
         world.at(39.0, processes[0].start)
-        world.at(50.0, world.application.process.proceed)
+        world.at(50.0, world.application.process.end_hang)
         world.run_until(90.0)
         return [str(record) for record in world.trace.records]
 
@@ -491,11 +491,11 @@ def test_blocked_connections_are_reused_when_the_server_replies(
 
     def come_back() -> None:
         old.accepts, old.read_only = False, True
-        old.process.proceed()
+        old.process.end_hang()
 
     world.at(40.0, come_back)
     world.run_until(39.0)
-    assert world.pool.writes_to is new
+    assert world.pool.write_target is new
     world.run_until(600.0)
     assert world.pool.server is not None
     assert world.pool.server.process.host.name == expected

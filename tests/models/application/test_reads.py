@@ -29,7 +29,7 @@ def test_reads_fail_with_their_replica() -> None:
     """If this fails, the loss of a replica has no effect on reads."""
     trial = run_fault("down db2 at 10s for 20s")
     reads = [pool.reads for instance in trial.world.instances for pool in instance.pools]
-    assert all(pool is not None and pool.serves for pool in reads)
+    assert all(pool is not None and pool.is_serving for pool in reads)
     assert trial.class_seconds()["down"] == pytest.approx(6.0, abs=1.1)
 
 
@@ -69,4 +69,4 @@ def test_a_client_finds_the_master_among_several_hosts() -> None:
     script = parse_script(design, ("down db1 at 10s for 60s",))
     trial = run_trial(TrialConfig(design, script, from_seconds(40.0)))
     servers = {pool.server for instance in trial.world.instances for pool in instance.pools}
-    assert servers == set(trial.world.stores["cart"].accepting)
+    assert servers == set(trial.world.stores["cart"].writable_masters)

@@ -62,7 +62,7 @@ class World:
 
     def order(self, kind: str, target: str, at_s: float, lasts_s: float, **options: object) -> None:
         order = ScriptedFault(kind, target, from_seconds(at_s), from_seconds(lasts_s))
-        self.board.script(order, self.effect(kind, target, **options))
+        self.board.schedule_scripted(order, self.effect(kind, target, **options))
 
     def drift(self, *, crew: bool = True, **options: object) -> FaultSource:
         """Add latent faults of the replica, each 1000 s after the previous one was repaired."""

@@ -125,8 +125,8 @@ def test_default_server_lines_accumulate() -> None:
         for entry in (first, last, template)
     ]
     assert values == [["3s", ""], ["5s", "5"], ["5s", "4"]]
-    assert [entry.checked for entry in (first, last, template)] == [True, False, True]
-    assert (template.count, template.address) == (3, ("c.example", "1"))
+    assert [entry.has_health_check for entry in (first, last, template)] == [True, False, True]
+    assert (template.server_count, template.address) == (3, ("c.example", "1"))
 
 
 def test_an_unreachable_backend_is_ignored() -> None:

@@ -150,7 +150,7 @@ def test_servers_outside_their_group_accept_writes() -> None:
         assert ("writes-without-a-group" in findings(files)) == (value == "OFF")
         killed = [f"kill mysql@{host} at 60s" for host in (A, B, C)]
         _, orders = plan_trials(design(files), killed, trials=1, until="4min")
-        alone[value] = len(run_trial(orders[0]).world.service.accepting)
+        alone[value] = len(run_trial(orders[0]).world.service.accepting_masters)
     assert alone == {"OFF": 3, "ON": 0}
 
 

@@ -61,7 +61,7 @@ def test_inventory_rules_and_design_agree(
     design = design_of(DATA / name)
     stores = [program.host for program in design.programs() if program.system.stores_data]
     assert " ".join(stores) == next(iter(hosts.values()))
-    assert design.provenance and design.provenance.read_as == str(summarise(deployment))
+    assert design.provenance and design.provenance.summary_line == str(summarise(deployment))
 
 
 @pytest.mark.parametrize(

@@ -87,7 +87,9 @@ class World:
         """Schedule a fault."""
         effect = build_effect("script", kind, target, self.targets, FaultOptions(**options))  # type: ignore[arg-type]
         lasts_ns = None if lasts_s is None else from_seconds(lasts_s)
-        self.board.script(ScriptedFault(kind, target, from_seconds(at_s), lasts_ns), effect)
+        self.board.schedule_scripted(
+            ScriptedFault(kind, target, from_seconds(at_s), lasts_ns), effect
+        )
 
     def run(self, until_s: float) -> None:
         """Run until just after the given time."""
@@ -122,7 +124,7 @@ def observe(process: Process) -> VisibleState:
         process.hung,
         process.running,
         process.listening,
-        process.refuses,
+        process.refuses_connections,
         process.incarnation,
     )
 
@@ -388,11 +390,11 @@ def test_packet_loss_delays_replies_and_total_loss_is_a_cut(p_loss: float) -> No
     silent = 0
     while world.kernel.peek() < 900 * S:
         world.kernel.step()
-        silent += not route.answers
+        silent += not route.is_responsive
         assert route.open == (p_loss < 1.0) or world.kernel.now < 10 * S
     assert silent
     world.run(911.0)
-    assert route.answers
+    assert route.is_responsive
     assert world.closed() == {}
 
 
@@ -452,7 +454,7 @@ def test_the_board_rejects_invalid_transitions() -> None:
         world.board.end(fault)
     world.run(10.0)
     with pytest.raises(ValueError, match="in the past"):
-        world.board.script(ScriptedFault("down", "a01", 5, None), effect)
+        world.board.schedule_scripted(ScriptedFault("down", "a01", 5, None), effect)
 
 
 @pytest.mark.parametrize(

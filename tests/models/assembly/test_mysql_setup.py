@@ -26,7 +26,7 @@ def draft_design(folder: Path) -> DesignSpec:
 
 def programs(folder: Path) -> dict[str, str]:
     summary = summarise(read_deployment([folder])).programs
-    return {name: " ".join(group.known) for name, group in summary}
+    return {name: " ".join(group.known_hosts) for name, group in summary}
 
 
 def rules(folder: Path) -> set[str]:

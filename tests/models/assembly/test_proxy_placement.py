@@ -62,7 +62,9 @@ class Reading:
             (folder / name).write_text(text)
         self.summary = summarise(read_deployment([folder]))
         self.hosts = {
-            name: " ".join(group.known) for name, group in self.summary.programs if group.known
+            name: " ".join(group.known_hosts)
+            for name, group in self.summary.programs
+            if group.known_hosts
         }
         self.design: DesignSpec = sengu.parse_design(sengu.draft(folder)).spec
         self.rules = {finding.rule.name for finding in sengu.check(folder)}

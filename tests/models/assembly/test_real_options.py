@@ -42,14 +42,14 @@ def test_skip_slave_start_needs_an_operator(engine: Engine) -> None:
     world = MySqlWorld(2, make_mysql_spec(skip_slave_start=True), engine=engine)
     world.run(10.0)
     slave = world["db02"]
-    assert slave.io_thread.flows
+    assert slave.io_thread.is_receiving
     world.do(slave.process.kill)
     world.run(300.0)
     assert world.is_open("db02")
     assert (slave.io_thread.running, slave.sql_running) == ("No", False)
     world.do(slave.start_slave)
     world.run(1.0)
-    assert slave.io_thread.flows and slave.sql_running
+    assert slave.io_thread.is_receiving and slave.sql_running
 
 
 def test_super_read_only_switches_read_only_on() -> None:

@@ -50,8 +50,8 @@ def test_several_stores_can_share_their_managers(monkeypatch: pytest.MonkeyPatch
     design, calm = sengu.design("deck-full").spec, sengu.profile("no-faults").spec
     world = building.build_world(design, calm, Kernel(), traced=False)
     first, second = world.managers["foo"], world.managers["bar"]
-    assert first.protected and second.protected
-    assert not world.managers["foo-db"].protected
+    assert first.is_protected and second.is_protected
+    assert not world.managers["foo-db"].is_protected
     lanes = Collector(world).lanes
     assert [lanes.count(f"node {node.path}") for node in _NODES] == [1, 1, 1, 1]
     for server in first.store.servers.values():

@@ -169,7 +169,7 @@ def store_after(faults: list[str], *settings: str) -> Store:
 def test_a_killed_backend_ends_the_container() -> None:
     """PostgreSQL would recover in place, though the operator turns restart_after_crash off."""
     store = store_after(["kill-backend postgresql@node-a at 60s"])
-    assert [*store.accepting] not in ([], [store.first_master])
+    assert [*store.writable_masters] not in ([], [store.first_master])
 
 
 @pytest.mark.parametrize(("version", "accepts_writes"), [("1.24", False), ("1.25", True)])
@@ -177,7 +177,10 @@ def test_data_durability_exists_since_1_25(version: str, accepts_writes: bool) -
     """An old cluster would appear to accept writes without its replicas."""
     lost = [f"down node-{host} at 60s for 1h" for host in "bc"]
     synchronous = "synchronous={number: 1, data-durability: preferred}"
-    assert bool(store_after(lost, synchronous, f"version={version}").accepting) is accepts_writes
+    assert (
+        bool(store_after(lost, synchronous, f"version={version}").writable_masters)
+        is accepts_writes
+    )
 
 
 @pytest.mark.parametrize(("version", "promotes"), [("1.26", True), ("1.27", False)])
@@ -185,7 +188,7 @@ def test_the_failover_quorum_exists_since_1_27(version: str, promotes: bool) -> 
     """An old cluster would seem safe from promoting a replica that lacks commits."""
     lost = [f"down node-{host} at 60s for 1h" for host in "ab"]
     synchronous = "synchronous={number: 1, data-durability: preferred, failover-quorum: yes}"
-    assert bool(store_after(lost, synchronous, f"version={version}").accepting) is promotes
+    assert bool(store_after(lost, synchronous, f"version={version}").writable_masters) is promotes
 
 
 def test_required_durability_names_replicas_that_are_not_ready() -> None:

@@ -59,7 +59,7 @@ def test_a_resumed_agent_runs_a_check_at_once_only_if_it_is_overdue(
     agent.hang()
     checked.redis.role = "down"
     kernel.run_until(due_ns + (1 if misses_a_run else -1) * NS_PER_S // 2)
-    agent.proceed()
+    agent.end_hang()
     checked.assert_turns_critical_at(max(kernel.now, due_ns) + checked.result_ns)
 
 
@@ -67,7 +67,7 @@ def test_a_reload_discards_the_run_in_progress(checked: CheckedRedis) -> None:
     """The result of a run would be published after its check has been restarted."""
     checked.redis.role = "down"
     checked.kernel.run_until(checked.next_run_ns() + 1)
-    checked.check.redraw()
+    checked.check.reset_phase()
     checked.assert_turns_critical_at(checked.next_run_ns() + checked.result_ns)
 
 
@@ -91,7 +91,7 @@ def test_a_member_that_fails_while_the_leader_lacks_a_quorum_is_marked_afterward
         follower.hang()
     world.run(0.1)
     for follower in followers:
-        follower.proceed()
+        follower.end_hang()
     world.run(60)
     assert world.cluster.leader is leader
     assert world.cluster.catalogue.node("d").serf == "critical"

@@ -44,7 +44,7 @@ def _schedule_fault(world: ConsulWorld, draw: Stream, at_s: float) -> None:
     }
     ends = {
         "power": machine.power_on,
-        "hang": process.proceed,
+        "hang": process.end_hang,
         "pause": machine.resume,
         "isolate": lambda: world.isolate(host, -1),
         "cut": lambda: cut(-1),

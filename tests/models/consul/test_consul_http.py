@@ -178,7 +178,7 @@ def test_a_hung_agent_blocks_a_call_and_its_death_fails_it() -> None:
     api.put_kv("one", "1", first.done)
     world.run(3.0)
     assert first.ended == []
-    agent.proceed()
+    agent.end_hang()
     world.run(1.0)
     assert first.outcome == 200
     agent.hang()

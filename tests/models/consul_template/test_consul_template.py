@@ -273,7 +273,7 @@ def test_a_hung_program_renders_when_it_resumes() -> None:
     world.at(5.005, world.process.hang)
     world.run(50.0)
     assert world.written == []
-    world.process.proceed()
+    world.process.end_hang()
     world.run(1.0)
     assert world.written == [pytest.approx(50.0)]
 

@@ -146,7 +146,7 @@ def test_a_hung_dnsmasq_stops_when_it_resumes() -> None:
     world.process("dnsmasq@a").hang()
     world.consul.catalogue.register_node("node", "db01")
     world.run(5.0)
-    world.process("dnsmasq@a").proceed()
+    world.process("dnsmasq@a").end_hang()
     world.run(0.1)
     assert world.names.dnsmasqs["a"].answer("node").addresses == ("db01",)
     assert not world.events("exit")

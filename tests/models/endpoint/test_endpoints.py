@@ -107,7 +107,7 @@ def test_service_follows_the_patroni_leader() -> None:
     }
     loaded = sengu.design(design)
     assert loaded.spec.applications["app"].stores["pg"].resolver == "endpoint"
-    assert not loaded.spec.stated
+    assert not loaded.spec.fixed_failover_notes
     (row,) = sengu.inject(loaded, LOST, until="20min").rows
     assert 15.0 < float(row["down_s"]) < 60.0
 

@@ -33,7 +33,7 @@ def _schedule_fault(world: EtcdWorld, draw: Stream, at_s: float) -> None:
 
     actions: dict[str, tuple[Callable[[], object], Callable[[], object]]] = {
         "etcd-kill": (member.kill, member.start),
-        "etcd-hang": (member.hang, member.proceed),
+        "etcd-hang": (member.hang, member.end_hang),
         "power": (host.power_off, host.power_on),
         "pause": (host.pause, host.resume),
         "isolate": (lambda: world.isolate(name), lambda: world.isolate(name, -1)),

@@ -163,7 +163,7 @@ def test_proxysql_drops_a_failed_node(fault: str, least_s: float) -> None:
     trial = run_trial(TrialConfig(design, script, from_seconds(60)))
     assert least_s < trial.class_seconds()["down"] < least_s + 8
     (pool,) = trial.world.instances[0].pools
-    assert pool.writes_to is trial.world.stores["db"].servers["mysql@b"]
+    assert pool.write_target is trial.world.stores["db"].servers["mysql@b"]
 
 
 def test_messages_are_relayed_around_a_broken_link() -> None:

@@ -45,7 +45,7 @@ def run_faults(
 
 def masters(trial: Trial) -> list[str]:
     """Return the servers that accept writes at the end."""
-    return [server.address for server in trial.world.service.accepting]
+    return [server.address for server in trial.world.service.accepting_masters]
 
 
 @pytest.mark.parametrize(("timeout", "least_s"), [("0s", 6), ("5s", 21), ("15s", 21), ("16s", 36)])
@@ -62,7 +62,7 @@ def test_the_expel_timeout_has_steps_of_15_s(timeout: str, least_s: float) -> No
 def test_an_election_counts_as_a_failover(fault: str, failovers: int) -> None:
     """A group that replaces its primary several times a year would report "no failovers"."""
     counter = run_faults(fault, 200).recorder.failovers
-    assert (counter.true, counter.false) == (failovers, 0)
+    assert (counter.true_count, counter.false_count) == (failovers, 0)
 
 
 def test_a_host_rejoins_after_a_long_outage() -> None:
@@ -87,7 +87,7 @@ def test_two_crashed_members_do_not_rejoin_automatically() -> None:
     assert masters(alone) == []
     helped = run_faults(both, 900, people=AT_ONCE)
     assert masters(helped) == ["mysql@a"]
-    assert helped.world.managers["db"].protected
+    assert helped.world.managers["db"].is_protected
 
 
 def test_each_server_accepts_writes_without_a_group() -> None:

@@ -58,12 +58,12 @@ def test_a_new_haproxy_assumes_that_every_server_is_up() -> None:
     wrong = world.ports["b"]
     wrong.right = False
     world.run_until(100.0)
-    assert [line.address for line in world.section.used] == ["web@a"]
+    assert [line.address for line in world.section.active_servers] == ["web@a"]
     world.proxy.kill()
     world.run_until(101.1)
-    assert len(world.section.used) == 2
+    assert len(world.section.active_servers) == 2
     world.run_until(104.0)
-    assert [line.address for line in world.section.used] == ["web@a"]
+    assert [line.address for line in world.section.active_servers] == ["web@a"]
 
 
 @pytest.mark.parametrize(
@@ -77,9 +77,9 @@ def test_init_state_sets_the_initial_health(state: str, used: int, after_s: floa
     world.run_until(100.0)
     world.proxy.kill()
     world.run_until(100.0 + after_s)
-    assert len(world.section.used) == used
+    assert len(world.section.active_servers) == used
     world.run_until(120.0)
-    assert [line.address for line in world.section.used] == ["web@a"]
+    assert [line.address for line in world.section.active_servers] == ["web@a"]
 
 
 def test_a_slow_section_does_not_delay_the_others() -> None:
@@ -119,10 +119,10 @@ def test_a_killed_haproxy_abandons_its_pending_check(back_s: float) -> None:
 def test_one_backup_serves_while_all_others_are_down() -> None:
     """If this fails, backup servers are used alongside the others, or several at once."""
     world = HaproxyWorld({"backup": ("b", "c")}, servers="abc")
-    assert [line.address for line in world.section.used] == ["web@a"]
+    assert [line.address for line in world.section.active_servers] == ["web@a"]
     world.ports["a"].process.stop()
     world.run_until(10.0)
-    assert [line.address for line in world.section.used] == ["web@b"]
+    assert [line.address for line in world.section.active_servers] == ["web@b"]
 
 
 def test_slowstart_ramps_up_a_recovered_server() -> None:

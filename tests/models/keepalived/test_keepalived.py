@@ -34,7 +34,7 @@ def list_state_entries(trial: Trial, role: str) -> list[tuple[float, str]]:
 
 
 def holders(trial: Trial) -> list[str]:
-    (address,) = trial.world.fronts["keepalived"].values()
+    (address,) = trial.world.frontends["keepalived"].values()
     return [holder.host for holder in address.holders if holder.has_address]
 
 
@@ -117,7 +117,7 @@ def test_priorities_stay_within_the_protocol() -> None:
         until_s=12.0,
         sets=("keepalived.shop-address.track-script.haproxy.weight=200",),
     )
-    (address,) = trial.world.fronts["keepalived"].values()
+    (address,) = trial.world.frontends["keepalived"].values()
     first: VrrpInstance = address.first
     assert first.priority == 254
 
@@ -221,7 +221,7 @@ def test_only_a_paused_machine_leaves_stale_arp_entries(
         trial = run_faults(
             f"hang {target} at 10s for 5s", until_s=25.0, replication=number, sets=sets
         )
-        (address,) = trial.world.fronts["keepalived"].values()
+        (address,) = trial.world.frontends["keepalived"].values()
         assert holders(trial) == ["lb1"]
         assert {entry.cached.host for entry in address.entries.values()} == {
             "lb2" if is_stale else "lb1"

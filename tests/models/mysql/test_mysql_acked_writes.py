@@ -88,10 +88,10 @@ def test_every_acknowledged_write_survives_or_is_lost(
         assert abs(balance.acked_writes - parts) < 1e-3
         assert min(balance) > -1e-6
         assert balance.lost_writes >= lost_before - 1e-6 or reverted.call_count > reverts_before
-        assert abs(world.acked_writes.lost - balance.lost_writes) < 1e-6
+        assert abs(world.acked_writes.lost_count - balance.lost_writes) < 1e-6
         lost_before = balance.lost_writes
     world.group.close()
-    unreported = world.acked_writes.lost - world.reported_lost()
+    unreported = world.acked_writes.lost_count - world.reported_lost()
     # Losses that were already traced stay in the log when the writes reappear.
     error = unreported if reverted.called else abs(unreported)
     assert error < 2.0 + 0.5 * len(world.events("writes-lost"))

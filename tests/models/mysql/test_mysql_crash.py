@@ -71,7 +71,7 @@ def test_a_crash_of_the_process_keeps_the_logs() -> None:
     world.do(world["db01"].process.kill)
     world.run(300.0)
     assert world.events("log-ends-lost") == []
-    assert world.acked_writes.lost == 0.0
+    assert world.acked_writes.lost_count == 0.0
 
 
 def power_loss(spec: MySqlSpec, *, off_s: float = 5.0) -> MySqlWorld:
@@ -96,15 +96,15 @@ def test_an_unsynced_binlog_leaves_the_slaves_ahead() -> None:
     world.run(60.0)
     assert dict(world.events("log-ends-lost")[0].fields) == {"binlog": 1000, "tables": 0}
     # InnoDB has them but the binary log does not: no write is lost, but replication cannot resume.
-    assert world.acked_writes.lost == 0.0
+    assert world.acked_writes.lost_count == 0.0
     world.do(world["db02"].stop_slave, world["db02"].start_slave)
     assert world["db02"].io_thread.running == "No"
     (refused,) = [record for record in world.trace.records if ("last_error", 1236) in record.fields]
     assert refused.entity == "mysql@db02"
     world.run(1000.0)
-    assert not world.group.in_sync(world["db02"])
+    assert not world.group.is_in_sync(world["db02"])
     world.do(lambda: world["db02"].rebuild_from(world["db01"]))
-    assert world.group.in_sync(world["db02"])
+    assert world.group.is_in_sync(world["db02"])
 
 
 def test_reused_gtid_numbers_are_skipped_silently() -> None:
@@ -121,7 +121,7 @@ def test_reused_gtid_numbers_are_skipped_silently() -> None:
     world.do(world["db01"].process.stop)
     world.run(5.0)
     world.promote("db02")
-    assert world.acked_writes.lost == pytest.approx(skipped + 2 * RATE_PER_S * IO_LAG_S)
+    assert world.acked_writes.lost_count == pytest.approx(skipped + 2 * RATE_PER_S * IO_LAG_S)
 
 
 def test_a_synced_binlog_loses_nothing() -> None:
@@ -129,22 +129,22 @@ def test_a_synced_binlog_loses_nothing() -> None:
     world = power_loss(make_mysql_spec(version="5.7"))
     assert world.events("log-ends-lost") == []
     world.run(60.0)
-    assert world.group.in_sync(world["db02"])
-    assert world.acked_writes.lost == 0.0
+    assert world.group.is_in_sync(world["db02"])
+    assert world.acked_writes.lost_count == 0.0
 
 
 def test_unflushed_innodb_logs_lose_the_last_second() -> None:
     """innodb_flush_log_at_trx_commit would have no effect."""
     world = power_loss(make_mysql_spec(version="5.7", innodb_flush_log_at_trx_commit=2))
-    assert 0.0 < world.acked_writes.lost < RATE_PER_S
+    assert 0.0 < world.acked_writes.lost_count < RATE_PER_S
     os_buffered = MySqlWorld(2, make_mysql_spec(innodb_flush_log_at_trx_commit=2))
     os_buffered.run(10.0)
     os_buffered.do(os_buffered["db01"].process.kill)
-    assert os_buffered.acked_writes.lost == 0.0
+    assert os_buffered.acked_writes.lost_count == 0.0
     unflushed = MySqlWorld(2, make_mysql_spec(innodb_flush_log_at_trx_commit=0))
     unflushed.run(10.0)
     unflushed.do(unflushed["db01"].process.kill)
-    assert 0.0 < unflushed.acked_writes.lost < RATE_PER_S
+    assert 0.0 < unflushed.acked_writes.lost_count < RATE_PER_S
 
 
 def test_the_default_recovery_time_is_as_documented() -> None:

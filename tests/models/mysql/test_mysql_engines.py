@@ -75,7 +75,7 @@ def _schedule_fault(world: MySqlWorld, draw: Stream, at_s: float) -> None:
     }
     ends = {
         "power": host.power_on,
-        "hang": server.process.proceed,
+        "hang": server.process.end_hang,
         "pause": host.resume,
         "isolate": lambda: world.isolate(name, -1),
         "cut": lambda: cut(-1),
@@ -98,7 +98,7 @@ def trace_random_faults(seed: int, engine: Engine, count: int) -> tuple[list[Rec
         _schedule_fault(world, draw, RUN_S * draw.uniform())
     world.run(RUN_S + 1000.0)
     world.group.close()
-    return world.trace.records, world.acked_writes.lost
+    return world.trace.records, world.acked_writes.lost_count
 
 
 @pytest.mark.parametrize("count", [2, 3])

@@ -41,7 +41,7 @@ def test_a_transaction_count_keeps_its_history() -> None:
     count.set_rate(10 * NS_PER_S, 5.0)
     count.set_rate(20 * NS_PER_S, 0.0)
     count.set_rate(20 * NS_PER_S, 1.0)
-    assert [count.at(s * NS_PER_S) for s in (-1, 0, 10, 15, 20, 30)] == [0, 0, 0, 25, 50, 60]
+    assert [count.value_at(s * NS_PER_S) for s in (-1, 0, 10, 15, 20, 30)] == [0, 0, 0, 25, 50, 60]
     assert count.rate_per_s == 1.0
 
 
@@ -84,13 +84,13 @@ def test_56_has_no_after_sync() -> None:
 def test_the_sql_thread_applies_at_an_even_pace() -> None:
     """Stopping the thread midway would lose or invent applied transactions."""
     thread, late = SqlThread(), GtidSet({A: 20.0})
-    assert thread.executed(late, 0) == late
+    assert thread.executed_gtids(late, 0) == late
     thread.fall_behind(GtidSet({A: 10.0}), 100, 0)
-    assert thread.executed(late, 50) == GtidSet({A: 15.0})
+    assert thread.executed_gtids(late, 50) == GtidSet({A: 15.0})
     thread.stop(late, 50)
-    assert thread.executed(late, 500) == GtidSet({A: 15.0})
+    assert thread.executed_gtids(late, 500) == GtidSet({A: 15.0})
     assert thread.wait_ns(500) == 50
     thread.start(500)
-    assert thread.executed(late, 525) == GtidSet({A: 17.5})
-    assert thread.executed(late, 550) == late
+    assert thread.executed_gtids(late, 525) == GtidSet({A: 17.5})
+    assert thread.executed_gtids(late, 550) == late
     assert thread.wait_ns(525) == 25

@@ -18,7 +18,7 @@ def test_an_asynchronous_crash_loses_rate_times_lag() -> None:
     world.do(world["db01"].process.kill)
     world.run(5.0)
     world.promote("db02")
-    assert world.acked_writes.lost == pytest.approx(RATE_PER_S * IO_LAG_S)
+    assert world.acked_writes.lost_count == pytest.approx(RATE_PER_S * IO_LAG_S)
     assert [dict(record.fields)["count"] for record in world.events("writes-lost")] == [10]
 
 
@@ -30,13 +30,13 @@ def test_catching_up_from_the_freshest_replica_saves_its_writes() -> None:
     world.do(world["db01"].process.kill)
     world.run(5.0)
     new, fresh = world["db02"], world["db03"]
-    assert new.missing_sources(fresh) == 1
-    assert fresh.missing_sources(new) == 0
+    assert new.count_missing_sources(fresh) == 1
+    assert fresh.count_missing_sources(new) == 0
     takes_ns = new.fetch_from(fresh)
     assert takes_ns == from_seconds(SQL_LAG_S) + 2 * 250_000
     world.run(takes_ns * 1e-9)
     world.promote("db02")
-    assert world.acked_writes.lost == pytest.approx(RATE_PER_S * IO_LAG_S)
+    assert world.acked_writes.lost_count == pytest.approx(RATE_PER_S * IO_LAG_S)
 
 
 def test_promotion_before_the_relay_log_is_applied_loses_it() -> None:
@@ -48,7 +48,7 @@ def test_promotion_before_the_relay_log_is_applied_loses_it() -> None:
     world.run(SQL_LAG_S / 2)
     world.promote("db02")
     lost_s = IO_LAG_S + SQL_LAG_S / 2
-    assert world.acked_writes.lost == pytest.approx(RATE_PER_S * lost_s)
+    assert world.acked_writes.lost_count == pytest.approx(RATE_PER_S * lost_s)
 
 
 def test_fetched_but_unapplied_transactions_are_lost() -> None:
@@ -63,7 +63,7 @@ def test_fetched_but_unapplied_transactions_are_lost() -> None:
     world["db02"].stop_slave()
     world.promote("db02")
     fetched_s = (2.0 - IO_LAG_S) / 2
-    assert world.acked_writes.lost == pytest.approx(RATE_PER_S * (2.0 - fetched_s), rel=0.01)
+    assert world.acked_writes.lost_count == pytest.approx(RATE_PER_S * (2.0 - fetched_s), rel=0.01)
 
 
 def test_a_stopped_sql_thread_is_not_waited_for() -> None:
@@ -129,9 +129,9 @@ def test_a_rebooted_master_is_silent_too() -> None:
     world.run(1000.0)
     assert world["db01"].accepts_writes
     assert world["db02"].io_thread.running == "Yes"
-    assert not world.group.in_sync(world["db02"])
+    assert not world.group.is_in_sync(world["db02"])
     world.run(3600.0)
-    assert world.group.in_sync(world["db02"])
+    assert world.group.is_in_sync(world["db02"])
 
 
 def test_tcp_resumes_after_a_short_partition() -> None:
@@ -141,10 +141,10 @@ def test_tcp_resumes_after_a_short_partition() -> None:
     world.do(lambda: world.isolate("db01"))
     world.run(43.0)
     world.do(lambda: world.isolate("db01", -1))
-    assert not world.group.in_sync(world["db02"])
+    assert not world.group.is_in_sync(world["db02"])
     world.run(8.2)
     # Retransmissions 0.2 s x (2**n - 1) after the cut: 25.4 s, 51 s.
-    assert world.group.in_sync(world["db02"])
+    assert world.group.is_in_sync(world["db02"])
     assert world.events("Slave_IO_Running", "db02")[-1].time_ns == 0
 
 
@@ -157,9 +157,9 @@ def test_tcp_tries_again_every_two_minutes(cut_s: float, back_s: float) -> None:
     world.run(cut_s)
     world.do(lambda: world.isolate("db01", -1))
     world.run(back_s - cut_s - 0.1)
-    assert not world.group.in_sync(world["db02"])
+    assert not world.group.is_in_sync(world["db02"])
     world.run(0.2)
-    assert world.group.in_sync(world["db02"])
+    assert world.group.is_in_sync(world["db02"])
 
 
 def test_tcp_gives_up_after_a_long_partition() -> None:
@@ -170,9 +170,9 @@ def test_tcp_gives_up_after_a_long_partition() -> None:
     world.run(1000.0)
     world.do(lambda: world.isolate("db01", -1))
     world.run(2599.0)
-    assert not world.group.in_sync(world["db02"])
+    assert not world.group.is_in_sync(world["db02"])
     world.run(2.0)
-    assert world.group.in_sync(world["db02"])
+    assert world.group.is_in_sync(world["db02"])
 
 
 def test_a_refusing_master_is_tried_every_minute() -> None:
@@ -184,7 +184,7 @@ def test_a_refusing_master_is_tried_every_minute() -> None:
     assert world["db02"].io_thread.running == "Connecting"
     assert world["db01"].accepts_writes
     world.run(2.0)
-    assert world.group.in_sync(world["db02"])
+    assert world.group.is_in_sync(world["db02"])
     lost = world.group.balance()
     assert lost.lost_writes == 0.0
 
@@ -211,9 +211,9 @@ def test_a_silent_attempt_succeeds_with_its_next_syn() -> None:
     world.run(60.0 + 20.0)
     world.do(lambda: world.isolate("db01", -1))
     world.run(10.9)
-    assert not world.group.in_sync(world["db02"])
+    assert not world.group.is_in_sync(world["db02"])
     world.run(0.2)
-    assert world.group.in_sync(world["db02"])
+    assert world.group.is_in_sync(world["db02"])
 
 
 def test_restarted_slave_threads_receive_at_once() -> None:
@@ -245,12 +245,12 @@ def test_refused_logins_do_not_affect_open_connections() -> None:
     world = MySqlWorld(2)
     world["db01"].process.logins_refused += 1
     world.run(10.0)
-    assert world.group.in_sync(world["db02"])
+    assert world.group.is_in_sync(world["db02"])
     world.do(world["db02"].stop_slave, world["db02"].start_slave)
     assert world["db02"].io_thread.running == "Connecting"
     world["db01"].process.logins_refused -= 1
     world.run(61.0)
-    assert world.group.in_sync(world["db02"])
+    assert world.group.is_in_sync(world["db02"])
 
 
 def test_servers_in_a_ring_do_not_follow_each_other() -> None:
@@ -259,7 +259,7 @@ def test_servers_in_a_ring_do_not_follow_each_other() -> None:
     world.run(10.0)
     world.do(lambda: world["db01"].change_master(world["db02"]), world["db01"].start_slave)
     world.run(100.0)
-    assert not world["db01"].io_thread.flows
+    assert not world["db01"].io_thread.is_receiving
     with pytest.raises(ValueError, match="its own master"):
         world["db01"].change_master(world["db01"])
 

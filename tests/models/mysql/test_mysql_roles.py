@@ -30,7 +30,7 @@ def test_promotion_keeps_clients_connected() -> None:
     (record,) = world.events("role", "db02")[1:]
     assert dict(record.fields) == {"role": "master", "master": "-"}
     world.run(1.0)
-    assert world.group.in_sync(world["db03"])
+    assert world.group.is_in_sync(world["db03"])
     assert world["db03"].master is new
 
 
@@ -61,12 +61,12 @@ def test_the_old_master_returns_writable_and_unattached() -> None:
     old = world["db01"]
     assert old.is_master
     assert old.accepts_writes
-    assert world.acked_writes.lost == pytest.approx(RATE_PER_S * IO_LAG_S)
+    assert world.acked_writes.lost_count == pytest.approx(RATE_PER_S * IO_LAG_S)
     world.write("db01", 10.0)
     world.run(30.0)
     # Every further write to the old master is lost as soon as it is acknowledged.
-    assert old.errant_sources((world["db02"],)) == 1
-    assert world.acked_writes.lost == pytest.approx(RATE_PER_S * IO_LAG_S + 300.0)
+    assert old.count_errant_sources((world["db02"],)) == 1
+    assert world.acked_writes.lost_count == pytest.approx(RATE_PER_S * IO_LAG_S + 300.0)
     assert world.reported_lost() == 10
     world.group.close()
     assert world.reported_lost() == 310
@@ -95,13 +95,13 @@ def test_a_writable_slave_takes_the_writes_of_its_clients() -> None:
     slave = world["db02"]
     assert world.accepts("db01")
     assert world.accepts("db02")
-    assert slave.errant_sources((world["db01"],)) == 1
-    assert world.acked_writes.lost == pytest.approx(50.0)
+    assert slave.count_errant_sources((world["db01"],)) == 1
+    assert world.acked_writes.lost_count == pytest.approx(50.0)
     closed = MySqlWorld(2, specs={"db02": make_mysql_spec(read_only=True)})
     closed.write("db02", 5.0)
     closed.run(10.0)
     assert not closed.accepts("db02")
-    assert closed["db02"].errant_sources((closed["db01"],)) == 0
+    assert closed["db02"].count_errant_sources((closed["db01"],)) == 0
 
 
 def test_writes_to_a_backup_slave_are_lost_on_failback() -> None:
@@ -111,13 +111,13 @@ def test_writes_to_a_backup_slave_are_lost_on_failback() -> None:
     world.write("db01", 0.0)
     world.write("db02", 5.0)
     world.run(100.0)
-    assert world.acked_writes.lost < 2.0
+    assert world.acked_writes.lost_count < 2.0
     world.write("db02", 0.0)
     world.do(world["db01"].process.start)
     world.run(100.0)
     world.write("db01", 5.0)
     world.run(1.0)
-    assert world.acked_writes.lost == pytest.approx(500.0, abs=2.0)
+    assert world.acked_writes.lost_count == pytest.approx(500.0, abs=2.0)
 
 
 def test_errant_writes_spread_by_catching_up() -> None:
@@ -132,7 +132,7 @@ def test_errant_writes_spread_by_catching_up() -> None:
     world.run(1.0)
     world["db02"].reset_slave_all()
     assert world["db02"].executed_gtids().count(world["db03"].own) == pytest.approx(50.0)
-    assert world["db02"].errant_sources((world["db01"],)) == 1
+    assert world["db02"].count_errant_sources((world["db01"],)) == 1
 
 
 def test_a_rebuild_discards_extra_transactions() -> None:
@@ -143,20 +143,20 @@ def test_a_rebuild_discards_extra_transactions() -> None:
     world.run(30.0)
     world.write("db01", 0.0)
     old, new = world["db01"], world["db02"]
-    lost = world.acked_writes.lost
+    lost = world.acked_writes.lost_count
     world.do(lambda: old.rebuild_from(new))
-    assert old.errant_sources((new,)) == 0
-    assert world.group.in_sync(old)
+    assert old.count_errant_sources((new,)) == 0
+    assert world.group.is_in_sync(old)
     world.run(10.0)
-    assert old.missing_sources(new) == 1  # The writes in flight.
-    assert world.acked_writes.lost == pytest.approx(lost)
+    assert old.count_missing_sources(new) == 1  # The writes in flight.
+    assert world.acked_writes.lost_count == pytest.approx(lost)
     # It can be promoted again, and continues its own numbering.
     world.do(new.process.kill)
     world.run(5.0)
     world.promote("db01")
     world.write("db01", RATE_PER_S)
     world.run(5.0)
-    assert world.acked_writes.lost == pytest.approx(lost + RATE_PER_S * IO_LAG_S)
+    assert world.acked_writes.lost_count == pytest.approx(lost + RATE_PER_S * IO_LAG_S)
     balance = world.group.balance()
     assert balance.at_risk_writes == pytest.approx(5.0 * RATE_PER_S)
 
@@ -167,13 +167,13 @@ def test_rebuilding_the_authoritative_server_restores_no_lost_writes() -> None:
     world.run(10.0)
     world.do(world["db02"].reset_slave_all)
     world.run(6.0)
-    lost = world.acked_writes.lost
+    lost = world.acked_writes.lost_count
     assert lost == pytest.approx(RATE_PER_S * (6.0 + IO_LAG_S + SQL_LAG_S))
     world.do(lambda: world["db02"].rebuild_from(world["db01"]))
     assert world.acked_writes.authoritative is world["db01"]
-    assert world.acked_writes.lost == pytest.approx(lost)
+    assert world.acked_writes.lost_count == pytest.approx(lost)
     world.run(5.0)
-    assert world.acked_writes.lost == pytest.approx(lost)
+    assert world.acked_writes.lost_count == pytest.approx(lost)
 
 
 def test_a_master_that_lacks_a_slaves_transactions_is_followed_silently() -> None:
@@ -182,8 +182,8 @@ def test_a_master_that_lacks_a_slaves_transactions_is_followed_silently() -> Non
     world.run(60.0)
     old, new = world["db01"], world["db02"]
     world.do(lambda: old.change_master(new), old.start_slave)
-    assert world.group.in_sync(old)
-    assert old.errant_sources((new,)) == 1
+    assert world.group.is_in_sync(old)
+    assert old.count_errant_sources((new,)) == 1
 
 
 def test_catching_up_with_an_unreachable_server_never_ends() -> None:
@@ -232,9 +232,9 @@ def test_operators_can_choose_the_authoritative_server() -> None:
     world.write("db02", 0.0)
     world.write("db01", RATE_PER_S)
     world.group.make_authoritative(world["db01"])
-    at_the_choice = world.acked_writes.lost
+    at_the_choice = world.acked_writes.lost_count
     world.run(10.0)
-    assert world.acked_writes.lost == pytest.approx(at_the_choice)
+    assert world.acked_writes.lost_count == pytest.approx(at_the_choice)
 
 
 def test_a_group_counts_its_writes_together() -> None:

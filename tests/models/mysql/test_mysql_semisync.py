@@ -19,8 +19,8 @@ def test_a_crash_loses_no_acknowledged_writes(point: str) -> None:
     world.do(world["db01"].process.kill)
     world.run(5.0)
     world.promote("db02")
-    assert world.acked_writes.acked == pytest.approx(100.0 * RATE_PER_S)
-    assert world.acked_writes.lost == 0.0
+    assert world.acked_writes.acked_count == pytest.approx(100.0 * RATE_PER_S)
+    assert world.acked_writes.lost_count == 0.0
 
 
 @pytest.mark.parametrize("point", POINTS)
@@ -36,8 +36,8 @@ def test_a_restarted_master_has_an_unacknowledged_tail(point: str) -> None:
     readable = "yes" if point == "AFTER_COMMIT" else "no"
     assert dict(tail.fields) == {"count": 100.0, "readable": readable}
     world.run(100.0)
-    assert world["db02"].missing_sources(world["db01"]) == 1
-    assert world["db01"].errant_sources((world["db02"],)) == 1
+    assert world["db02"].count_missing_sources(world["db01"]) == 1
+    assert world["db01"].count_errant_sources((world["db02"],)) == 1
 
 
 def test_no_more_transactions_wait_than_there_are_connections() -> None:
@@ -61,7 +61,7 @@ def test_an_isolated_master_diverges_after_the_timeout(window_s: float, diverged
     world.promote("db02")
     world.run(window_s - 1.0)
     world.group.close()
-    assert world.acked_writes.lost == pytest.approx(RATE_PER_S * diverged_s)
+    assert world.acked_writes.lost_count == pytest.approx(RATE_PER_S * diverged_s)
 
 
 def test_an_infinite_timeout_fences() -> None:
@@ -71,7 +71,7 @@ def test_an_infinite_timeout_fences() -> None:
     world.do(lambda: world.isolate("db01"))
     world.run(86_400.0)
     assert not world["db01"].accepts_writes
-    assert world.acked_writes.acked == pytest.approx(50.0 * RATE_PER_S)
+    assert world.acked_writes.acked_count == pytest.approx(50.0 * RATE_PER_S)
 
 
 def test_after_the_timeout_a_crash_loses_all_that_was_not_sent() -> None:
@@ -85,7 +85,7 @@ def test_after_the_timeout_a_crash_loses_all_that_was_not_sent() -> None:
     ]
     world.do(world["db01"].process.kill)
     world.promote("db02")
-    assert world.acked_writes.lost == pytest.approx(RATE_PER_S * 20.0)
+    assert world.acked_writes.lost_count == pytest.approx(RATE_PER_S * 20.0)
 
 
 def test_semi_sync_resumes_when_a_replica_has_caught_up() -> None:
@@ -107,9 +107,9 @@ def test_a_hung_master_does_not_time_out() -> None:
     world.do(world["db01"].process.hang)
     world.run(30.0)
     assert world.events("Rpl_semi_sync_master_status") == []
-    world.do(world["db01"].process.proceed)
+    world.do(world["db01"].process.end_hang)
     world.run(10.0)
-    assert world.acked_writes.acked == pytest.approx(RATE_PER_S * 60.0)
+    assert world.acked_writes.acked_count == pytest.approx(RATE_PER_S * 60.0)
 
 
 def test_a_promoted_slave_does_not_wait_for_slaves() -> None:
@@ -171,4 +171,4 @@ def test_a_run_starts_after_the_initial_timeout() -> None:
         2, specs={"db01": semi_sync(), "db02": semi_sync(rpl_semi_sync_slave_enabled=False)}
     )
     world.run(1.0)
-    assert world.acked_writes.acked == pytest.approx(RATE_PER_S)
+    assert world.acked_writes.acked_count == pytest.approx(RATE_PER_S)

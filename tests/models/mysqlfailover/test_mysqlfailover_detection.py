@@ -74,7 +74,7 @@ def test_a_hung_mysqld_is_never_detected() -> None:
     world.run(86_400)
     assert world.phase() == "suspects"
     assert not world.events(FAILED_OVER)
-    world.servers["db01"].process.proceed()
+    world.servers["db01"].process.end_hang()
     world.run(60)
     assert world.phase() == "calm"
 
@@ -121,7 +121,7 @@ def test_a_fresh_arp_entry_delays_the_failure_of_a_connect(
     world = FailoverWorld(syns_ns=SYNS_LINEAR_NS)
     link = world.tool.master_link
     link.arp_stale_ns = None if arp_stale_s is None else from_seconds(arp_stale_s)
-    assert world.tool.connections.attempt(link, 0).fails_ns == from_seconds(fails_s)
+    assert world.tool.connections.plan_attempt(link, 0).fails_ns == from_seconds(fails_s)
 
 
 def test_only_the_first_connect_to_a_silent_host_takes_longer() -> None:

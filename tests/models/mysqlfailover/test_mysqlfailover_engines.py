@@ -44,7 +44,7 @@ def _effect(world: FailoverWorld, kind: str, draw: Stream) -> tuple[Callable[[],
     effects: dict[str, tuple[Callable[[], object], ...]] = {
         "kill": (process.kill, restart),
         "power": (host.power_off, host.power_on),
-        "hang": (process.hang, lambda: process.proceed() if process.hung else None),
+        "hang": (process.hang, lambda: process.end_hang() if process.hung else None),
         "pause": (host.pause, host.resume),
         "cut": (lambda: world.cut(admin, name), lambda: world.cut(admin, name, -1)),
         "refuse": (

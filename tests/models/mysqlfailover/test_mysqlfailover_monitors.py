@@ -118,13 +118,13 @@ def test_a_hung_monitor_is_only_delayed() -> None:
     """A paused monitor would lose its position, or fail over when it resumes."""
     world = FailoverWorld(settled=10.0)
     world.at(1.0, world.tool.process.hang)
-    world.at(501.0, world.tool.process.proceed)
+    world.at(501.0, world.tool.process.end_hang)
     world.run(600)
     assert world.phase() == "calm"
     assert not world.events("master-may-be-down")
     world.at(610.0, world.tool.process.hang)
     world.at(612.0, world.servers["db01"].process.kill)
-    world.at(910.0, world.tool.process.proceed)
+    world.at(910.0, world.tool.process.end_hang)
     world.run(400)
     verdict = world.time_of("failover-starting")
     assert verdict is not None

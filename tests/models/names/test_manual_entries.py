@@ -66,12 +66,12 @@ def test_a_manual_line_hides_the_name_in_consul() -> None:
 def test_the_line_of_a_store_waits_for_an_operator() -> None:
     """If this fails, a failover rewrites a hand-written file, or nobody ever corrects it."""
     unattended = run_faults(STORE, "down a at 10s", until_s=600)
-    assert [server.address for server in unattended.store.accepting] == ["redis@b"]
+    assert [server.address for server in unattended.store.writable_masters] == ["redis@b"]
     assert downtime_s(unattended) == 590
     people, until_ns = profile_of("evidence-2026").people, from_seconds(6 * 3600)
     world = run_trial(replace(unattended.config, people=people, until_ns=until_ns)).world
     assert world.names.files["app"].addresses("cache") == ("b", "a")
-    assert not world.service.failing
+    assert not world.service.failing_applications
 
 
 @pytest.mark.parametrize("block", ["consul: [app]", "haproxy: {lb: [app]}"])

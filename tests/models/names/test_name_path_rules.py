@@ -69,7 +69,7 @@ def test_a_restart_that_hits_the_start_limit_after_a_hang_is_not_repeated() -> N
         world.run(0.5)
     process.hang()
     dnsmasq.restart(exit_codes.append)
-    process.proceed()
+    process.end_hang()
     world.run(200)
     assert exit_codes == [0, 0, 0, 0, 0, 1]
     assert not process.alive
@@ -80,11 +80,11 @@ def test_a_hung_go_program_does_not_reread_the_hosts_file() -> None:
     world = NamesWorld()
     process = world.table.make("app", "a", None)
     process.start()
-    name = world.names.cached(process, "foo-db-master", "go")
+    name = world.names.cached_name(process, "foo-db-master", "go")
     process.hang()
     world.consul.catalogue.register_node("foo-db-master", "db02")
     world.run(30)
-    process.proceed()
+    process.end_hang()
     assert name.answer.addresses == ("db01",)
     world.run(5)
     assert name.answer.addresses == ("db02",)

@@ -76,7 +76,7 @@ def _schedule_fault(world: NamesWorld, draw: Stream, at_s: float) -> None:
         "reload": world.names.dnsmasqs[host].reload,
     }
     ends = {
-        "hang": lambda: process.proceed() if process.hung else None,
+        "hang": lambda: process.end_hang() if process.hung else None,
         "power": machine.power_on,
         "pause": machine.resume,
         "isolate": lambda: world.isolate(host, -1),
@@ -96,7 +96,7 @@ def _trace_answers(world: NamesWorld) -> None:
         process = world.process(f"consul@{host}")
         for name in NAMES:
             for runtime in RUNTIMES:
-                cached_name = world.names.cached(process, name, runtime)
+                cached_name = world.names.cached_name(process, name, runtime)
 
                 def record_result(answer: object, path: str = cached_name.path) -> None:
                     world.trace.add(world.kernel.now, path, "answer", now=answer)

@@ -35,7 +35,7 @@ def make_name(*views: HostView) -> PublishedName:
         name = "foo"
 
         @property
-        def accepting(self) -> tuple[str, ...]:
+        def writable_masters(self) -> tuple[str, ...]:
             return views[0].accepting
 
         def server_on(self, host: str) -> str | None:
@@ -174,11 +174,11 @@ def test_the_name_is_wrong_then_empty_then_right(
     world, _ = failover
     recorder = world.close()
     ((before_s, _),) = world.log("exec-before")
-    wrong_s, empty_s = recorder.name_seconds("wrong"), recorder.name_seconds("empty")
+    wrong_s, empty_s = recorder.name_state_seconds("wrong"), recorder.name_state_seconds("empty")
     assert wrong_s == pytest.approx(before_s - 100.0, abs=0.3)
     assert 0.1 < empty_s < 0.5
-    assert recorder.name_seconds("double") == 0.0
-    assert recorder.name_seconds("right") == pytest.approx(600.0, abs=1e-6)
+    assert recorder.name_state_seconds("double") == 0.0
+    assert recorder.name_state_seconds("right") == pytest.approx(600.0, abs=1e-6)
     by_name = {name.name: name.state for name in world.world.service.published}
     assert by_name == {
         "master.foo-redis.service.dc1.consul": "right",
@@ -207,6 +207,6 @@ def test_two_redis_masters_make_the_name_double() -> None:
     world = OperatorWorld("deck-redis", faults=("cut a01-a02 at 100s for 30min",))
     world.run_until(1600.0)
     recorder = world.close()
-    assert recorder.name_seconds("double") > 300.0
-    assert recorder.name_seconds("empty") < 60.0
-    assert recorder.seconds("split-brain") > 1000.0
+    assert recorder.name_state_seconds("double") > 300.0
+    assert recorder.name_state_seconds("empty") < 60.0
+    assert recorder.class_seconds("split-brain") > 1000.0

@@ -39,7 +39,7 @@ def run_faults(
 
 def writers(trial: Trial) -> str:
     """Return the hosts of all servers that accept writes at the end."""
-    return "".join(server.process.host.name for server in trial.world.stores["db"].accepting)
+    return "".join(server.process.host.name for server in trial.world.stores["db"].writable_masters)
 
 
 def down_s(trial: Trial) -> float:
@@ -130,7 +130,7 @@ def test_promotion_rules_choose_the_replica(setting: str, promoted: str) -> None
     assert trial.writes_lost < 1
     if promoted:
         store = trial.world.stores["db"]
-        assert len([*store.in_sync(store.accepting[0])]) == 1
+        assert len([*store.in_sync_replicas(store.writable_masters[0])]) == 1
 
 
 def test_cross_site_failover_can_be_forbidden() -> None:
@@ -182,7 +182,7 @@ def test_a_takeover_loses_nothing_and_turns_the_source_into_a_replica() -> None:
     trial = run_faults("switchover db at 10s", "mysql.db.io-thread-lag=1s")
     store = trial.world.stores["db"]
     assert (writers(trial), round(trial.writes_lost)) == ("b", 0)
-    assert len([*store.in_sync(store.accepting[0])]) == 2
+    assert len([*store.in_sync_replicas(store.writable_masters[0])]) == 2
     assert down_s(trial) < 5
 
 
@@ -201,7 +201,7 @@ def test_a_replica_of_8_4_gives_up_after_ten_attempts(version: str, replicas: in
     """Replication would resume after a long partition, although it needs an operator."""
     trial = run_faults("cut a-c at 10s for 20min", f"mysql.db.version='{version}'", lasts_s=1500)
     store = trial.world.stores["db"]
-    assert len([*store.in_sync(store.first_master)]) == replicas
+    assert len([*store.in_sync_replicas(store.first_master)]) == replicas
 
 
 def test_proxysql_follows_the_primary_of_a_group() -> None:

@@ -15,7 +15,7 @@ def test_patroni_3_0_does_not_fail_over() -> None:
     """
     result = PatroniTrial(FULL, sets=("version=3.0",), until_s=180)
     assert result.new_primary == ""
-    assert 5 < len(result.log.all("no-space-left")) < 12
+    assert 5 < len(result.log.find_all("no-space-left")) < 12
     assert result.trial.class_seconds()["down"] > 120
     assert result.writes_to == ["a"]
 
@@ -36,6 +36,8 @@ def test_patroni_4_1_fails_over() -> None:
 def test_full_standby_stops_streaming() -> None:
     """A standby with a full disk would count as a copy of the data."""
     result = PatroniTrial("disk-full postgresql@b at 0s", until_s=30)
-    streaming = {standby.address for standby in result.store.servers["postgresql@a"].streaming}
+    streaming = {
+        standby.address for standby in result.store.servers["postgresql@a"].streaming_standbys
+    }
     assert streaming == {"postgresql@c"}
     assert result.writes_to == ["a"]

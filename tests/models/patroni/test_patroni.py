@@ -21,7 +21,7 @@ def test_isolated_primary_is_replaced_when_its_key_expires() -> None:
     assert 10 < stops < 21 < key_ends < 34
     assert key_ends < result.at("acquired-lock") < key_ends + 3
     assert result.writes_to == [result.new_primary]
-    assert result.store.lost == 0
+    assert result.store.lost_writes == 0
 
 
 @pytest.mark.parametrize("replication", range(4))
@@ -43,14 +43,14 @@ def test_a_watchdog_stops_a_primary_without_patroni() -> None:
     watchdog = "watchdog={device: /dev/watchdog}"
     result = PatroniTrial("kill patroni@a at 0s", sets=("restart=1h", watchdog))
     assert 15 < result.at("watchdog-resets-host") <= 25
-    assert result.store.lost == 0
+    assert result.store.lost_writes == 0
 
 
 def test_quick_patroni_restart_causes_no_failover() -> None:
     """Every restart of Patroni would cost a failover."""
     result = PatroniTrial("restart patroni@a at 0s after 100ms")
     assert result.writes_to == ["a"]
-    assert not result.log.all("demoting-self") and not result.log.all("acquired-lock")
+    assert not result.log.find_all("demoting-self") and not result.log.find_all("acquired-lock")
 
 
 @pytest.mark.parametrize("failsafe", ["yes", "no"])
@@ -69,7 +69,7 @@ def test_failsafe_mode_outlives_the_loss_of_etcd(failsafe: str) -> None:
 def test_pause_prevents_failover() -> None:
     """``patronictl pause`` would not prevent a failover."""
     result = PatroniTrial(ISOLATE_PRIMARY, sets=("pause=yes",))
-    assert not result.log.all("acquired-lock") and not result.log.all("demoting-self")
+    assert not result.log.find_all("acquired-lock") and not result.log.find_all("demoting-self")
     assert result.writes_to == ["a"]
 
 
@@ -125,7 +125,7 @@ def test_a_switchover_loses_nothing() -> None:
         trial.world.kernel.call_at(trial.start_ns, rank, lambda: old.requests.switch_over("c"))
 
     result = PatroniTrial(prepare=switch_over)
-    assert result.writes_to == ["c"] and result.store.lost == 0
+    assert result.writes_to == ["c"] and result.store.lost_writes == 0
     assert result.at("promoted", "patroni@c") < 5
 
 
@@ -135,10 +135,10 @@ def test_an_old_primary_returns_only_if_it_may_be_rewound() -> None:
 
     def is_in_sync(rewinds: str) -> bool:
         result = PatroniTrial(*parted, sets=(f"postgresql.use-pg-rewind={rewinds}",), until_s=180)
-        assert result.store.lost > 0
-        (primary,) = result.store.accepting
+        assert result.store.lost_writes > 0
+        (primary,) = result.store.writable_masters
         servers = result.store.servers
-        return servers["postgresql@a"] in servers[primary.address].streaming
+        return servers["postgresql@a"] in servers[primary.address].streaming_standbys
 
     assert is_in_sync("yes")
     assert not is_in_sync("no")

@@ -45,7 +45,7 @@ def test_a_pause_turns_the_watchdog_off() -> None:
     """The watchdog would reset a paused primary while etcd is down; the real one did not."""
     watchdog = "watchdog={device: /dev/watchdog}"
     result = PatroniTrial(*NO_ETCD, sets=(PAUSED, watchdog), also=SLOW_ETCD_RESTART, until_s=170)
-    assert not result.log.all("watchdog-resets-host")
+    assert not result.log.find_all("watchdog-resets-host")
     assert result.writes_to == ["a"]
 
 
@@ -60,7 +60,7 @@ def test_a_pause_allows_a_switchover() -> None:
     """A switchover in maintenance mode would leave no leader; in reality b took over."""
     result = PatroniTrial(sets=(PAUSED,), prepare=switch_over)
     assert result.writes_to == ["b"]
-    assert len(result.store.servers["postgresql@b"].streaming) == 2
+    assert len(result.store.servers["postgresql@b"].streaming_standbys) == 2
 
 
 def test_a_switchover_does_not_wait_for_a_silent_replica() -> None:
@@ -75,15 +75,15 @@ def test_clean_stop_hands_over() -> None:
     result = PatroniTrial("down patroni@a at 0s for 5s")
     assert result.new_primary == result.writes_to[0] != "a"
     assert 1.5 < write_outage_s(result) < 2.1
-    assert result.store.lost == 0
-    assert len(result.store.servers[f"postgresql@{result.new_primary}"].streaming) == 2
+    assert result.store.lost_writes == 0
+    assert len(result.store.servers[f"postgresql@{result.new_primary}"].streaming_standbys) == 2
 
 
 def test_clean_stop_in_maintenance_mode_leaves_the_server_running() -> None:
     """Patroni could not be upgraded without a failover."""
     result = PatroniTrial("down patroni@a at 0s for 5s", sets=(PAUSED,))
     assert result.writes_to == ["a"]
-    assert not result.log.all("shutdown")
+    assert not result.log.find_all("shutdown")
 
 
 def test_stopping_a_synchronous_standby_blocks_no_commits() -> None:
@@ -100,7 +100,7 @@ def test_failsafe_mode_forgets_a_replica_that_is_long_dead() -> None:
     faults = ("down c at 0s for 30min", "kill etcd@a at 60s", "kill etcd@b at 60s")
     result = PatroniTrial(*faults, sets=("failsafe-mode=yes",), also=SLOW_ETCD_RESTART, until_s=200)
     assert result.writes_to == ["a"]
-    assert not result.log.all("demoting-self")
+    assert not result.log.find_all("demoting-self")
 
 
 def test_a_planned_reboot_hands_over() -> None:
@@ -108,8 +108,8 @@ def test_a_planned_reboot_hands_over() -> None:
     result = PatroniTrial("shutdown a at 0s for 1min", until_s=300)
     assert result.new_primary == result.writes_to[0] != "a"
     assert 1.5 < write_outage_s(result) < 2.1
-    assert result.store.lost == 0
-    assert len(result.store.servers[f"postgresql@{result.new_primary}"].streaming) == 2
+    assert result.store.lost_writes == 0
+    assert len(result.store.servers[f"postgresql@{result.new_primary}"].streaming_standbys) == 2
 
 
 def test_shutdown_does_not_wait_forever_for_a_hung_program() -> None:
@@ -117,7 +117,7 @@ def test_shutdown_does_not_wait_forever_for_a_hung_program() -> None:
     hangs = "hang patroni@a at 0s"
     result = PatroniTrial(hangs, "shutdown a at 1s for 1min", until_s=300)
     assert result.at("up", "host/a") == pytest.approx(61.0, abs=0.1)
-    assert len(result.store.accepting) == 1
+    assert len(result.store.writable_masters) == 1
 
 
 def test_pause_does_not_hide_a_hung_etcd() -> None:

@@ -45,10 +45,10 @@ def test_standby_without_enough_votes_is_not_promoted() -> None:
 def test_voters_follow_the_live_standbys() -> None:
     """A long-dead standby would still be a voter, and block any failover."""
     result = PatroniTrial("down c at 0s", sets=(QUORUM,), until_s=60)
-    sync = result.cluster.patronis["a"].known.sync
+    sync = result.cluster.patronis["a"].cached_cluster.sync
     assert (sync.leader, sync.standbys, sync.quorum) == ("a", ("b",), 0)
     back = PatroniTrial("down c at 0s for 60s", sets=(QUORUM,), until_s=300)
-    sync = back.cluster.patronis["a"].known.sync
+    sync = back.cluster.patronis["a"].cached_cluster.sync
     assert (sync.standbys, sync.quorum) == (("b", "c"), 1)
 
 

@@ -15,9 +15,9 @@ NO_REWIND = "postgresql.use-pg-rewind=no"
 
 
 def follows(result: PatroniTrial, host: str) -> bool:
-    (primary,) = result.store.accepting
+    (primary,) = result.store.writable_masters
     server = result.store.servers[f"postgresql@{host}"]
-    return server in result.store.servers[primary.address].streaming
+    return server in result.store.servers[primary.address].streaming_standbys
 
 
 def test_a_shutdown_alone_keeps_an_old_primary_out() -> None:
@@ -27,7 +27,7 @@ def test_a_shutdown_alone_keeps_an_old_primary_out() -> None:
     old primary never received another row.
     """
     result = PatroniTrial(ISOLATE_PRIMARY, sets=(NO_REWIND,), until_s=300)
-    assert result.store.lost == 0
+    assert result.store.lost_writes == 0
     assert result.at("diverged", "postgresql@a") < 200
     assert not follows(result, "a")
     assert follows(PatroniTrial(ISOLATE_PRIMARY, until_s=300), "a")
@@ -46,7 +46,7 @@ def test_two_servers_do_not_survive_a_second_failure_without_a_rewind() -> None:
         ISOLATE_PRIMARY, sets=(NO_REWIND,), also=("postgresql.pg.replicas=[b]",), until_s=300
     )
     assert result.writes_to == ["b"]
-    assert not result.cluster.protected
+    assert not result.cluster.is_protected
     # `sengu faults` says "(unprotected)" then.
     assert simulate_consequences(result.trial.config, passes=False).protection == "by a person"
 
@@ -102,5 +102,5 @@ def test_operator_rebuilds_a_diverged_server() -> None:
     assert world.log("diverged", "postgresql@a")
     world.run_until(1200.0)
     assert len(world.log("restores")) == 1
-    (primary,) = store.accepting
-    assert len(store.servers[primary.address].streaming) == 2
+    (primary,) = store.writable_masters
+    assert len(store.servers[primary.address].streaming_standbys) == 2

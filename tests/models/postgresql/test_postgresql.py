@@ -18,7 +18,7 @@ def test_standbys_have_all_acknowledged_writes() -> None:
     # 250 us of network delay and 150 us of write lag are in flight.
     assert standby.position() == pytest.approx(100 * RATE_PER_S - 0.04)
     assert primary.accepts_writes and not standby.accepts_writes
-    assert set(primary.streaming) == {standby, world["db03"]}
+    assert set(primary.streaming_standbys) == {standby, world["db03"]}
 
 
 @pytest.mark.parametrize(
@@ -62,12 +62,12 @@ def test_isolated_primary_keeps_writing_and_loses_those_writes() -> None:
     # TCP retransmits 25.4 s into the partition; only then does it see that its standbys have left.
     world.run(11.0)
     assert not old.process.alive and old.clean
-    assert old.diverged(world["db02"])
+    assert old.has_diverged_from(world["db02"])
     old.rewind(world["db02"])
     assert world.branches.lost == pytest.approx(15 * RATE_PER_S, abs=0.1)
     old.start(standby=True, primary=world["db02"])
     world.run(3.0)
-    assert old in world["db02"].streaming
+    assert old in world["db02"].streaming_standbys
 
 
 def test_a_server_that_diverged_cannot_follow() -> None:
@@ -84,7 +84,7 @@ def test_a_server_that_diverged_cannot_follow() -> None:
     world.run(1.0)
     old.start(standby=True, primary=world["db02"])
     world.run(60.0)
-    assert old.ready and not old.receiver.flows
+    assert old.is_ready and not old.receiver.is_streaming
     assert len(world.events("diverged", "db01")) == 1
 
 
@@ -110,7 +110,7 @@ def test_a_synchronous_commit_waits_for_its_standby() -> None:
     world.isolate("db02")
     world.run(1.0)
     assert not world["db01"].accepts_writes
-    assert world["db02"] in world["db01"].streaming
+    assert world["db02"] in world["db01"].streaming_standbys
     world.do(lambda: world["db01"].set_synchronous_standby_names(()))
     assert world["db01"].accepts_writes
 
@@ -124,9 +124,9 @@ def test_a_standby_without_power_is_silent() -> None:
     world.run(10.0)
     world.do(world["db02"].process.host.power_off)
     world.run(29.0)
-    assert world["db02"] in world["db01"].streaming
+    assert world["db02"] in world["db01"].streaming_standbys
     world.run(2.0)
-    assert world["db02"] not in world["db01"].streaming
+    assert world["db02"] not in world["db01"].streaming_standbys
 
 
 def test_a_fast_shutdown_waits_for_a_silent_standby() -> None:
@@ -149,14 +149,14 @@ def test_a_crash_costs_a_recovery() -> None:
     world.run(10.0)
     server = world["db01"]
     world.do(server.process.kill)
-    assert world["db01"].streaming == ()
+    assert world["db01"].streaming_standbys == ()
     server.start(standby=False, primary=None)
     world.run(1.9)
-    assert not server.ready
+    assert not server.is_ready
     world.run(0.2)
     assert server.accepts_writes
     world.run(6.0)
-    assert len(server.streaming) == 2
+    assert len(server.streaming_standbys) == 2
     assert world.branches.lost == 0.0
 
 
@@ -171,6 +171,6 @@ def test_a_killed_backend_costs_a_recovery_and_no_failover() -> None:
             "kill-backend postgresql@a at 0s", until_s=60, replication=replication
         )
         assert result.writes_to == ["a"] and result.new_primary == ""
-        assert len(result.store.servers["postgresql@a"].streaming) == 2
+        assert len(result.store.servers["postgresql@a"].streaming_standbys) == 2
         away_s.append(result.at("ready-for-connections"))
     assert 1.9 < min(away_s) < max(away_s) < 4.5

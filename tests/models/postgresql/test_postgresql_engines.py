@@ -68,7 +68,7 @@ def _schedule_event(world: PostgresqlWorld, draw: Stream, at_s: float) -> None:
     }
     ends: dict[str, Callable[[], object]] = {
         "power": host.power_on,
-        "hang": server.process.proceed,
+        "hang": server.process.end_hang,
         "pause": host.resume,
         "isolate": lambda: world.isolate(name, -1),
         "cut": lambda: cut(-1),

@@ -30,5 +30,5 @@ def test_redis_since_6_2_2_promotes_a_replica_that_never_saw_its_master(version,
         }
     ).spec
     config = TrialConfig(design, parse_script(design, FAULTS), from_seconds(600))
-    down_s = run_trial(config).recorder.seconds("down")
+    down_s = run_trial(config).recorder.class_seconds("down")
     assert (down_s < 60) == promoted

@@ -60,7 +60,7 @@ def run_faults(
 
 def masters(trial: Trial) -> list[str]:
     """Return the servers that accept writes at the end."""
-    return [server.address for server in trial.world.service.accepting]
+    return [server.address for server in trial.world.service.accepting_masters]
 
 
 def test_a_lost_host_costs_seconds() -> None:
@@ -68,7 +68,7 @@ def test_a_lost_host_costs_seconds() -> None:
     trial = run_faults("down a at 5s")
     assert masters(trial) == ["cache-1@b", "cache-2@b", "cache-3@c"]
     assert 5 < trial.class_seconds()["down"] < 20
-    assert not trial.world.managers["cache-1"].protected
+    assert not trial.world.managers["cache-1"].is_protected
 
 
 @pytest.mark.parametrize(
@@ -114,7 +114,7 @@ def test_operator_swaps_master_and_replica() -> None:
     """Planned work on a cluster host could not be simulated."""
     trial = run_faults("swap cache-1 at 5s", operator={"swaps": SWAPS})
     assert masters(trial) == ["cache-1@b", "cache-2@b", "cache-3@c"]
-    assert trial.world.stores["cache-1"].lost == 0
+    assert trial.world.stores["cache-1"].lost_writes == 0
 
 
 @pytest.mark.parametrize("shards", [THREE, [["a", "b"]], [["a", "b"], ["b", "a"]]])
@@ -131,7 +131,7 @@ def test_operator_separates_masters_that_share_a_host() -> None:
     operator = {"restore-redundancy": {"after": "5min"}}
     trial = run_faults("down a at 5s for 1min", lasts_s=600, operator=operator)
     assert masters(trial) == ["cache-1@a", "cache-2@b", "cache-3@c"]
-    assert trial.world.managers["cache-1"].protected
+    assert trial.world.managers["cache-1"].is_protected
 
 
 def test_operator_takes_over_when_most_masters_are_lost() -> None:
@@ -153,7 +153,7 @@ def test_a_spare_replica_moves_to_a_master_that_has_none() -> None:
     server = trial.world.stores["cache-2"].servers[moved[0].entity]
     assert isinstance(server, RedisServer)
     assert server.write_rate_per_s == 10
-    assert trial.world.stores["cache-2"].lost < 2
+    assert trial.world.stores["cache-2"].lost_writes < 2
     stays = run_faults(
         "down f at 5s; kill cache-2@b at 2min", spare, 180, **{"cluster-migration-barrier": 2}
     )
@@ -174,7 +174,7 @@ FIVE = [["a", "d"], ["b", "e"], ["c"], ["f"], ["x"]]
 def times(trial: Trial, event: str) -> dict[str, list[float]]:
     """Return the times of an event, in seconds since the fault, by node."""
     by_node: dict[str, list[float]] = {}
-    for record in EventLog(trial.world.trace.records, trial.fault_ns).all(event):
+    for record in EventLog(trial.world.trace.records, trial.fault_ns).find_all(event):
         by_node.setdefault(record.entity, []).append(record.at_s)
     return by_node
 

@@ -79,7 +79,7 @@ def test_without_resolv_conf_only_the_hosts_file_resolves() -> None:
     resolver, direct = world.names.resolver("d"), _world(hosts="dns")
     world.hosts["d"].resolv_conf_lost += 1
     direct.hosts["d"].resolv_conf_lost += 1
-    assert resolver.resolv_conf_lost == 1
+    assert resolver.resolv_conf_faults == 1
     assert resolver.answer(APP).status == "found"
     assert direct.names.resolver("d").answer(APP).status == "not-found"
     assert direct.names.resolver("d").answer("foo-db-master").status == "not-found"
@@ -106,7 +106,7 @@ def test_nscd_delays_the_return_of_a_name(nscd: str) -> None:
     # consul-template is dead on this host, so the file lacks the line and only Consul has the name.
     world.process("consul-template@d").stop()
     world.names.files["d"].write(())
-    cached = world.names.cached(world.process("consul@d"), name, "libc")
+    cached = world.names.cached_name(world.process("consul@d"), name, "libc")
     world.names.dnsmasqs["d"].reload()
     catalogue = world.consul.catalogue
     history = world.follow(lambda: cached.answer.status, "answer")
@@ -121,7 +121,7 @@ def test_nscd_delays_the_return_of_a_name(nscd: str) -> None:
 def test_nscd_is_flushed_when_the_file_changes() -> None:
     """If this fails, a name that is added to the hosts file stays unknown for up to 20 s."""
     world = _world(nscd="yes")
-    cached = world.names.cached(world.process("consul@d"), "foo-db-new", "libc")
+    cached = world.names.cached_name(world.process("consul@d"), "foo-db-new", "libc")
     world.run(5.0)
     assert cached.answer.status == "not-found"
     world.consul.catalogue.register_node("foo-db-new", "db02")
@@ -135,7 +135,7 @@ def test_nscd_is_flushed_when_the_file_changes() -> None:
 def _staleness_s(runtime: Runtime, seed: int = 1) -> float | None:
     """Return how long after the hosts file changes a program sees the new foo-db-master."""
     world = NamesWorld("abc", {"foo-app": "abc"}, seed=seed)
-    cached = world.names.cached(world.process("consul@a"), "foo-db-master", runtime)
+    cached = world.names.cached_name(world.process("consul@a"), "foo-db-master", runtime)
     world.process("consul-template@a").stop()
     history = world.follow(lambda: cached.answer.addresses, "answer")
     world.run(100.0)
@@ -164,7 +164,7 @@ def test_runtimes_cache_for_their_real_lifetimes() -> None:
 def test_the_jvm_caches_a_failure_for_10_s() -> None:
     """If this fails, a JVM's negative cache is not 10 s."""
     world = _world()
-    cached = world.names.cached(world.process("consul@d"), "foo-db-new", "jvm")
+    cached = world.names.cached_name(world.process("consul@d"), "foo-db-new", "jvm")
     world.run(35.0)
     world.consul.catalogue.register_node("foo-db-new", "db02")
     world.run(0.2)
@@ -176,7 +176,7 @@ def test_the_jvm_caches_a_failure_for_10_s() -> None:
 def test_go_takes_all_lines_and_sorts_nothing() -> None:
     """If this fails, Go's resolver obeys host.conf or glibc's rule 9."""
     world = NamesWorld("abc", {"foo-app": "abc"})
-    cached = world.names.cached(world.process("consul@c"), APP, "go")
+    cached = world.names.cached_name(world.process("consul@c"), APP, "go")
     assert cached.answer.addresses == ("a", "b", "c")
     assert cached.answer.shares == (1.0, 0.0, 0.0)
 
@@ -184,14 +184,14 @@ def test_go_takes_all_lines_and_sorts_nothing() -> None:
 def test_go_skips_the_file_if_nsswitch_does() -> None:
     """If this fails, Go programs use the first hosts line even with ``hosts: dns``."""
     world = NamesWorld("abc", {"foo-app": "abc"}, names={"resolver": {"hosts": "dns"}})
-    cached = world.names.cached(world.process("consul@c"), APP, "go")
+    cached = world.names.cached_name(world.process("consul@c"), APP, "go")
     assert cached.answer.shares == pytest.approx((1 / 3,) * 3)
 
 
 def test_nginx_uses_all_addresses_and_resolves_on_reload() -> None:
     """If this fails, nginx follows a name without a reload, or sends everything to the first."""
     world = NamesWorld("abc", {"foo-app": "abc"}, names={"resolver": {"multi": "yes"}})
-    cached = world.names.cached(world.process("consul@c"), APP, "nginx")
+    cached = world.names.cached_name(world.process("consul@c"), APP, "nginx")
     assert cached.answer.shares == pytest.approx((1 / 3,) * 3)
     world.applications["foo-app", "a"].health = "critical"
     world.run(12.0)
@@ -206,7 +206,7 @@ def test_a_restart_empties_the_cache(runtime: Runtime) -> None:
     world = NamesWorld("abc", {"foo-app": "abc"})
     program = world.table.make("program", "c", Fixed(0.5))
     program.start()
-    cached = world.names.cached(program, "foo-db-master", runtime)
+    cached = world.names.cached_name(program, "foo-db-master", runtime)
     world.run(1.0)
     world.consul.catalogue.register_node("foo-db-master", "db02")
     program.kill()

@@ -33,7 +33,7 @@ class Cluster:
     def hang(self, name: str, seconds: float) -> None:
         self.processes[name].hang()
         self.run(seconds)
-        self.processes[name].proceed()
+        self.processes[name].end_hang()
         self.kernel.settle()
 
     def cut(self, first: str, second: str, by: int = 1) -> None:
@@ -167,9 +167,9 @@ def test_replicas_are_polled_every_second_only_during_trouble() -> None:
     """Healthy replicas would be polled too often, or the period would be under a second."""
     cluster = Cluster("sentinel.foo.quorum=1")
     view = view_of(cluster.s1, "redis@b")
-    assert not view.polls_fast
+    assert not view.is_fast_polling
     cluster.kill("s2@b", "s3@c", "redis@a")
-    while not view.polls_fast:
+    while not view.is_fast_polling:
         cluster.kernel.step()
     assert view.info_phase_ns - view.info_ns > NS_PER_S
 
@@ -253,7 +253,7 @@ def stall_s(monkeypatch: pytest.MonkeyPatch, age_s: float, *draws: float) -> flo
     stalls.opened_ns = cluster.kernel.now - from_seconds(age_s)
     uniforms = chain([LOST], draws, repeat(LOST))
     monkeypatch.setattr(LateAnswers, "uniform", lambda self: next(uniforms))
-    return stalls.length_s()
+    return stalls.draw_stall_length_s()
 
 
 @pytest.mark.parametrize(("age_s", "closed_s"), [(20, 2.5), (5, 10)])

@@ -25,7 +25,7 @@ def run_faults(
 
 
 def holders(trial: Trial) -> list[str]:
-    (address,) = trial.world.fronts["vip_manager"].values()
+    (address,) = trial.world.frontends["vip_manager"].values()
     return [daemon.host for daemon in address.holders if daemon.has_address]
 
 
@@ -198,7 +198,7 @@ def test_rebooted_client_reaches_either_holder() -> None:
         "down"
         in run_faults(
             *faults, until_s=200.0, sets=sets, replication=replication
-        ).world.service.second
+        ).world.service.availability_class
         for replication in range(12)
     ]
     assert 0 < sum(down) < len(down)

@@ -101,7 +101,7 @@ def read_trials(file: Path) -> dict[str, tuple[Chain, list[Outcome]]]:
 def summarise_trial(trial: Trial) -> Outcome:
     """Return the outcome of a simulated trial."""
     (harm,), (store,) = harm_of(trial), trial.world.stores.values()
-    masters = "+".join(server.process.host.name for server in store.accepting)
+    masters = "+".join(server.process.host.name for server in store.writable_masters)
     down_s = trial.class_seconds().get("down", 0.0)
     return Outcome(harm.two_masters_s, harm.lost, down_s, masters, trial.classes[-1][0] != "down")
 

@@ -102,7 +102,7 @@ class Patroni:
         self.ports = {key: port for port, key in enumerate(self.haproxy.listen, _FIRST_PROXY_PORT)}
         self.servers: tuple[str, ...] = (self.postgresql.primary, *self.postgresql.replicas)
         self._probes: dict[str, PostgresClient] = {}
-        if self.patroni.watchdog.usable or self.patroni.pause:
+        if self.patroni.watchdog.is_usable or self.patroni.pause:
             raise ValueError("the lab supports neither a watchdog nor maintenance mode")
 
     async def set_up(self) -> None:

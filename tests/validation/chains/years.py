@@ -17,7 +17,7 @@ from typing import Final
 from matplotlib.figure import Figure
 
 from sengu.experiments.figures import palette
-from sengu.experiments.figures.style import house_style
+from sengu.experiments.figures.style import figure_style
 from tests.validation.chains.outcomes import Chain, parse_chain
 from tests.validation.real_programs.hit_rule import describe, is_hit
 
@@ -85,7 +85,7 @@ def draw_years(predicted: Samples, measured: Samples, file: Path) -> None:
     """Draw each year's predicted range as a bar, and its measured total as a dot."""
     chains = read_chains("years")
     labels = [f"{name[5:-1]}: {chains[name].design.removeprefix('consul-')}" for name in measured]
-    with house_style(11):
+    with figure_style(11):
         figure = Figure(figsize=(9, 3.8), layout="constrained")
         axes = figure.subplots(1, len(METRICS), sharey=True)
         for ax, (metric, label), colour in zip(axes, METRICS.items(), _COLOURS, strict=True):

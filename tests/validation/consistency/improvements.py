@@ -12,7 +12,7 @@ from typing import Any, Final, NamedTuple
 
 import sengu
 from sengu.experiments.api.designs import Design, Profile
-from sengu.experiments.commands.improve.answer import changed
+from sengu.experiments.commands.improve.answer import build_changed_design
 from sengu.experiments.commands.improve.variant import NOTABLE
 from sengu.experiments.fmea.annual.estimator import estimate_year
 from sengu.experiments.fmea.candidates import proposed_changes
@@ -83,7 +83,7 @@ def evaluate_all_changes(
 ) -> list[Gain]:
     """Evaluate every valid single change, and return them with the best first."""
     variants = {
-        change.text: changed(design_under_test, change.settings)
+        change.text: build_changed_design(design_under_test, change.settings)
         for change in proposed_changes(design_under_test.spec)
     }
     designs = {text: design.spec for text, design in variants.items() if design is not None}

@@ -16,10 +16,10 @@ from typing import Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.results.statistics.decision import CONFIDENCE, RISK, distance
+from sengu.experiments.results.statistics.decision import CONFIDENCE, RISK, decision_distance
 from sengu.experiments.results.statistics.differences import difference_of_designs
 from sengu.experiments.study.decision import Decision
-from sengu.experiments.study.workers import map_in_order, process_pool, processors
+from sengu.experiments.study.workers import count_processors, map_in_order, process_pool
 from tests.validation.coverage.differences import Pair, Scenario
 
 PAIRS: Final = (
@@ -49,11 +49,11 @@ def measure(row: tuple[tuple[float, float, float], str], studies: int = STUDIES)
     pair = Pair(Scenario(high_rate, low_rate, distribution, MAX_YEARS, shared), studies)
     right, wrong, final_years = 0, 0, []
     for study in range(studies):
-        for years in GOAL.looks(MAX_YEARS):
+        for years in GOAL.check_sizes(MAX_YEARS):
             both = [*zip(pair.years(study, years), pair.means(study, years), strict=True)]
             worse, better = reversed(sorted(both, key=lambda design: float(design[0].sum())))
             means, better_mean = (worse[1], better[1]), float(better[0].mean())
-            if distance(worse[0], better[0], GOAL.worth_share, means) <= GOAL.bound:
+            if decision_distance(worse[0], better[0], GOAL.worth_share, means) <= GOAL.bound:
                 interval = difference_of_designs(worse[0], better[0], means, CONFIDENCE)
                 equal = (
                     interval.high is not None and interval.high <= GOAL.worth_share * better_mean
@@ -74,7 +74,7 @@ def list_scenarios() -> Iterator[tuple[tuple[float, float, float], str]]:
 
 def main() -> int:
     """Measure all rows in parallel and return the exit code."""
-    with process_pool(processors()) as pool:
+    with process_pool(count_processors()) as pool:
         results = list(map_in_order(pool, measure, list_scenarios()))
     print(
         f"Decisions between two designs, within {MAX_YEARS:,} years; a difference below "

@@ -20,11 +20,11 @@ import numpy as np
 from numpy.typing import NDArray
 from scipy.stats import poisson
 
-from sengu.experiments.results.statistics.compound_poisson import rare_mean
+from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
 from sengu.experiments.results.statistics.differences import difference, difference_of_designs
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
-from sengu.experiments.study.workers import map_in_order, process_pool, processors
+from sengu.experiments.study.workers import count_processors, map_in_order, process_pool
 from sengu.sim.streams import Streams
 from tests.validation.coverage.downtime import (
     CONFIDENCE,
@@ -129,7 +129,7 @@ class Pair:
         """Return each design's mean downtime, estimated from its outages."""
         shared = self.shared.outages_of(sample, years)
         first, second = (
-            rare_mean(values, np.concatenate([own.outages_of(sample, years), shared]))
+            rare_event_mean(values, np.concatenate([own.outages_of(sample, years), shared]))
             for values, own in zip(self.years(sample, years), self.own, strict=True)
         )
         return first, second
@@ -201,7 +201,7 @@ _coverage, _by_years, _hall = (attrgetter(name) for name in ("coverage", "by_yea
 
 def main() -> int:
     """Measure all rows in parallel and return the exit code."""
-    with process_pool(processors()) as pool:
+    with process_pool(count_processors()) as pool:
         results = list(map_in_order(pool, measure, list_scenarios()))
     error = math.sqrt(CONFIDENCE * (1 - CONFIDENCE) / SAMPLES)
     print(

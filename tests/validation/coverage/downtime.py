@@ -22,8 +22,8 @@ from scipy.stats import poisson, t
 
 from sengu.experiments.results.estimates import MINUTES_PER_YEAR
 from sengu.experiments.results.statistics.compound_poisson import compound_bounds, unseen_factor
-from sengu.experiments.results.statistics.means import inverse_cubic, never_seen
-from sengu.experiments.study.workers import map_in_order, process_pool, processors
+from sengu.experiments.results.statistics.means import inverse_cubic, zero_sample_interval
+from sengu.experiments.study.workers import count_processors, map_in_order, process_pool
 from sengu.sim.streams import Stream, Streams
 
 Floats = NDArray[np.float64]
@@ -199,7 +199,7 @@ def measure(cell: Cell, samples: int = SAMPLES) -> Coverage:
 
 
 def _compute_bound_without_outages(years: int) -> float:
-    return never_seen(years, CONFIDENCE, largest=MINUTES_PER_YEAR).high or 0.0
+    return zero_sample_interval(years, CONFIDENCE, largest=MINUTES_PER_YEAR).high or 0.0
 
 
 def bounds(sampled: Samples, years: int) -> tuple[Floats, Floats]:
@@ -286,7 +286,7 @@ def format_mixture_coverage() -> Iterator[str]:
 
 def main() -> int:
     """Measure all cells in parallel and return the exit code."""
-    with process_pool(processors()) as pool:
+    with process_pool(count_processors()) as pool:
         results = list(map_in_order(pool, measure, grid()))
     print(
         f"Nominal {100 * CONFIDENCE:g} % intervals of mean yearly downtime: Poisson outages,"

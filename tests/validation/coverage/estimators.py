@@ -48,7 +48,7 @@ from sengu.experiments.study.incident_looks import IncidentLooks
 from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.precision import PointMetric, Precision
 from sengu.experiments.study.stopping import Costs, Look
-from sengu.experiments.study.workers import map_in_order, process_pool, processors
+from sengu.experiments.study.workers import count_processors, map_in_order, process_pool
 from sengu.sim.streams import Stream, Streams
 from tests.support.incident_toy import (
     RATE_PER_S,
@@ -102,7 +102,7 @@ class ToyWork(IncidentWork):
     def _map_streams(self, numbers: range, mixture: Mixture) -> Iterator[list[Cycle]]:
         return (toy_stream(4096 * self.number + index, mixture) for index in numbers)
 
-    def study(self) -> IncidentStudy:
+    def result(self) -> IncidentStudy:
         sample = self.parts.sample()
         sample.values = sample.values * self.times
         order = IncidentOrder("toy", POINT.design, "toy", POINT.profile)
@@ -168,18 +168,18 @@ def run_to_goal(scenario: Scenario, number: int) -> StudyOutcome:
     names = [(name, "toy") for name in times]
     history: dict[str, list[tuple[int, float]]] = {name: [] for name in times}
     streams, before = Streams(SEED, number), 0
-    for years in goal.looks(MAX_YEARS):
+    for years in goal.check_sizes(MAX_YEARS):
         for name, so_far in history.items():
             so_far.extend(sample_toy_years(streams.stream("years", name), range(before, years)))
         before = years
         samples = [_make_sample(years, history[name], factor) for name, factor in times.items()]
-        look = Look(years, tuple(goal.reaches(names, samples)))
+        look = Look(years, tuple(goal.measure(names, samples)))
         if look.reaches_goal(goal):
             means = [downtime_minutes(sample) for sample in samples]
             values = [sample.per_year("downtime_s") / 60 for sample in samples]
             most, least = (select(values, key=np.sum) for select in (max, min))
             return StudyOutcome(_is_right(scenario, means, difference(most - least)), False, years)
-        if incidents.take(look, costs, lambda times: True):
+        if incidents.run_check(look, costs, lambda times: True):
             means = [study.yearly() for study in incidents.studies.values()]
             less, *others = sorted(means, key=lambda mean: mean.estimate)
             gap = difference_of_means(others[-1], less) if others else less
@@ -222,7 +222,7 @@ def main() -> int:
         f"{'goal (precision, harm ratio)':<34}{'decided':>8}"
         f"{'right':>8}{'by incidents':>14}{'years':>7}"
     )
-    with process_pool(processors()) as pool:
+    with process_pool(count_processors()) as pool:
         for scenario, outcomes in zip(ROWS, map_in_order(pool, measure, ROWS), strict=True):
             decided = [outcome for outcome in outcomes if outcome.right is not None]
             right = sum(outcome.right is True for outcome in decided) / len(decided)

@@ -24,7 +24,7 @@ from sengu.experiments.results.statistics.stopping import (
     allowed_half_width,
     interim_sample_sizes,
 )
-from sengu.experiments.study.workers import map_in_order, process_pool, processors
+from sengu.experiments.study.workers import count_processors, map_in_order, process_pool
 from sengu.sim.streams import Streams
 from tests.validation.coverage.downtime import (
     CONFIDENCE,
@@ -200,7 +200,7 @@ def format_row(result: StoppingResult) -> str:
 
 def main() -> int:
     """Measure all rows in parallel and return the exit code."""
-    with process_pool(processors()) as pool:
+    with process_pool(count_processors()) as pool:
         results = list(map_in_order(pool, measure, list_scenarios()))
     print(
         "Studies that run until mean yearly downtime is known to a relative error: nominal "

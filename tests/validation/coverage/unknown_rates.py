@@ -16,7 +16,7 @@ from numpy.typing import NDArray
 from scipy.special import ndtri
 from scipy.stats import poisson
 
-from sengu.experiments.results.statistics.compound_poisson import rare_mean
+from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
 from sengu.experiments.results.statistics.differences import difference_of_designs
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
@@ -99,7 +99,7 @@ def _run_sample(record: int, stream: Stream) -> tuple[float, bool, bool, bool]:
     for name, cause in CAUSES.items():
         exposure = cause.targets * record
         failures = poisson.ppf(stream.uniform(), cause.rate * exposure)
-        rates[name] = Counted.in_years(int(failures), exposure)
+        rates[name] = Counted.from_event_count(int(failures), exposure)
     unknown = RateUncertainty(rates)
     rates_covered = [
         _covers(rate_bounds(rates[name]), cause.rate) for name, cause in CAUSES.items()
@@ -121,7 +121,7 @@ def _run_sample(record: int, stream: Stream) -> tuple[float, bool, bool, bool]:
         }
         by_cause = {name: _sum_by_year(fault_counts[name], outages[name]) for name in CAUSES}
         totals.append(np.sum([*by_cause.values()], axis=0))
-        means.append(rare_mean(totals[-1], np.concatenate([*outages.values()])))
+        means.append(rare_event_mean(totals[-1], np.concatenate([*outages.values()])))
         parts.append({name: _estimate_cause_mean(years) for name, years in by_cause.items()})
     down = add_rate_uncertainty(means[1], parts[1], unknown)
     difference = difference_of_designs(totals[1], totals[0], (means[1], means[0]))
@@ -144,7 +144,7 @@ def _sum_by_year(fault_counts: NDArray[np.int64], outages: Floats) -> Floats:
 
 def _estimate_cause_mean(years: Floats) -> Interval:
     """Return a cause's mean downtime as a summary reports it."""
-    return mean(years) if 2 * np.count_nonzero(years) > YEARS else rare_mean(years)
+    return mean(years) if 2 * np.count_nonzero(years) > YEARS else rare_event_mean(years)
 
 
 def _covers(bounds: tuple[float | None, float | None], truth: float) -> bool:

@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.study.estimators.splitting.restart import Splits, grow
+from sengu.experiments.study.estimators.splitting.restart import Splits, simulate_tree
 from sengu.sim.engine import Kernel
 from tests.validation.exact.model import Family, Model, Row, Samples, mean_of
 from tests.validation.exact.parts import (
@@ -71,7 +71,7 @@ class UnitsWalk:
 def _run(units: Units, kernel: Kernel) -> tuple[float]:
     """Return the hours with all units down, estimated from one splitting tree."""
     begin = partial(UnitsWalk, units, kernel.streams.seed, kernel.streams.replication)
-    tree = grow(begin, Splits(units.splits), hours(MEASURED_H))
+    tree = simulate_tree(begin, Splits(units.splits), hours(MEASURED_H))
     return (tree.harm_s / HOUR_S,)
 
 

@@ -238,7 +238,9 @@ def back_s(
             reached.append(to_seconds(world.kernel.now) - _FAULT_S)
 
     new = world.servers[1]
-    Watch(world.kernel, "trial/back", lambda: world.pool.writes_to is new, on_change, initial=False)
+    Watch(
+        world.kernel, "trial/back", lambda: world.pool.write_target is new, on_change, initial=False
+    )
     _FAULTS[situation](world)
     world.run_until(_FAULT_S + watched_s)
     return reached[0] if reached else None

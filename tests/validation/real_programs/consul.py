@@ -16,7 +16,7 @@ from ruamel.yaml import YAML
 
 from sengu.experiments.commands.inject.answer import plan_trials
 from sengu.experiments.simulation.trials.harm import harm_of
-from sengu.experiments.simulation.trials.trial import Trial, inject_faults, trial_at_rest
+from sengu.experiments.simulation.trials.trial import Trial, build_idle_trial, inject_faults
 from sengu.experiments.simulation.world.world import World
 from sengu.models.application.pool import Pool
 from sengu.models.base.hosts.process import Process
@@ -89,7 +89,7 @@ def _make_probes(world: World) -> dict[str, Callable[[], str]]:
         return "master" if server.accepts_writes else "other"
 
     def target(pool: Pool) -> str:
-        return pool.writes_to.process.host.name if pool.writes_to else "none"
+        return pool.write_target.process.host.name if pool.write_target else "none"
 
     probes: dict[str, Callable[[], str]] = {
         "leader": lambda: consul.leader.host if consul.leader else "none"
@@ -132,7 +132,7 @@ def _simulate(scenario: dict[str, Any], trials: int) -> Iterator[dict[str, Any]]
     until = f"{scenario['until']}s"
     design, faults = str(DATA / "cache.yaml"), scenario["faults"]
     _, configs = plan_trials(design, faults, trials=8 * trials, until=until, settings=settings)
-    for trial in map(trial_at_rest, configs):
+    for trial in map(build_idle_trial, configs):
         consul = trial.world.consul
         assert consul is not None and consul.leader is not None
         if scenario.get("leader") in (None, consul.leader.host):

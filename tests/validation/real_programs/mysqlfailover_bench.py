@@ -115,7 +115,7 @@ def _apply_fault(bench: Bench, network: Network, master: _StubServer, by: int) -
         case "host-loss":
             process.host.power_off() if by > 0 else process.host.power_on()
         case "silence":
-            for path in network.around("master"):
+            for path in network.host_fault_paths("master"):
                 path.dropping += by
 
 

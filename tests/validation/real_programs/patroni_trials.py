@@ -178,7 +178,9 @@ def _prepare(trial: Trial, fault: str, row: Row, etcd_leader: str) -> None:
                 kernel.call_at(kernel.now + wait_ns, rank, restart)
 
         def has_failed_over() -> bool:
-            return any(server.process.host.name != _LEADER for server in cluster.store.accepting)
+            return any(
+                server.process.host.name != _LEADER for server in cluster.store.writable_masters
+            )
 
         Watch(kernel, "inject/harness/moved", has_failed_over, on_takeover, False)
 
@@ -203,7 +205,7 @@ class _Writes:
         self.by_host = {
             address.partition("@")[2]: [
                 part
-                for start_ns, end_ns in meter.accepting
+                for start_ns, end_ns in meter.accepting_intervals
                 for part in self._clip_to_reachable(
                     address.partition("@")[2], start_ns, end_ns, faults
                 )
@@ -241,10 +243,12 @@ def _find_milestones(trial: Trial, fault: str, faults: Sequence[FaultCommand]) -
     zero_ns = trial.start_ns + from_seconds(FAULT_S)
     log, writes = EventLog(trial.world.trace.records, zero_ns), _Writes(trial, faults)
     acquisitions = [
-        event for event in log.all("acquired-lock") if event.entity != f"patroni@{_LEADER}"
+        event for event in log.find_all("acquired-lock") if event.entity != f"patroni@{_LEADER}"
     ]
-    releases = [event for event in log.all("lease-expired") if "leader" in str(event.words["keys"])]
-    releases += log.all("released-lock")
+    releases = [
+        event for event in log.find_all("lease-expired") if "leader" in str(event.words["keys"])
+    ]
+    releases += log.find_all("released-lock")
     events = {
         "demote_decided": log.first("demoting-self", entity=f"patroni@{_LEADER}"),
         "old_stopping": log.first("shutdown", entity=f"postgresql@{_LEADER}"),
@@ -256,7 +260,7 @@ def _find_milestones(trial: Trial, fault: str, faults: Sequence[FaultCommand]) -
     row |= {
         "moved": int(bool(acquisitions)),
         "gap_direct": gap_s,
-        "lost_direct": _get_cluster(trial).store.lost,
+        "lost_direct": _get_cluster(trial).store.lost_writes,
     }
     if acquisitions:
         new = acquisitions[0].entity.partition("@")[2]

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.experiments.api.answer import ExitStatus, Rows
 from sengu.experiments.api.display import Verbatim
-from sengu.experiments.commands.faults.search.chain import Chain, in_seconds
+from sengu.experiments.commands.faults.search.chain import Chain, format_as_seconds
 from sengu.experiments.commands.faults.search.experiment import WORLDS, Run
 from sengu.experiments.commands.faults.search.explore import Search
 from sengu.experiments.commands.faults.search.goals import Goal
@@ -120,13 +120,13 @@ class FaultChains(Rows):
             "searched_by_length": {
                 str(length): count for length, count in sorted(search.searched.items())
             },
-            "untried_single_faults": search.untried_singles,
+            "untried_single_faults": search.untried_single_count,
             "near_miss": search.near_miss
             and {
                 "faults": [*search.near_miss.chain.texts],
                 "harm": round(search.near_miss.harm, 3),
             },
-            "states": search.frontier.states,
+            "states": search.frontier.state_count,
             "crashed": len(search.crashes),
             "crashes": self.crashes,
         } | ({"read_as": self.design.read_as} if self.design.read_as else {})
@@ -157,8 +157,8 @@ class FaultChains(Rows):
         else:
             yield f"{name}: searched for {harm}, and found none in {scope}."
             yield (
-                f"The search reached {search.frontier.states:,} distinct states. This is not a "
-                "proof: a larger --budget or --depth may find a chain."
+                f"The search reached {search.frontier.state_count:,} distinct states. This is "
+                "not a proof: a larger --budget or --depth may find a chain."
             )
             if (near := search.near_miss) is not None and near.harm >= 1:
                 amount = self._goal.amount_text(near.harm)
@@ -166,8 +166,8 @@ class FaultChains(Rows):
                 yield Verbatim(f"   {self._command(near.chain)}")
             if assumed := [*self._assumed_settings()]:
                 yield f"Settings that sengu assumed: {', '.join(assumed)}."
-        if search.untried_singles:
-            untried = pluralise(search.untried_singles, "single fault")
+        if search.untried_single_count:
+            untried = pluralise(search.untried_single_count, "single fault")
             yield f"The --budget left {untried} untried; longer chains come after them."
         if self.crashes:
             failed = pluralise(len(search.crashes), "chain")
@@ -223,7 +223,7 @@ class FaultChains(Rows):
         run, harmful_seeds, window, rate, cause, remedy = finding
         return {
             "faults": [*run.chain.texts],
-            "until": in_seconds(self._search.experiment.until_ns(run.chain)),
+            "until": format_as_seconds(self._search.experiment.until_ns(run.chain)),
             "seed": run.chain.seed,
             "command": self._command(run.chain),
             "harm": round(run.harm, 3),
@@ -266,7 +266,9 @@ def replay_command(chain: Chain, until_ns: int, called: Sequence[str]) -> str:
     """Return the command that replays a chain; ``called``: the words that name the design."""
     faults = (word for text in chain.texts for word in ("--fault", text))
     seed = ("--seed", str(chain.seed)) if chain.seed else ()
-    return shlex.join(["sengu", "inject", *called, *faults, "--until", in_seconds(until_ns), *seed])
+    return shlex.join(
+        ["sengu", "inject", *called, *faults, "--until", format_as_seconds(until_ns), *seed]
+    )
 
 
 def _rate_text(rate: YearlyRate, profile: str) -> str:
@@ -309,9 +311,9 @@ def describe_interrupted(search: Search, called: Sequence[str]) -> Iterator[str]
     """Yield the harmful chains of an unfinished search, each with its replay command."""
     if not search.searched:
         return
-    experiment, count = search.experiment, pluralise(len(search.found), "harmful chain")
+    experiment, count = search.experiment, pluralise(len(search.harmful_runs), "harmful chain")
     yield f"Interrupted after {scope_text(search)}, with {count}."
-    for number, run in enumerate(search.found, 1):
+    for number, run in enumerate(search.harmful_runs, 1):
         command = replay_command(run.chain, experiment.until_ns(run.chain), called)
         harm = experiment.goal.amount_text(run.harm)
         yield Verbatim(f"{number}. {run.chain.name}: {harm}\n   Replay: {command}")

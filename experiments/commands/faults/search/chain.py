@@ -48,7 +48,7 @@ class Candidate(NamedTuple):
         """Whether the chain sets its duration; a kill or a reboot has its own."""
         return FAULT_KINDS[self.kind].duration in ("open", "needed")
 
-    def is_like(self, other: Candidate) -> bool:
+    def is_same_except_target(self, other: Candidate) -> bool:
         """Return whether another fault differs from this one only in its target."""
         return (self.kind, self.options, self.program) == (other.kind, other.options, other.program)
 
@@ -70,9 +70,9 @@ class Step(NamedTuple):
         """The fault as ``sengu inject --fault`` takes it."""
         kind, target, options, *_ = self.fault
         word = "after" if kind == "restart" else "for"
-        duration = f"{word} {in_seconds(self.lasts_ns)}" if self.lasts_ns else ""
+        duration = f"{word} {format_as_seconds(self.lasts_ns)}" if self.lasts_ns else ""
         return " ".join(
-            filter(None, (kind, target, "at", in_seconds(self.at_ns), duration, options))
+            filter(None, (kind, target, "at", format_as_seconds(self.at_ns), duration, options))
         )
 
     def is_active(self, at_ns: int) -> bool:
@@ -112,7 +112,7 @@ class Chain(NamedTuple):
         return Chain((*self.steps[:first], *later), self.seed)
 
 
-def in_seconds(time_ns: int) -> str:
+def format_as_seconds(time_ns: int) -> str:
     """Format a time as ``125s`` or ``2.5s``: times in one unit are easy to compare."""
     return f"{time_ns / NS_PER_S:.3f}".rstrip("0").rstrip(".") + "s"
 

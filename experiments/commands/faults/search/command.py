@@ -78,7 +78,7 @@ def find_chains(
     rates = choose_profile(design, profile, for_profile)
     experiment = Experiment(design.spec, goal, read_integer("seed", seed))
     search = Search(experiment, FaultSpace(design.spec), depth, singles_first=True)
-    budget = budget or max(BUDGET, search.untried_singles + BEYOND_SINGLES)
+    budget = budget or max(BUDGET, search.untried_single_count + BEYOND_SINGLES)
     called = design_arguments(design.word, for_design)
     with (
         _partial_result(search, called),
@@ -86,9 +86,11 @@ def find_chains(
         worker_map(read_workers(workers), dask, short=True) as map_over,
     ):
         search.run(budget, map_over, progress.make_counter(budget))
-        if search.found:
-            print_status(f"analysing {pluralise(len(search.found), 'harmful chain')}")
-        findings = search.experiment.map(map_over, partial(_analyse, rates.spec), search.found)
+        if search.harmful_runs:
+            print_status(f"analysing {pluralise(len(search.harmful_runs), 'harmful chain')}")
+        findings = search.experiment.map(
+            map_over, partial(_analyse, rates.spec), search.harmful_runs
+        )
         findings.sort(key=lambda finding: (len(finding.run.chain.steps), -finding.run.harm))
         evaluator = FixEvaluator(design, map_over, seed=seed)
         findings = [_verify_cause(finding, experiment, evaluator) for finding in findings]
@@ -112,12 +114,12 @@ def _partial_result(search: Search, called: Sequence[str]) -> Iterator[None]:
 def _verify_cause(finding: Finding, experiment: Experiment, evaluator: FixEvaluator) -> Finding:
     """Remove the settings from a chain's cause that make no difference to its harm."""
 
-    def harm_with(settings: tuple[str, ...]) -> float | None:
+    def measure_harm(settings: tuple[str, ...]) -> float | None:
         design = evaluator.build(Scenario(settings))
         run = design and experiment._replace(design=design).run(finding.run.chain)
         return run.harm if run and not run.error else None
 
-    cause = verify_hints(finding.cause, experiment.design, finding.run.harm, harm_with)
+    cause = verify_hints(finding.cause, experiment.design, finding.run.harm, measure_harm)
     return finding._replace(cause=cause)
 
 
@@ -141,7 +143,7 @@ def _read_goal(find: str, threshold: str | int | None) -> Goal:
 def _analyse(profile: ProfileSpec, experiment: Experiment, run: Run) -> Finding:
     # The shorter faults are preferred, unless they make the harm depend more on chance.
     runs = (drop_faults(experiment, shorten_faults(experiment, run)), run)
-    counts = [experiment.harmful_seeds(candidate.chain) for candidate in runs]
+    counts = [experiment.count_harmful_seeds(candidate.chain) for candidate in runs]
     run = runs[counts.index(max(counts))]
     window = find_window(experiment, run.chain)
     lingers = window is not None and window.latest_s is None

@@ -86,13 +86,13 @@ class Experiment(NamedTuple):
         """Return whether a run's harm exceeds the threshold."""
         return run.harm > self.goal.threshold
 
-    def harms(self, chain: Chain) -> bool:
+    def causes_harm(self, chain: Chain) -> bool:
         """Simulate a chain, and return whether it is harmful."""
         return self.is_harmful(self.run(chain))
 
-    def harmful_seeds(self, chain: Chain) -> int:
+    def count_harmful_seeds(self, chain: Chain) -> int:
         """Return the number of seeds with which a chain is harmful."""
-        return sum(self.harms(chain._replace(seed=seed)) for seed in self.seeds)
+        return sum(self.causes_harm(chain._replace(seed=seed)) for seed in self.seeds)
 
     def map(
         self,

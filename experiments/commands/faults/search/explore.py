@@ -74,13 +74,13 @@ class Search:
         self._tried: set[Chain] = set()
 
     @property
-    def found(self) -> list[Run]:
+    def harmful_runs(self) -> list[Run]:
         """One harmful run for each mechanism: the shortest chains first, then the most harmful."""
         runs = sorted(self._harmful, key=lambda run: (len(run.chain.steps), -run.harm))
         return runs[: self._wanted]
 
     @property
-    def untried_singles(self) -> int:
+    def untried_single_count(self) -> int:
         """The number of planned single faults that the budget did not reach."""
         return sum(chain not in self._tried for chain in self._planned)
 
@@ -107,7 +107,7 @@ class Search:
         planned = size if depth == 1 or not done else size // 3
         chains: list[Chain] = []
         for _ in range(size * MAX_DRAWS):
-            is_planned = self._planned and (len(chains) < planned or not self.frontier.states)
+            is_planned = self._planned and (len(chains) < planned or not self.frontier.state_count)
             if len(chains) == size or (depth < self.depth and depth == 1 and not self._planned):
                 break
             chain = self._planned.popleft() if is_planned else self.frontier.propose(depth)
@@ -140,7 +140,7 @@ class Search:
     @property
     def _useful_depth(self) -> int:
         """The longest chain still of interest: shorter ones only, once enough are known."""
-        runs = self.found
+        runs = self.harmful_runs
         return len(runs[-1].chain.steps) - 1 if len(runs) == self._wanted else self.depth
 
 

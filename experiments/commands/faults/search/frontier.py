@@ -71,7 +71,7 @@ class Frontier:
         self._pursuits: deque[Chain] = deque()
 
     @property
-    def states(self) -> int:
+    def state_count(self) -> int:
         """The number of distinct states seen."""
         return len({key for cells in self._levels.values() for key in cells})
 
@@ -172,7 +172,7 @@ class Frontier:
         last = steps[-1]
         if last.fault.weight < 1 or last.lasts_ns not in (0, long_ns):
             return
-        if any(not step.fault.is_like(last.fault) for step in steps):
+        if any(not step.fault.is_same_except_target(last.fault) for step in steps):
             return
         before = state_before(run, last).writers
         later = (phase for phase in run.phases if phase.start_ns >= last.at_ns)
@@ -183,7 +183,7 @@ class Frontier:
         at_ns = round_to_seconds(moved.start_ns + self._space.detection_ns)
         for faults in self._space.candidates.values():
             for fault in faults:
-                if fault.is_like(last.fault) and {*fault.hosts} == masters:
+                if fault.is_same_except_target(last.fault) and {*fault.hosts} == masters:
                     following = Step(fault, at_ns, last.lasts_ns)
                     # Earlier faults that have a duration last until the new one ends.
                     extended = (

@@ -86,7 +86,9 @@ def unrepaired_outage_s(trial: Trial) -> float:
         for second, start_ns, end_ns in trial.classes
         if second in ("down", "split-brain") and end_ns > repaired_ns
     )
-    continues = trial.world.service.failing and 2 * down_ns > trial.end_ns - repaired_ns
+    continues = (
+        trial.world.service.failing_applications and 2 * down_ns > trial.end_ns - repaired_ns
+    )
     return to_seconds(down_ns) if continues else 0.0
 
 

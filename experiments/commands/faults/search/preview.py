@@ -56,7 +56,9 @@ def preview(design: DesignSpec, called: Sequence[str], seed: int = 0) -> Preview
     search = Search(experiment, FaultSpace(design), DEPTH).run(budget)
     scope = f"a short search ({scope_text(search)})"
     failed = f" The simulator failed on {len(search.crashes)} of them." if search.crashes else ""
-    worst = max(search.found, key=lambda run: (len(run.chain.steps) > 1, run.harm), default=None)
+    worst = max(
+        search.harmful_runs, key=lambda run: (len(run.chain.steps) > 1, run.harm), default=None
+    )
     if worst is None:
         harms_text = "split brain, lost writes or outage that outlasts the repair"
         text = f"No {harms_text} in {scope}; this is not a proof."

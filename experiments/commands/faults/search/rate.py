@@ -93,7 +93,7 @@ def yearly_rate(
     # A similar fault may never do the same harm: a frozen host is not a frozen process.
     assumed = []
     for index, (fault, _, lasts_ns) in enumerate(chain.steps):
-        if not any(source.fault.is_like(fault) for source in similar[index]):
+        if not any(source.fault.is_same_except_target(fault) for source in similar[index]):
             similar[index] = [_Source(fault, 1.0, lasts_ns=lasts_ns)]
             assumed.append(f"{fault.kind} {fault.target} {fault.options}".rstrip())
     if not assumed:

@@ -55,7 +55,7 @@ class Remedy(NamedTuple):
     alternatives: tuple[ProposedChange, ...] = ()
 
     @property
-    def demerits(self) -> tuple[bool, int, float]:
+    def sort_key(self) -> tuple[bool, int, float]:
         """A sort key that prefers a complete fix, and then one with few serious regressions."""
         serious = sum(regression.is_serious for regression in self.regressions)
         return bool(self.harm), serious, self.harm
@@ -72,11 +72,11 @@ def find_remedies(
         evaluated = []
         for remedy in islice(_evaluate(evaluator, experiment, run, changes), MAX_EVALUATED):
             evaluated.append(remedy)
-            if not any(remedy.demerits):
+            if not any(remedy.sort_key):
                 break
         if not evaluated:
             continue
-        best, *others = sorted(evaluated, key=lambda remedy: remedy.demerits)
+        best, *others = sorted(evaluated, key=lambda remedy: remedy.sort_key)
         if best.change not in searches:
             design = evaluator.build(Scenario(best.change.settings))
             assert design is not None
@@ -86,12 +86,12 @@ def find_remedies(
         again = searches[best.change]
         remedies[run.chain] = best._replace(
             searched=again.searched.total(),
-            remaining=next(iter(again.found), None),
+            remaining=next(iter(again.harmful_runs), None),
             crashed=len(again.crashes),
             alternatives=tuple(
                 other.change
                 for other in others
-                if other.harm == best.harm and not other.demerits[1]
+                if other.harm == best.harm and not other.sort_key[1]
             ),
         )
     return remedies
@@ -140,15 +140,15 @@ def _evaluate(
         for timing, seed in zip(timings, cycle(experiment.seeds), strict=False)
     ]
 
-    def harm_with(change: ProposedChange, tried: Sequence[Chain]) -> float:
+    def measure_harm(change: ProposedChange, tried: Sequence[Chain]) -> float:
         design = evaluator.build(Scenario(change.settings))
         return inf if design is None else _worst_harm(experiment, design, run, tried)
 
     for change in changes:
         safe = evaluator.preserve_redundancy(
-            change, lambda both: harm_with(both, [run.chain]) < inf
+            change, lambda both: measure_harm(both, [run.chain]) < inf
         )
-        if safe is not None and (harm := harm_with(safe, chains)) < inf:
+        if safe is not None and (harm := measure_harm(safe, chains)) < inf:
             yield Remedy(safe, harm, tuple(evaluator.regressions(safe)))
 
 

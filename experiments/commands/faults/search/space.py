@@ -108,7 +108,7 @@ class FaultSpace:
         self.long_ns = min(max(3 * self.detection_ns, SHORTEST_LONG_NS), REPAIRED_NS)
         timers_ns = (self.detection_ns, *design_timeouts_ns(design))
         self.timers_ns = sorted({ns for ns in timers_ns if NS_PER_S <= ns <= self.long_ns})
-        fronts = {"applications", *world.fronts} if design.stores else set()
+        fronts = {"applications", *world.frontends} if design.stores else set()
         self.bystanders = design.hosts.keys() - {
             program.host
             for program in design.programs()

@@ -91,20 +91,24 @@ class StateRecorder:
 def _read_state(world: World) -> State:
     servers = (server for store in world.stores.values() for server in _servers(store))
     stages = (
-        manager.current_stage for manager in world.managers.values() if not manager.store.accepting
+        manager.current_stage
+        for manager in world.managers.values()
+        if not manager.store.writable_masters
     )
     clusters = (lane.read() for lane in world.cluster_lanes)
-    return State(tuple(servers), (*stages, *clusters), world.service.second, world.board.active)
+    return State(
+        tuple(servers), (*stages, *clusters), world.service.availability_class, world.board.active
+    )
 
 
 def _servers(store: Store) -> list[ServerState]:
-    masters = store.accepting
-    in_sync = [replica for master in masters for replica in store.in_sync(master)]
+    masters = store.writable_masters
+    in_sync = [replica for master in masters for replica in store.in_sync_replicas(master)]
     return [
         ServerState(
             server.address,
             server.process.host.name,
-            server.process.halt or server.display_state,
+            server.process.halt_label or server.display_state,
             server.process.running,
             server.is_master,
             server in masters,

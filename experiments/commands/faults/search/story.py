@@ -37,7 +37,7 @@ def build_story(run: Run) -> list[Event]:
     reactions = [
         (after.start_ns, text)
         for before, after in pairwise(_last_phases(run.phases))
-        for text in _changes(before, after)
+        for text in _describe_changes(before, after)
     ]
     # A replica can fall behind again and again; only the first time is reported.
     first_ns = {text: at_ns for at_ns, text in reversed(reactions) if text.endswith("behind")}
@@ -86,7 +86,7 @@ def _last_phases(phases: tuple[Phase, ...]) -> list[Phase]:
     return [[*same][-1] for _, same in groupby(phases, key=lambda phase: phase.start_ns)]
 
 
-def _changes(before: Phase, after: Phase) -> Iterator[str]:
+def _describe_changes(before: Phase, after: Phase) -> Iterator[str]:
     pairs = [*zip(before.state.servers, after.state.servers, strict=True)]
     for old, new in pairs:
         if new.accepts and not old.accepts:

@@ -37,11 +37,11 @@ def find_window(experiment: Experiment, chain: Chain) -> Window | None:
     gap_ns = chain.steps[last].at_ns - chain.steps[last - 1].at_ns
     tick_ns = TICK_NS if gap_ns % NS_PER_S else NS_PER_S
 
-    def harms(ticks: int) -> bool:
-        return experiment.harms(chain.shifted(ticks * tick_ns, last))
+    def is_harmful_shift(ticks: int) -> bool:
+        return experiment.causes_harm(chain.shifted(ticks * tick_ns, last))
 
-    earlier = _find_extent(lambda ticks: harms(-ticks), gap_ns // tick_ns)
-    later = _find_extent(harms, LATEST_NS // tick_ns)
+    earlier = _find_extent(lambda ticks: is_harmful_shift(-ticks), gap_ns // tick_ns)
+    later = _find_extent(is_harmful_shift, LATEST_NS // tick_ns)
     latest_s = None if later == LATEST_NS // tick_ns else to_seconds(gap_ns + later * tick_ns)
     return Window(to_seconds(gap_ns - earlier * tick_ns), latest_s)
 

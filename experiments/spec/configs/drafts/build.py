@@ -51,7 +51,7 @@ def describe_site_source(deployment: Deployment) -> str:
 def list_not_simulated(deployment: Deployment) -> list[str]:
     """List the skipped files and the settings that are not simulated."""
     require_draft(deployment)
-    return _build(deployment, outline=False).not_simulated()
+    return _build(deployment, outline=False).list_unsimulated()
 
 
 def summarise(deployment: Deployment) -> Summary:

@@ -57,7 +57,7 @@ def format_draft(draft: Draft, title: str) -> str:
 
 def _provenance(draft: Draft) -> Iterator[str]:
     """Yield the lines of the ``provenance`` block, once all hosts are placed."""
-    summary, not_simulated = Summary(draft), draft.not_simulated()
+    summary, not_simulated = Summary(draft), draft.list_unsimulated()
     lists = {
         "read": summary.read,
         "uncertain": summary.uncertain,

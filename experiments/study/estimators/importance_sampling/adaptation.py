@@ -89,7 +89,7 @@ class Observations(NamedTuple):
         (rows,) = np.nonzero(np.array(self.states) == state)
         return self._replace(
             states=[state] * rows.size,
-            starts=self.starts.at(rows),
+            starts=self.starts.take(rows),
             weights=self.weights[rows],
             deviations=self.deviations[rows],
             costs=self.costs[rows],

@@ -33,7 +33,7 @@ def subtract_expected(sample: WeightedSample) -> WeightedSample:
     """Return the sample with the control variate subtracted."""
     expected = _estimate_expectations(sample, sample.values)
     shift = expected.with_duration - sample.start_weights / sample.weights * expected.by_start
-    return sample.less(shift)
+    return sample.subtract(shift)
 
 
 def deviations(sample: WeightedSample, values: Floats) -> Floats:

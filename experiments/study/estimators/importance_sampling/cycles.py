@@ -231,7 +231,7 @@ class _Stream:
         self.driven.trigger(planned.first_fault, uniform)
         second_ns = start_ns + round(planned.second_after_s * 1e9)
         overlapped = self._run_until_quiescent(second_ns, planned.second_fault, planned.duration_s)
-        if length := self.world.sources[planned.first_fault].drawn_length:
+        if length := self.world.sources[planned.first_fault].random_duration_source:
             # If this fault was never repaired, the next repair must draw a new number.
             length[1].discard(uniform)
         if overlapped:

@@ -86,7 +86,7 @@ def base_proposals(world: World) -> BaseProposals:
 def fault_distributions(world: World) -> FaultDistributions:
     """Return the rates of a world's fault sources, and the distributions of their durations."""
     rates_per_s = np.array([1.0 / source.every.mean_s for source in world.sources])
-    lengths = (source.drawn_length for source in world.sources)
+    lengths = (source.random_duration_source for source in world.sources)
     return FaultDistributions(rates_per_s, [length and length[0] for length in lengths])
 
 

@@ -72,7 +72,7 @@ class Starts(NamedTuple):
         first, p_longer, duration_s, second, after_s = columns
         return cls(first.astype(int), p_longer, duration_s, second.astype(int), after_s)
 
-    def at(self, indices: Ints) -> Starts:
+    def take(self, indices: Ints) -> Starts:
         """Return the starts at the given indices."""
         return Starts._make(column[indices] for column in self)
 

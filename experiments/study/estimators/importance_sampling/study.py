@@ -115,7 +115,7 @@ def run_incident_study(
     """
     work = IncidentWork(order, map_over, progress)
     work.begin(order.streams)
-    return work.study()
+    return work.result()
 
 
 class IncidentWork:
@@ -161,7 +161,7 @@ class IncidentWork:
             # Report only after the stream is stored, because `progress` may raise.
             self.progress(len(incidents))
 
-    def study(self) -> IncidentStudy:
+    def result(self) -> IncidentStudy:
         """Return the estimate from all incidents so far."""
         return self._build_result(self.parts.sample())
 
@@ -172,7 +172,7 @@ class IncidentWork:
         sample = self.parts.sample()
         # Differences of running totals leave rounding errors where the two are equal.
         split_s = np.where(np.isclose(split_s, sample.values), sample.values, split_s)
-        return self._build_result(sample.less(split_s))
+        return self._build_result(sample.subtract(split_s))
 
     def _build_result(self, sample: WeightedSample) -> IncidentStudy:
         return IncidentStudy(
@@ -230,7 +230,7 @@ def _observations(simulated: WeightedSample) -> Observations:
     next one into a long outage. Only the deviation from the expectation given the start matters,
     because the rest has known probabilities.
     """
-    sample = simulated.less(simulated.awaited)
+    sample = simulated.subtract(simulated.awaited)
     expected = sample.means_by_state(sample.stream_counts)
     values = sample.values + expected[sample.after] - expected[sample.before]
     states = [sample.state_names[state] for state in sample.before]

@@ -114,7 +114,7 @@ class WeightedSample:
         for state, name in enumerate(self.state_names):
             for part, mixture in enumerate(mixtures):
                 (rows,) = np.nonzero((self.before == state) & (parts == part))
-                densities[rows] = mixture.in_state(name).density(self.starts.at(rows))
+                densities[rows] = mixture.in_state(name).density(self.starts.take(rows))
         return densities
 
     def _assign_strata(self, expected: Floats) -> tuple[Ints, Floats]:
@@ -158,14 +158,14 @@ class WeightedSample:
         contributions: Floats = self.per_year() * self.values
         return contributions
 
-    def less(self, values: Floats) -> WeightedSample:
+    def subtract(self, values: Floats) -> WeightedSample:
         """Return a copy with ``values`` subtracted from the incidents' values."""
         sample = copy(self)
         sample.values = self.values - values
         return sample
 
     @property
-    def gathered_share(self) -> float:
+    def merged_share(self) -> float:
         """The share of a year's incidents that fall into merged strata."""
         visits = self._annual_visits(self._incident_shares(self.stream_counts))[0]
         return float(visits @ self.p_strata[:, 0] / visits.sum())

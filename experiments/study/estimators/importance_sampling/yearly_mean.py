@@ -54,7 +54,7 @@ class Estimate:
         year_variance: the variance of whole years, in the unit squared, including the rare years
             that plain simulation seldom produces.
         best_factor: the variance reduction over whole years that the optimal proposal would give at
-            the same cost (:func:`best_factor`).
+            the same cost (:func:`max_variance_reduction`).
     """
 
     interval: Interval
@@ -83,14 +83,17 @@ def yearly_mean(sample: WeightedSample) -> Estimate:
     Raises ValueError if a part has fewer than two streams, so that its error cannot be estimated.
     """
     contributions = sample.contributions()
-    contributes, gathered = contributions != 0, sample.gathered_share
+    contributes, gathered = contributions != 0, sample.merged_share
     size, seen = contributions.size, int(contributes.sum())
     if not seen:
         thin = gathered > _MAX_MERGED_SHARE
         zero = Interval(0.0, 0.0, None, "never seen: no bound", size, 0, thin)
         return Estimate(zero, 0.0, 0.0, gathered, 0.0, math.inf)
     # Incidents form a Poisson process, so each adds its square to the variance.
-    year_variance, factor = float((contributions * sample.values).sum()), best_factor(sample)
+    year_variance, factor = (
+        float((contributions * sample.values).sum()),
+        max_variance_reduction(sample),
+    )
     best, error = choose_lower_variance(sample)
     method = _METHOD if best is sample else _ADJUSTED
     contributions = best.contributions()
@@ -115,7 +118,7 @@ def choose_lower_variance(sample: WeightedSample) -> tuple[WeightedSample, float
     The adjusted sample subtracts both control variates. The choice depends on the data, as it does
     for whole years (``experiments/results/statistics/control_variates.py``).
     """
-    moves, adjusted = _jackknife(sample), subtract_expected(sample.less(sample.awaited))
+    moves, adjusted = _jackknife(sample), subtract_expected(sample.subtract(sample.awaited))
     error, other = (
         float(np.linalg.norm(moves @ candidate.values)) for candidate in (sample, adjusted)
     )
@@ -161,7 +164,7 @@ def _jackknife(sample: WeightedSample) -> Floats:
     return np.concatenate(changes)
 
 
-def best_factor(sample: WeightedSample) -> float:
+def max_variance_reduction(sample: WeightedSample) -> float:
     """Return the best possible variance reduction relative to plain simulation of equal cost.
 
     This assumes Neyman allocation of the first faults and known expectations. The factor is small
@@ -173,7 +176,7 @@ def best_factor(sample: WeightedSample) -> float:
     or more, because it also biases durations and adapts by state. The result is infinite if
     incidents with the same start have the same value.
     """
-    per_year, awaited = sample.per_year(), sample.less(sample.awaited)
+    per_year, awaited = sample.per_year(), sample.subtract(sample.awaited)
     plain_cost = float(per_year @ sample.values**2) * float(per_year @ sample.costs)
     (alone,) = np.nonzero(sample.starts.second_fault == NO_FAULT)
     groups = sample.starts.first_fault[alone]

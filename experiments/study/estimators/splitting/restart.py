@@ -70,7 +70,7 @@ class Splits:
         ]
 
 
-def grow(begin: Callable[[], Trajectory], splits: Splits, horizon_ns: int) -> Tree:
+def simulate_tree(begin: Callable[[], Trajectory], splits: Splits, horizon_ns: int) -> Tree:
     """Simulate a root and all its branches to ``horizon_ns``; ``begin`` builds a new run."""
     tree = Tree(reached=[0] * splits.top)
     waiting = [Branch()]
@@ -167,11 +167,11 @@ class WorldTrajectory:
     def level(self) -> int:
         """Return the number of active faults; at least 1 while the service is impaired."""
         world = self._world
-        return max(len(world.board.faults), int(world.service.second != "good"))
+        return max(len(world.board.faults), int(world.service.availability_class != "good"))
 
     def harm_s(self) -> float:
         """Return the seconds of downtime or split brain so far."""
         recorder = self._recorder
         recorder.classes.close()
         recorder.unserved.close()
-        return recorder.unserved_s if self._harm == "down" else recorder.seconds(self._harm)
+        return recorder.unserved_s if self._harm == "down" else recorder.class_seconds(self._harm)

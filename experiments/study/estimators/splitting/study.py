@@ -17,7 +17,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.experiments.results.metrics import DOWNTIME, Metric
-from sengu.experiments.results.statistics.compound_poisson import rare_mean
+from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
 from sengu.experiments.results.statistics.interval import THIN_EVENTS, Interval
 from sengu.experiments.simulation.recording.driven_world import RunOrder
 from sengu.experiments.simulation.recording.garbage import collect_after_run
@@ -27,7 +27,7 @@ from sengu.experiments.study.estimators.splitting.restart import (
     Splits,
     Tree,
     WorldTrajectory,
-    grow,
+    simulate_tree,
 )
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_NS, to_seconds
@@ -133,7 +133,7 @@ def _simulate_tree(order: SplittingOrder, root: int) -> Tree:
         replication=root,
     )
     begin = partial(WorldTrajectory, run, HARMS[order.metric.column])
-    tree = grow(begin, Splits(order.splits), order.horizon_ns)
+    tree = simulate_tree(begin, Splits(order.splits), order.horizon_ns)
     collect_after_run()
     return tree
 
@@ -144,7 +144,7 @@ def _summarise_trees(order: SplittingOrder, trees: Sequence[Tree]) -> SplittingS
     squares = float((harms_s**2).sum())
     effective = float(harms_s.sum()) ** 2 / squares if squares else 0.0
     is_year = order.horizon_ns == YEAR_NS
-    interval = rare_mean(
+    interval = rare_event_mean(
         harms_s, largest=to_seconds(order.horizon_ns), period="year" if is_year else "run"
     )
     return SplittingStudy(

@@ -25,8 +25,8 @@ from sengu.models.assembly.configs.kubernetes.pod_groups import (
     ROLE,
     choose_clusters,
     group_into_clusters,
-    is_loose,
     is_sentinel_only,
+    is_unassigned,
     runs_redis_cluster,
     select_auxiliary_workloads,
     workload_store,
@@ -103,7 +103,7 @@ def expand_pods(configs: Sequence[Config], files: Sequence[str] = ()) -> list[Co
     }
     spare = {
         id(config): config.unread
-        for config in filter(is_loose, others)
+        for config in filter(is_unassigned, others)
         if config.program in (running if config.name in sources else placed) - {MANIFESTS}
     }
     pod_configs += (config for config in others if id(config) not in spare)
@@ -147,7 +147,7 @@ def _attach_nearest_files(workload: Workload, others: Sequence[Config]) -> Itera
             file
             for file in others
             if file.program is config.program
-            and is_loose(file)
+            and is_unassigned(file)
             and not _is_container_setting(file, workload)
         ]
         best = None if config.instance.files else max(map(rank, loose), default=None)

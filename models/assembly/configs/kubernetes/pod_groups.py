@@ -29,7 +29,7 @@ def workload_store(workload: Workload) -> str:
     return next(filter(None, stores), "")
 
 
-def is_loose(config: Config) -> bool:
+def is_unassigned(config: Config) -> bool:
     """Return whether a file belongs to no host, pod or container."""
     return not (config.hosts or config.pod_set or config.instance)
 
@@ -115,7 +115,7 @@ def choose_clusters(
     """
     pod_sets = (config.pod_set for config in others if config.pod_set)
     taken = {pod_set.store for pod_set in pod_sets if len(pod_set.pods) > 1}
-    for file in (file for file in others if is_loose(file) and not is_yaml(file.name)):
+    for file in (file for file in others if is_unassigned(file) and not is_yaml(file.name)):
         if file.program is CLUSTER_NODES or file.root.last("sentinel", "known-sentinel"):
             taken.add("redis")
     large = [cluster for cluster in clusters if _pod_count(cluster) > 1]

@@ -32,7 +32,7 @@ def _iter_clusters(deployment: Deployment) -> Iterator[tuple[str, list[Config], 
     for name, configs in files.items():
         key = "postgresql", "postgresql" if is_placeholder(name) else as_name(name)
         group = deployment.inventory.groups.get(key)  # only the first cluster is there
-        yield name, configs, len(group.known if group else configs)
+        yield name, configs, len(group.known_hosts if group else configs)
 
 
 def _haproxy_write_servers(deployment: Deployment) -> list[str]:

@@ -9,7 +9,7 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
-from sengu.experiments.fmea.changes import LOST, OUTAGE, TWO_MASTERS, Change, changes
+from sengu.experiments.fmea.changes import LOST, OUTAGE, TWO_MASTERS, Change, find_changes
 from sengu.experiments.fmea.consequences import Consequences, Return
 from sengu.experiments.fmea.contrast import contrast_designs
 from sengu.experiments.fmea.failure_modes import (
@@ -132,7 +132,7 @@ def make_outcome(fault: str, down_s: float, service: Return = "by itself") -> Fa
 def changed(before: list[FaultOutcome], now: list[FaultOutcome]) -> list[Change]:
     """Return the changes between two sets of outcomes of one design."""
     design = load_design(DESIGN)[1]
-    return changes((design, before), (design, now))
+    return find_changes((design, before), (design, now))
 
 
 def test_a_change_is_worse_or_better() -> None:

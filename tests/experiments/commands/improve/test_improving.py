@@ -9,10 +9,10 @@ import sengu
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.prices import read_prices
 from sengu.experiments.cli import main
-from sengu.experiments.commands.improve.answer import changed
+from sengu.experiments.commands.improve.answer import build_changed_design
 from sengu.experiments.commands.improve.variant import Variant
 from sengu.experiments.commands.improve.wording import describe_result
-from sengu.experiments.fmea.annual.estimate import YearlyFault, multipliers
+from sengu.experiments.fmea.annual.estimate import YearlyFault, random_signs
 from sengu.experiments.fmea.annual.harm import coefficients_of
 from sengu.experiments.fmea.annual.sources import IncidentSource
 from sengu.experiments.fmea.candidates import proposed_changes
@@ -73,7 +73,7 @@ def variant_with(down_s: float, error_s: float, writes_lost: float = 0.0) -> Var
     """Return a variant with this annual harm, and this standard error of its downtime."""
     design = design_of("patroni-2-sites")
     down, lost = (coefficients_of(harm, ()) for harm in ("down_s", "writes_lost"))
-    errors = error_s * multipliers(1, str(down_s)) * down
+    errors = error_s * random_signs(1, str(down_s)) * down
     source = IncidentSource("host-crash", "db1", 1.0)
     fault = YearlyFault(source, (), down_s * down + writes_lost * lost, errors, 0 * down)
     return Variant((fault,), (proposed_changes(design)[0],), design)
@@ -82,14 +82,14 @@ def variant_with(down_s: float, error_s: float, writes_lost: float = 0.0) -> Var
 def test_a_second_change_reports_the_joint_benefit() -> None:
     """A second change is significant against the first, but need not be against the baseline."""
     baseline, both = variant_with(250, 90), variant_with(120, 35)
-    assert not both.helped(baseline)
+    assert not both.reduced_harms(baseline)
     assert describe_result(both, baseline).endswith("2 min of downtime a year instead of 4.2 min.")
 
 
 def test_an_uncertain_benefit_is_reported_as_uncertain() -> None:
     """The table would show half the downtime, and the sentence above it would not."""
     baseline, improved = variant_with(250, 90, 50), variant_with(120, 45, 2)
-    assert improved.helped(baseline) == ["writes_lost"]
+    assert improved.reduced_harms(baseline) == ["writes_lost"]
     ending = "lost writes a year instead of 50, perhaps also 2 min of downtime instead of 4.2 min."
     assert describe_result(improved, baseline).endswith(ending)
 
@@ -97,8 +97,8 @@ def test_an_uncertain_benefit_is_reported_as_uncertain() -> None:
 def test_a_rough_estimate_recommends_nothing() -> None:
     """A harm that a small sample happens to miss would be reported as removed."""
     baseline, improved = variant_with(250, 5), variant_with(120, 5)
-    assert improved.helped(baseline) == ["down_s"]
-    assert replace(improved, is_rough=True).helped(baseline) == []
+    assert improved.reduced_harms(baseline) == ["down_s"]
+    assert replace(improved, is_rough=True).reduced_harms(baseline) == []
 
 
 @pytest.mark.parametrize("name", ["patroni-2-sites", "deck-mysql", "sentinel-2-hosts"])
@@ -106,7 +106,7 @@ def test_each_proposed_change_is_valid(name: str) -> None:
     """A useful change would be dropped silently because the resulting design is invalid."""
     design = Design.of(name)
     for change in proposed_changes(design.spec):
-        assert changed(design, change.settings) is not None, change.text
+        assert build_changed_design(design, change.settings) is not None, change.text
 
 
 def test_an_idle_host_is_removed() -> None:
@@ -121,7 +121,7 @@ def test_an_idle_host_is_removed() -> None:
     )
     (less,) = (change for change in proposed_changes(three.spec) if change.against == "hosts")
     assert less.text == "Remove the replica of shop on c"
-    result = changed(three, less.settings)
+    result = build_changed_design(three, less.settings)
     assert result is not None
     assert sorted(result.spec.hosts) == ["a", "b", "web"]
 

@@ -87,7 +87,7 @@ def test_unlucky_year_is_distinguished_from_a_worse_system(outages: Path) -> Non
         "downtime (expected 23 min), which happens by chance once in 16 years."
     )
     cut = learned.spec.faults["zone-cut"]
-    assert cut.every == Counted.in_years(5, 9)  # three pairs of zones
+    assert cut.every == Counted.from_event_count(5, 9)  # three pairs of zones
     assert cut.lasts is not None
     assert cut.lasts.median_s == pytest.approx(600, rel=0.2)
     assert learned.spec.faults["disk-stall"].source.startswith(
@@ -120,7 +120,7 @@ def _context(effects: Mapping[str, FaultEffect]) -> LearningContext:
 
 def _outages_a_year(fault: FaultSpec, effect: FaultEffect) -> float:
     assert fault.every is not None
-    return YEAR_S / fault.every.mean_s * effect.outages(fault.lasts, 30)
+    return YEAR_S / fault.every.mean_s * effect.expected_outages(fault.lasts, 30)
 
 
 def test_simulated_outages_match_the_records() -> None:
@@ -206,7 +206,7 @@ def test_a_design_that_would_have_survived_is_questioned() -> None:
         "In shop, 'cut between zones' alone would cause no outage: "
         "does the design match your system?" in (profile.description.splitlines())
     )
-    assert profile.faults["zone-cut"].every == Counted.in_years(2, 5.99)  # not that of 2024
+    assert profile.faults["zone-cut"].every == Counted.from_event_count(2, 5.99)  # not that of 2024
 
 
 def test_overlong_outage_is_reported_as_a_failed_failover() -> None:
@@ -294,7 +294,7 @@ def test_host_records_count_faults_directly(tmp_path: Path) -> None:
         (tmp_path / f"{host}.txt").write_text(boot, encoding="utf-8")
     learned = sengu.learn(*tmp_path.iterdir())
     assert learned.spec.description == "0 crashes in 6 years of 2 hosts."
-    assert learned.spec.faults["host-crash"].every == Counted.in_years(0, 6)
+    assert learned.spec.faults["host-crash"].every == Counted.from_event_count(0, 6)
 
 
 def test_files_of_the_same_machine_may_overlap() -> None:

@@ -14,7 +14,7 @@ from scipy.stats import binomtest
 from sengu.experiments.api.display import render_text
 from sengu.experiments.results.metrics import DOWNTIME, HARM
 from sengu.experiments.results.schema import TABLES
-from sengu.experiments.results.statistics.decision import CONFIDENCE, distance
+from sengu.experiments.results.statistics.decision import CONFIDENCE, decision_distance
 from sengu.experiments.results.statistics.interval import UNKNOWN_RATES
 from sengu.experiments.results.tables import Tables, table_from_rows
 from sengu.experiments.study.analysis.comparison_table import (
@@ -111,7 +111,7 @@ def test_a_decision_is_marked_as_significant_in_the_table() -> None:
         best, other = ranking.standings
         goal = Decision("downtime")
         pair = minutes[other.design], minutes[best.design]
-        share = distance(*pair, goal.worth_share, (other.value, best.value))
+        share = decision_distance(*pair, goal.worth_share, (other.value, best.value))
         look = Look(len(pair[0]), (Reach(other.design, "p", "downtime", share, None),))
         stopping = Stopping(goal, (look,), "" if share <= 1 else "years")
         sentence, *_ = describe_decisions([ranking], stopping)
@@ -145,5 +145,7 @@ def test_only_downtime_is_called_close() -> None:
     (verdict,) = verdicts(
         make_ranking(make_runs({"a": shared, "b": shared + np.tile([1.0, -1.0], 20)}))
     )
-    assert "a year at most" in verdict.close
-    assert [metric for metric in HARM if verdict._replace(metric=metric).close] == [DOWNTIME]
+    assert "a year at most" in verdict.upper_bound_text
+    assert [metric for metric in HARM if verdict._replace(metric=metric).upper_bound_text] == [
+        DOWNTIME
+    ]

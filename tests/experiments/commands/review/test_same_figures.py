@@ -74,7 +74,7 @@ def test_annual_differences_are_weighed_in_the_unit_of_their_metric(tmp_path: Pa
     profile = tmp_path / "crashes.yaml"
     profile.write_text(PROFILE)
     year = sengu.faults(sengu.parse_design(DESIGN), profile=profile, workers=1).year
-    worse = year.only(fault.scaled(1.01) for fault in year.faults)
+    worse = year.restrict_to(fault.scaled(1.01) for fault in year.faults)
     advice = recommend_by_year({"a": year, "b": worse})
     assert not advice.design
     assert f"b has {format_seconds(0.01 * year.mean_of('down_s'))} more downtime" in advice.text

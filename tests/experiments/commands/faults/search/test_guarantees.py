@@ -50,7 +50,8 @@ def test_no_chain_breaks_a_guarantee(guarantee: str, budget: int) -> None:
     space = FaultSpace(design, NO_HANGS if settings == STRICT else VARIANTS)
     search = Search(experiment, space, 3).run(budget)
     assert [
-        (run.chain.texts, run.chain.seed, run.error) for run in (*search.found, *search.crashes)
+        (run.chain.texts, run.chain.seed, run.error)
+        for run in (*search.harmful_runs, *search.crashes)
     ] == []
     assert search.searched[3] > 0
 
@@ -82,4 +83,4 @@ def test_the_same_search_finds_the_loss_without_synchronous_mode() -> None:
     """The guarantees above would hold only because the search is too weak to break anything."""
     design = sengu.Design.of("patroni-3-hosts").spec
     search = Search(Experiment(design, GOALS["lost-writes"]), FaultSpace(design), 3, wanted=1)
-    assert search.run(80).found
+    assert search.run(80).harmful_runs

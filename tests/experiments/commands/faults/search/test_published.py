@@ -60,7 +60,7 @@ def test_a_published_mechanism_is_found(name: str) -> None:
     text, harm, chain = REPORTS[name]
     design = sengu.design(text).spec
     search = Search(Experiment(design, GOALS[harm]), FaultSpace(design), 3)
-    while not any(re.fullmatch(chain, run.chain.name) for run in search.found):
+    while not any(re.fullmatch(chain, run.chain.name) for run in search.harmful_runs):
         chains = search.next_round(200)
-        assert chains, [run.chain.texts for run in search.found]
+        assert chains, [run.chain.texts for run in search.harmful_runs]
         search.evaluate(chains)

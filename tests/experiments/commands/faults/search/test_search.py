@@ -132,7 +132,7 @@ def test_a_remedy_removes_the_chain(design: str, harm: str, fault: Step, setting
         chain
     ].change.settings
     assert any(value.endswith(setting) for value in settings), settings
-    assert not experiment._replace(design=sengu.Design.of(loaded, settings).spec).harms(chain)
+    assert not experiment._replace(design=sengu.Design.of(loaded, settings).spec).causes_harm(chain)
 
 
 @pytest.mark.usefixtures("few_trials")
@@ -155,7 +155,7 @@ def test_an_interrupted_search_prints_its_chains(
     next_round = Search.next_round
 
     def interrupt(search: Search, budget: int) -> list[Chain]:
-        if search.found:
+        if search.harmful_runs:
             raise KeyboardInterrupt
         return next_round(search, budget)
 
@@ -194,17 +194,19 @@ def test_a_blip_does_not_hide_a_long_split_brain() -> None:
     chains = [Chain((fault,), 2) for fault in (BLIP, BLIP._replace(lasts_ns=80 * NS_PER_S), site)]
     search = Search(experiment, FaultSpace(design), 3)
     search.evaluate(chains)
-    assert [run.chain for run in search.found] == [chains[2], chains[0]]
-    assert search.found[1].harm < GOALS["split-brain"].threshold < search.found[0].harm
+    assert [run.chain for run in search.harmful_runs] == [chains[2], chains[0]]
+    assert (
+        search.harmful_runs[1].harm < GOALS["split-brain"].threshold < search.harmful_runs[0].harm
+    )
 
 
 def test_all_single_faults_come_before_longer_chains(shop: sengu.Design) -> None:
     """A chain of two would be called the shortest while one fault that was not tried suffices."""
     experiment = Experiment(shop.spec, GOALS["outage"])
     search = Search(experiment, FaultSpace(shop.spec, VARIANTS[:2]), 3, singles_first=True)
-    singles = search.untried_singles
+    singles = search.untried_single_count
     assert search.run(singles).searched == {1: singles}
-    assert not search.untried_singles
+    assert not search.untried_single_count
     assert search.run(singles + 8).searched[2]
 
 
@@ -220,8 +222,11 @@ def test_the_order_in_which_workers_finish_changes_nothing(shop: sengu.Design) -
         for map_over in (map, backwards)
     )
     assert in_order.searched.keys() > {1}
-    assert (in_order.found, in_order.searched) == (out_of_order.found, out_of_order.searched)
-    assert in_order.frontier.states == out_of_order.frontier.states
+    assert (in_order.harmful_runs, in_order.searched) == (
+        out_of_order.harmful_runs,
+        out_of_order.searched,
+    )
+    assert in_order.frontier.state_count == out_of_order.frontier.state_count
 
 
 @pytest.mark.slow
@@ -273,7 +278,7 @@ def test_the_window_ends_where_the_harm_does(shop: sengu.Design) -> None:
     first, last = round(window.earliest_s), round(window.latest_s)
     assert 0 < first <= 25 <= last
     gaps = (first - 1, first, last, last + 1)
-    harmful = [experiment.harms(chain.shifted((gap - 25) * NS_PER_S, 1)) for gap in gaps]
+    harmful = [experiment.causes_harm(chain.shifted((gap - 25) * NS_PER_S, 1)) for gap in gaps]
     assert harmful == [False, True, True, False]
 
 
@@ -305,7 +310,7 @@ def test_a_crash_while_shrinking_is_reported(shop: sengu.Design) -> None:
     search = Search(experiment, FaultSpace(shop.spec), 2)
     search.evaluate([Chain((step("hang", "c", 60, 1), step("isolate", "a", 90, 30)), 0)])
     assert [run.chain.name for run in search.crashes] == ["isolate a", "hang c"]
-    assert len(search.found[0].chain.steps) == 2
+    assert len(search.harmful_runs[0].chain.steps) == 2
 
 
 @pytest.mark.parametrize(
