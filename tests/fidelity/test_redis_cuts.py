@@ -51,7 +51,7 @@ def test_a_replica_catches_up_as_measured(
     """If this fails, a short partition leaves no replica behind (M9c and M9b)."""
     isolate = f"isolate b at 60s for {cut_s}s"
     resumed_s = sorted(
-        measure_resume_time_s(isolate, direction="flows", replication=number)
+        measure_resume_time_s(isolate, direction="is_receiving", replication=number)
         for number in range(TRIALS)
     )
     # The first waits of the two configurations, with 40 and 60 trials, differ by this much.
@@ -64,7 +64,7 @@ def test_a_replica_that_timed_out_reconnects_at_its_next_cron_tick() -> None:
     """If this fails, the replica waits for TCP first. M9d: p10 0.10, median 0.55, p90 0.98 s."""
     isolate = "isolate b at 60s for 75s"
     after_s = [
-        measure_resume_time_s(isolate, direction="flows", replication=number) - 75
+        measure_resume_time_s(isolate, direction="is_receiving", replication=number) - 75
         for number in range(TRIALS)
     ]
     assert 0.35 < median(after_s) < 0.65
@@ -79,7 +79,9 @@ def test_each_end_waits_for_its_own_retransmission() -> None:
     """
     isolate = "isolate b at 60s for 10s"
     for replication in range(6):
-        acks = measure_resume_time_s(isolate, direction="acknowledges", replication=replication)
+        acks = measure_resume_time_s(
+            isolate, direction="acks_reach_master", replication=replication
+        )
         assert 63 * 0.207 < acks < 1 + 63 * 0.218
 
 
@@ -87,7 +89,7 @@ def test_the_backoff_continues_across_a_second_partition() -> None:
     """If this fails, a heal between two retransmissions resets the backoff (RFC 6298)."""
     cuts = ("isolate b at 60s for 4s", "isolate b at 65s for 4s")
     for replication in range(6):
-        flows = measure_resume_time_s(*cuts, direction="flows", replication=replication)
+        flows = measure_resume_time_s(*cuts, direction="is_receiving", replication=replication)
         assert flows == pytest.approx(63 * 0.2105, rel=0.04)
 
 

@@ -57,7 +57,7 @@ class FakeServer(Entity):
         return self.process.alive and not self.recovering
 
     @property
-    def errant_inputs(self) -> tuple[object, ...]:
+    def errant_check_state(self) -> tuple[object, ...]:
         """The state on which its errant transactions depend."""
         return self.holds, self.master
 
@@ -65,7 +65,7 @@ class FakeServer(Entity):
         """Return the lag of the SQL thread."""
         return None if self.relay_s is None else from_seconds(self.relay_s)
 
-    def missing_sources(self, other: FakeServer) -> int:
+    def count_missing_sources(self, other: FakeServer) -> int:
         """Return the number of sources that only the other server has."""
         assert isinstance(other, FakeServer)
         return len({*other.holds} - {*self.holds})
@@ -98,7 +98,7 @@ class FakeServer(Entity):
         self._log("start")
         self.running_slave = True
 
-    def errant_sources(self, others: tuple[FakeServer, ...]) -> int:
+    def count_errant_sources(self, others: tuple[FakeServer, ...]) -> int:
         """Return the number of sources that no other server has."""
         elsewhere = {
             source for other in others if isinstance(other, FakeServer) for source in other.holds

@@ -254,10 +254,9 @@ def _calibrate_to_design(
     least_s = min(_MIN_OUTAGE_S, min(lengths_s, default=2 * _MIN_OUTAGE_S) / 2)
     effects = context.effects(causes.faults)
     expected = {
-        cause: number
+        cause: rate * period.years
         for cause, effect in effects.items()
-        if (number := _compute_outage_rate(causes.faults[cause], effect, least_s) * period.years)
-        > 0
+        if (rate := _compute_outage_rate(causes.faults[cause], effect, least_s)) > 0
     }
     base_rate = sum(expected.values()) / period.years
     summary = [

@@ -229,7 +229,7 @@ spec: {instances: 2}
     text = write_review(tmp_path, manifest, "--years", "1", "--horizon", "5d")
     design, front = sengu.design(tmp_path / "mine.yaml").spec, extract_main_text(text)
     assert design.provenance is not None and design.provenance.not_simulated
-    for line in (design.provenance.read_as, *design.provenance.not_simulated):
+    for line in (design.provenance.summary_line, *design.provenance.not_simulated):
         assert " ".join(line.split()) in front
     dashed = re.findall(r'data-host="([^"]+)">\s*<rect [^>]*stroke-dasharray', text)
     assert {*dashed} == design.assumed_hosts != set()

@@ -40,7 +40,7 @@ def test_numpy_and_scipy_accept_the_tables(results: sengu.Results) -> None:
         assert kinds <= {"int64", "float64", "str"}
     values = results.tables.runs[["downtime_s", "split_brain_s"]]
     assert np.cov(values.T).shape == (2, 2)
-    assert np.isfinite(np.log(values.to_numpy() + 1)).find_all()
+    assert np.isfinite(np.log(values.to_numpy() + 1)).all()
     factors = np.column_stack([np.ones(len(values)), values["split_brain_s"]])
     assert np.linalg.lstsq(factors, values["downtime_s"].to_numpy(), rcond=None)[0].shape == (2,)
     assert stats.linregress(values["split_brain_s"], values["downtime_s"]).rvalue <= 1
@@ -66,7 +66,7 @@ def test_swept_parameters_have_columns(tmp_path: Path) -> None:
     assert len(names) == 2
     assert all(runs[name].dtype in ("int64", "float64") for name in names)
     pivoted = runs.pivot_table(index=names[0], columns=names[1], values="downtime_s")
-    assert pivoted.notna().find_all(axis=None)
+    assert pivoted.notna().all(axis=None)
     assert set(names) <= set(swept.summary().frame.columns)
 
 
@@ -121,7 +121,7 @@ def test_the_probability_of_a_bad_month_has_an_interval(results: sengu.Results) 
         assert row["seen"] == (own["downtime_s"] > 1800).sum()
         assert row["periods"] == len(own) == 72
         assert 0 <= row["low"] <= row["chance"] <= row["high"] <= 1
-    assert (results.exceeds("0s", per="year")["chance"] == 1).find_all()
+    assert (results.exceeds("0s", per="year")["chance"] == 1).all()
     with pytest.raises(ValueError, match=r"period: expected one of .*; got 'moth'; did you mean"):
         results.exceeds("30min", per="moth")
     with pytest.raises(ValueError, match="amount: expected a number of writes"):

@@ -89,7 +89,7 @@ def test_all_pods_start_only_when_the_last_has_stopped() -> None:
     trials = sengu.inject(
         "cloudnative-pg", "stop-all orders at 60s for 10s", trials=6, until="10min"
     )
-    assert trials.milestones["down_s"].between(120, 150).find_all()
+    assert trials.milestones["down_s"].between(120, 150).all()
     # A replica that passes its probe first is not promoted while the primary is up.
     assert not trials.milestones["db_lost"].any()
 

@@ -102,7 +102,7 @@ def test_the_excess_is_additive_and_has_mean_zero() -> None:
     )
     assert np.allclose(parts.sum(axis=1), np.array(drawn_ns) / NS_PER_S - distribution.mean_s)
     errors = parts.std(axis=0) / np.sqrt(len(drawn_ns))
-    assert (np.abs(parts.mean(axis=0)) < 4 * errors).find_all()
+    assert (np.abs(parts.mean(axis=0)) < 4 * errors).all()
     # A duration of zero has no excess, because nobody waited for it.
     assert AwaitedDuration(frozenset({"repair"}), distribution, 5, 5).excess_s(0, 10) == 0
 
@@ -142,7 +142,7 @@ def test_consecutive_starts_are_independent() -> None:
     assert ((points > 0) & (points < 1)).all()
     # The first incidents of 32 streams are spread evenly, as are the second ones ...
     bins = np.floor(points[:32, 0, 1] * 8).astype(int)
-    assert (np.bincount(bins, minlength=8) == 4).find_all()
+    assert (np.bincount(bins, minlength=8) == 4).all()
     # ... and neighbours match as often as independent draws would: one pair in eight.
     parts = np.floor(points[:, :, 1] * 8)
     share_equal = float((parts[:, 1:] == parts[:, :-1]).mean())

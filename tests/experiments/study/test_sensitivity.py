@@ -93,7 +93,7 @@ def test_the_default_seed_is_reproducible(method: Method) -> None:
     intervals.
     """
     points = [sample(method, RANGES, 16, 0) for _ in range(2)]
-    assert (points[0] == points[1]).find_all()
+    assert (points[0] == points[1]).all()
     results, errors = ishigami(points[0]), np.zeros(len(points[0]))
     first, second = (analyse(method, RANGES, points[0], results, errors, 0) for _ in range(2))
     assert first.table.equals(second.table)
@@ -109,7 +109,7 @@ def test_a_block_with_a_failed_point_is_dropped() -> None:
     results[5] = np.nan
     indices = analyse("morris", RANGES, points, results, np.full(len(points), 0.1), 2)
     assert (indices.blocks, indices.left_out, complete.blocks) == (29, 1, 30)
-    assert np.isfinite(indices.table["mu_star"].to_numpy()).find_all()
+    assert np.isfinite(indices.table["mu_star"].to_numpy()).all()
     assert 0 < indices.noise_share < 0.01
     results[: 4 * 27] = np.nan
     with pytest.raises(ValueError, match="only 3 of 30 samples"):

@@ -195,5 +195,7 @@ def test_a_small_container_gets_few_workers(monkeypatch: pytest.MonkeyPatch) -> 
     """If this fails, a study in a small container would start too many workers and be killed."""
     monkeypatch.setattr("os.sched_getaffinity", lambda _: range(64), raising=False)
     for allowed, number in (((inf, inf), 64), ((1.5, inf), 2), ((8, 512e6), 2), ((8, 1e8), 1)):
-        monkeypatch.setattr("sengu.experiments.study.workers.limits", lambda a=allowed: Limits(*a))
+        monkeypatch.setattr(
+            "sengu.experiments.study.workers.read_limits", lambda a=allowed: Limits(*a)
+        )
         assert count_processors() == number

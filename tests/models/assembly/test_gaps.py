@@ -24,7 +24,7 @@ def read(directory: Path) -> tuple[float, str, str]:
     """Return down-after-milliseconds, the guesses that are inconclusive, and all guesses."""
     spec = sengu.parse_design(sengu.draft(directory)).spec
     down_ms = next(iter(spec.sentinel.values())).down_after_milliseconds / 1e6
-    return down_ms, "; ".join(spec.provenance.uncertain), spec.provenance.read_as
+    return down_ms, "; ".join(spec.provenance.uncertain), spec.provenance.summary_line
 
 
 def with_script(directory: Path, script: str) -> Path:

@@ -139,7 +139,7 @@ class _StubServer(Entity):
         self.is_eligible = True
 
     @property
-    def errant_inputs(self) -> None:
+    def errant_check_state(self) -> None:
         """Always None, because there are no writes."""
 
     @property
@@ -153,7 +153,7 @@ class _StubServer(Entity):
     def relay_wait_ns(self) -> int | None:
         return 0
 
-    def missing_sources(self, other: _StubServer) -> int:
+    def count_missing_sources(self, other: _StubServer) -> int:
         return 0
 
     def fetch_from(self, other: _StubServer) -> int:
@@ -171,5 +171,5 @@ class _StubServer(Entity):
     def start_slave(self) -> None:
         pass
 
-    def errant_sources(self, others: tuple[_StubServer, ...]) -> int:
+    def count_errant_sources(self, others: tuple[_StubServer, ...]) -> int:
         return 0

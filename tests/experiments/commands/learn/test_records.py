@@ -395,7 +395,7 @@ def test_suggested_options_resolve_the_ambiguity(tmp_path: Path) -> None:
     text = "began,lasted\n01/02/2026 10:00,1:05\n"
     for dates, day in (("day-first", (2, 1)), ("month-first", (1, 2))):
         (outage,) = _read(tmp_path, text, dates=dates, unit="h").outages
-        assert (outage.start.month, outage.start.format_date, outage.lasted_s) == (*day, 3900)
+        assert (outage.start.month, outage.start.day, outage.lasted_s) == (*day, 3900)
     (outage,) = _read(tmp_path, "a,b\n2026-01-02,x\n", columns={"start": "a", "what": "b"}).outages
     assert outage.what == "x"
 
