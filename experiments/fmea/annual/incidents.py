@@ -89,17 +89,20 @@ class IncidentRunner:
     ) -> Outcome:
         """Simulate an incident; ``second`` is an overlapping fault, after a delay in ns.
 
-        Raises NotIntegrable if the design does not recover.
+        Raises NotIntegrable if the design does not recover from a single fault. The harm of a pair
+        counts for at most `_SETTLING_NS` after its faults: whole years would be too few to meet it.
         """
         run = self._restore(history)
         collect_after_trial()
         _wait(run, first)
         start_ns, events, before = run.kernel.now, run.kernel.events, _harm_so_far(run)
         self._inject(run, first)
-        if second is not None:
+        if second is None:
+            _run_to_rest(run)
+        else:
             run.kernel.run_until(start_ns + second[0])
             self._inject(run, second[1])
-        _run_to_rest(run)
+            _run_past_faults(run)
         cost = _RESET_COST + run.kernel.events - events
         self.cost += cost
         # Differences of running totals leave rounding errors.
@@ -142,6 +145,14 @@ def _wait(run: DrivenWorld, injection: Injection) -> None:
 def _harm_so_far(run: DrivenWorld) -> Floats:
     run.recorder.close()
     return read_harm(run.recorder)
+
+
+def _run_past_faults(run: DrivenWorld) -> None:
+    """Run until `_SETTLING_NS` after the last fault has ended."""
+    kernel = run.kernel
+    while run.world.board.active and kernel.next_due_ns() is not None:
+        kernel.step()
+    kernel.run_until(kernel.now + _SETTLING_NS)
 
 
 def _run_to_rest(run: DrivenWorld) -> None:

@@ -7,7 +7,9 @@ from scipy.linalg import expm
 import sengu
 from sengu import SpecError
 from sengu.experiments.fmea.annual.estimator import AnnualEstimator, estimate_year
-from sengu.experiments.fmea.annual.sampling import PointSequence
+from sengu.experiments.fmea.annual.incidents import History, IncidentRunner
+from sengu.experiments.fmea.annual.sampling import Injection, PointSequence
+from sengu.experiments.fmea.annual.sources import list_sources
 from sengu.experiments.fmea.annual.table import describe_first_year, describe_method
 from sengu.experiments.results.statistics.markov_chain import occupancy, occupancy_gradient
 from sengu.experiments.simulation.recording import driven_world
@@ -125,6 +127,18 @@ def test_a_key_without_a_ttl_does_not_force_the_fallback() -> None:
     assert not estimate(
         "patroni-kubernetes", profile(crash=fault("down", ["a"], "1y", "1h"))
     ).fallback
+
+
+def test_a_pair_without_recovery_counts_for_a_week() -> None:
+    """One rare pair of faults would replace the estimate by a few years that never meet it."""
+    design = sengu.Design.of({**ALONE, "redis": {"shop": {"master": "db", "restart": None}}}).spec
+    faults = profile(
+        blip=fault("isolate", ["db"], "1y", "10s"), crash=fault("kill", "stores", "1y")
+    )
+    rates = sengu.Profile.of(faults).spec
+    runner = IncidentRunner(design, rates, list_sources(design, rates), seed=0)
+    blip, crash = (Injection(number, None, (), 0) for number in range(2))
+    assert runner.run(History(0), blip, (1, crash)).harm[0] == pytest.approx(7 * 86_400, rel=0.001)
 
 
 def test_the_full_estimate_does_not_depend_on_an_earlier_rough_one() -> None:
