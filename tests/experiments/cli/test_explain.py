@@ -90,6 +90,6 @@ def test_released_advice_attributes_still_work() -> None:
     worst = sengu.explain(POWER_LOST / "logs", POWER_LOST / "config").worst
     assert worst is not None
     assert worst.advice[0].gain_s == pytest.approx(worst.incident.down_s - worst.would_be_s[0])
-    assert worst.incident.outputs
+    assert worst.incident.said
     assert not worst.incident.began_earlier
     assert worst.usual.stages[0]["no-spare"] == 0.0

@@ -50,7 +50,7 @@ def test_the_table_and_json_agree(capsys: pytest.CaptureFixture[str]) -> None:
     assert main([*COMMAND, *SMALL]) == 0
     printed = capsys.readouterr().out
     assert "downtime, min/year, under clean-lab, one incident at a time" in printed
-    assert "512" in printed and "95 % interval" in printed
+    assert "512" in printed and "95 % CI" in printed
     assert max(map(len, printed.splitlines())) <= 100
 
     assert main([*COMMAND, *SMALL, "--json"]) == 0

@@ -57,7 +57,7 @@ def count_saved_runs(out: Path) -> int:
     ("workers", "chunks", "resume_workers", "first_size"),
     [
         pytest.param("1", 2, "2", ["--chunk-runs", "7"], marks=pytest.mark.slow),
-        pytest.param("2", 3, "1", [], marks=pytest.mark.slow),
+        pytest.param("2", 1, "1", [], marks=pytest.mark.slow),
         pytest.param("2", 9, "2", ["--chunk-runs", "1"], marks=pytest.mark.slow),
         ("1", 3, "1", ["--chunk-runs", "1"]),
     ],

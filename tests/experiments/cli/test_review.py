@@ -1,7 +1,8 @@
 """The page of ``sengu review`` is complete and self-contained."""
 
 import re
-from collections.abc import Callable
+import subprocess
+import sys
 from html import unescape
 from html.parser import HTMLParser
 from pathlib import Path
@@ -157,10 +158,17 @@ def test_every_source_is_quoted(text: str) -> None:
 
 @pytest.mark.slow
 def test_the_same_command_writes_the_same_page(
-    text: str, write_page: Callable[..., Path], tmp_path: Path
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """If this fails, two versions of a page cannot be compared."""
-    assert write_page(tmp_path / "again.html", "--workers", "2").read_text("utf-8") == text
+    monkeypatch.setenv("SOURCE_DATE_EPOCH", "1440201600")
+    # In a new process, because workers would not see the small samples that fixtures patch in.
+    words = [sys.executable, "-m", "sengu", "review", "deck-redis", "deck-redis-never-moved"]
+    words += ["--profile", "cloud-2015", "--years", "4", "--horizon", "30d", "--incidents", "1"]
+    pages = [tmp_path / "1.html", tmp_path / "2.html"]
+    for page in pages:
+        subprocess.run([*words, "--workers", page.stem, "--out", str(page)], check=True)
+    assert pages[0].read_bytes() == pages[1].read_bytes()
 
 
 @pytest.mark.usefixtures("few_trials")

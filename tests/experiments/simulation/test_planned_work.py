@@ -8,6 +8,7 @@ import pytest
 
 import sengu
 from sengu.experiments.commands.review.assumptions import main_cause
+from sengu.experiments.fmea.annual.estimator import estimate_year
 from sengu.experiments.simulation.trials.trial import parse_script
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import ProfileSpec
@@ -151,9 +152,9 @@ def test_patch_days_are_reported_separately(tmp_path: Path) -> None:
     (counted,), (left_out,) = (results.promise(0.999999) for results in (careful, careless))
     assert counted.months.seen == 12 and "Planned work (patch-day) counts." in counted.text
     assert left_out.months.seen == 0 and "Planned work (patch-day) is excluded." in left_out.text
-    (summary,) = careful.summary().designs
     spec = parse_spec(PATCH_DAY % ("yes", "yes"), "patches.yaml", ProfileSpec)
-    assert main_cause(summary, spec).startswith(
+    year = estimate_year(sengu.design("patroni-haproxy").spec, spec, rough=True)
+    assert main_cause(year, spec).startswith(
         "patch-day, with 100 % of the downtime: planned work on hosts, every 30d at 3h"
     )
 

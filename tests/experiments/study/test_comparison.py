@@ -121,7 +121,9 @@ def test_compare_prints_tables_and_json(
     assert "under cloud-2015, 3 paired runs" in shown
     assert "more than the best" not in shown
     # The results of single faults come first, then the recommendation, then the table.
-    assert shown.partition("\n")[2].startswith("When a01 hangs, half of the users of")
+    assert shown.partition("\n")[2].startswith(
+        "When a01 hangs, an operator must act before the next failure"
+    )
     assert shown.index("No recommendation: ") < shown.index("paired runs")
     assert main([*words, "--all"]) == 0
     details = capsys.readouterr().out

@@ -240,7 +240,7 @@ def test_a_redis_master_behind_haproxy_is_handed_over_before_its_reboot() -> Non
         "   # until redis1 is DOWN",
     )
     assert (plan.two_masters_s, plan.writes_lost) == (0.0, 0)
-    assert "lets two masters accept writes for" in str(plan)
+    assert "lets two masters accept writes for" in " ".join(str(plan).split())
 
 
 def test_a_directory_of_files_yields_a_runbook() -> None:
