@@ -10,7 +10,7 @@ if TYPE_CHECKING:
     from sengu.experiments.study.result import StudyResult
 
 _UNATTENDED_SHARE: Final = 0.1
-"""Chosen: the share of unhealthy time above which a design is waiting for an operator."""
+"""Heuristic: the share of unhealthy time above which a design is waiting for an operator."""
 
 
 def describe_missing_operators(study: Study, result: StudyResult) -> Iterator[str]:

@@ -36,10 +36,10 @@ MARKERS: Final = "osD^vPX*"
 """The marker of each line. More lines than this would be indistinguishable."""
 
 _LOG_FROM_RATIO: Final = 10.0
-"""Chosen: the x-axis is logarithmic if its values span more than this ratio."""
+"""Heuristic: the x-axis is logarithmic if its values span more than this ratio."""
 
 _MAX_HEADROOM: Final = 2.0
-"""Chosen: the y-axis ends at this multiple of the largest mean, however wide an interval is."""
+"""Heuristic: the y-axis ends at this multiple of the largest mean, however wide an interval is."""
 
 _SHIFT_EMS: Final = 0.45
 """The horizontal offset between lines, which keeps their error bars apart."""

@@ -17,10 +17,10 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 MIN_EFFECT: Final = 0.2
-"""Chosen: a setting matters if another value changes the harm by this share."""
+"""Heuristic: a setting matters if another value changes the harm by this share."""
 
 MAX_TIMERS: Final = 10
-"""Chosen: the number of timers that are shortened to explain one outage."""
+"""Heuristic: the number of timers that are shortened to explain one outage."""
 
 Counterfactual = Callable[[tuple[str, ...]], float | None]
 """Returns the harm of one trial with some overrides; None if they are invalid."""

@@ -21,13 +21,13 @@ from sengu.experiments.fmea.wording import (
 from sengu.experiments.spec.phrases import pluralise
 
 NOTABLE: Final = 0.1
-"""Chosen: the relative difference above which a duration or a write count has changed."""
+"""Heuristic: the relative difference above which a duration or a write count has changed."""
 
 LEAST_S: Final = 2.0
-"""Chosen: smaller differences are ignored."""
+"""Heuristic: smaller differences are ignored."""
 
 MANY_WRITES: Final = 1000
-"""Chosen: the number of lost writes that is as serious as a long outage."""
+"""Heuristic: the number of lost writes that is as serious as a long outage."""
 
 OUTAGE: Final = "service is down for more than {limit}"
 TWO_MASTERS: Final = "two masters accept writes for more than {limit}"

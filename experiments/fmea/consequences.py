@@ -26,7 +26,7 @@ RETURNS: Final[tuple[Return, ...]] = ("never gone", "by itself", "after repair",
 """
 
 LONG_S: Final = 60.0
-"""Chosen: the minimum duration of a long outage."""
+"""Heuristic: the minimum duration of a long outage."""
 
 MASTERLESS: Final[tuple[Stage, ...]] = (
     "detect", "agree", "elect", "promote", "repair", "no-spare",

@@ -28,10 +28,10 @@ QUOTED: Final = "“{}”"
 """The format of a design's name in a sentence, since a name may be any words."""
 
 MAX_SENTENCES: Final = 3
-"""Chosen: the maximum number of sentences about differences."""
+"""Heuristic: the maximum number of sentences about differences."""
 
 SMALL_SHARE: Final = 0.2
-"""Chosen: a share of users that is too small to distinguish designs."""
+"""Heuristic: a share of users that is too small to distinguish designs."""
 
 Sides = Mapping[str, "FaultOutcome"]
 """The outcome of a fault in each design that can have it, by the quoted name of the design."""

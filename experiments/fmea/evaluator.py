@@ -34,15 +34,15 @@ if TYPE_CHECKING:
     from sengu.models.base.system import ProposedChange
 
 TRIALS = 8
-"""Chosen: the seeds of each fault, unless the caller's own table has another number."""
+"""Heuristic: the seeds of each fault, unless the caller's own table has another number."""
 
 MAX_RESTORERS: Final = 3
-"""Chosen: the changes that are tried to restore the redundancy that another change gives up."""
+"""Heuristic: the changes that are tried to restore the redundancy that another change gives up."""
 
 MARGIN_S: Final = 10.0
 MARGIN_WRITES: Final = 50
 MARGIN_FACTOR: Final = 1.5
-"""Chosen: a harm that ends by itself is worse if it exceeds this multiple plus the margin."""
+"""Heuristic: a harm that ends by itself is worse if it exceeds this multiple plus the margin."""
 
 
 class Regression(NamedTuple):

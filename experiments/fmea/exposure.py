@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from sengu.sim.distributions import Distribution
 
 STRATA: Final = 64
-"""Chosen: the quantiles at which a distribution of durations is evaluated."""
+"""Heuristic: the quantiles at which a distribution of durations is evaluated."""
 
 _IN_TABLE: Final = {"reboot": "down", "shutdown": "down", "disk-stall": "slow"}
 """The most similar kind in the table for each fault kind that only profiles have."""

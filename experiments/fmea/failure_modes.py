@@ -23,20 +23,20 @@ BEGINS_NS: Final = 60 * NS_PER_S
 REPAIRED_NS: Final = 1800 * NS_PER_S
 """The default time to repair (MTTR).
 
-Chosen: mysqlfailover detects a silent host only after 15 to 22 min, so a shorter fault would hide
+Heuristic: mysqlfailover detects a silent host only after 15 to 22 min; a shorter fault would hide
 its failover.
 """
 
 LASTING: Final = "for {lasts}"
 RESTART: Final = "after 5s"
-"""Chosen: the downtime of a process that is restarted, as in an upgrade."""
+"""Heuristic: the downtime of a process that is restarted, as in an upgrade."""
 
 POD_DOWNTIME: Final = "for 2min"
-"""Chosen: the downtime of a pod that is drained or deleted."""
+"""Heuristic: the downtime of a pod that is drained or deleted."""
 
 STOP_ALL: Final = "stop-all"
 ALL_OFF: Final = "for 10s"
-"""Chosen: how long all hosts of a store are off. Only their recovery is of interest."""
+"""Heuristic: how long all hosts of a store are off. Only their recovery is of interest."""
 
 ROLLING_UPDATE: Final = "rolling-update"
 

@@ -28,10 +28,10 @@ if TYPE_CHECKING:
     from sengu.models.base.system import ProposedChange
 
 SHOWN: Final = 3
-"""Chosen: the number of findings that are printed by default, each with its fix."""
+"""Heuristic: the number of findings that are printed by default, each with its fix."""
 
 FEW_WRITES: Final = 10
-"""Chosen: up to this many writes may be in flight during a normal failover."""
+"""Heuristic: up to this many writes may be in flight during a normal failover."""
 
 HUNG_INSTANCE: Final = (
     "an application instance hangs, and the model's load balancer has no health check"

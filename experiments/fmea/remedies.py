@@ -48,20 +48,20 @@ if TYPE_CHECKING:
     from sengu.models.base.system import Harm, ProposedChange
 
 MAX_SCREENED: Final = 16
-"""Chosen: the changes that are tried against the worst trial of one finding."""
+"""Heuristic: the changes that are tried against the worst trial of one finding."""
 
 MAX_EVALUATED: Final = 3
-"""Chosen: the helpful changes for one finding that are tried against all faults."""
+"""Heuristic: the helpful changes for one finding that are tried against all faults."""
 
 MAX_UNCOVERING: Final = 2
 MAX_SECOND_CHANGES: Final = 8
-"""Chosen: the changes that begin a pair, and those that are tried with each of them."""
+"""Heuristic: the changes that begin a pair, and those that are tried with each of them."""
 
 MAX_PLACEMENTS: Final = 4
-"""Chosen: the master placements that are examined besides the initial one."""
+"""Heuristic: the master placements that are examined besides the initial one."""
 
 ENOUGH: Final = 0.5
-"""Chosen: a change helps if at most this share of the harm remains."""
+"""Heuristic: a change helps if at most this share of the harm remains."""
 
 PLACEMENT_FAULTS: Final = ("down ", "cut ", "partition ")
 """The fault kinds whose effect depends on the site and the host of the master."""

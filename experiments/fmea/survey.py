@@ -35,17 +35,17 @@ Redis Sentinel retries a failed failover after twice ``failover-timeout``, 6 min
 """
 
 MAX_WORLDS: Final = 16
-"""Chosen: limits memory. A world of 10 hosts takes megabytes, and a run may have 1,000 trials."""
+"""Heuristic: limits memory. Ten hosts take megabytes, and a run may have 1,000 trials."""
 
 BATCH_SEEDS: Final = MAX_WORLDS // 2
 """The seeds of one batch. Their worlds stay cached when the older half is evicted."""
 
 PAIR_MARGIN_S: Final = 60.0
-"""Chosen: a pair is worse than its two faults if its harm lasts this much longer."""
+"""Heuristic: a pair is worse than its two faults if its harm lasts this much longer."""
 
 
 MIN_SPLIT_BRAIN_S: Final = 0.5
-"""Chosen: a shorter split brain is not reported."""
+"""Heuristic: a shorter split brain is not reported."""
 
 HINT: Final = re.compile(r" \([^()]*\)(?=;|$)")
 """A suspected setting at the end of a cause; see ``simulation/trials/causes.py``."""

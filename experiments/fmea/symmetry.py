@@ -14,7 +14,7 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.engine import Kernel
 
 MANY_SHARDS: Final = 7
-"""Chosen: the number of shards from which symmetry reduction applies to a cluster."""
+"""Heuristic: the number of shards from which symmetry reduction applies to a cluster."""
 
 
 def host_roles(design: DesignSpec, *, by_site: bool = False) -> dict[str, int]:

@@ -27,10 +27,10 @@ UNPROTECTED: Final = (
 )
 
 _MAX_LIVE_ROWS: Final = 10
-"""Chosen: the rows that fit a terminal of 24 lines."""
+"""Heuristic: the rows that fit a terminal of 24 lines."""
 
 _MAX_NAME: Final = 30
-"""Chosen: a longer list of faults is abbreviated in the short table."""
+"""Heuristic: a longer list of faults is abbreviated in the short table."""
 
 BEFORE: Final = "Each `before` row shows only the cells that changed."
 

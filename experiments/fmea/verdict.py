@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 MAX_NAMED: Final = 4
-"""Chosen: more hosts than this are counted, not named."""
+"""Heuristic: more hosts than this are counted, not named."""
 
 
 class DesignVerdict(NamedTuple):

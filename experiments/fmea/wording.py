@@ -58,7 +58,7 @@ class OutageDuration(NamedTuple):
 LONG: Final = OutageDuration(SOME_TIME, LONG_S)
 
 _MIN_REPORTED_S: Final = {NO_TIME: math.inf, SOME_TIME: 0.5, REPAIR: 60.0}
-"""Chosen: a shorter time is not reported."""
+"""Heuristic: a shorter time is not reported."""
 
 _UNITS: Final = ((90.0, 1, 0), (5400.0, 60, 0), (math.inf, 3600, 1))
 """The units of `format_seconds`: upper limit in s, unit in s, and decimal places."""
@@ -149,7 +149,7 @@ _RECOVERY: Final = {"never gone": "", "by a person": "by an operator"}
 """The printed names of the kinds of recovery, where they differ from the JSON values."""
 
 _ALL: Final = 0.95
-"""Chosen: the share from which an outage affects all users."""
+"""Heuristic: the share from which an outage affects all users."""
 
 _PARTS: Final = {1 / 4: "a quarter", 1 / 3: "a third", 1 / 2: "half", 2 / 3: "two thirds"}
 

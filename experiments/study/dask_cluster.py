@@ -29,7 +29,7 @@ T = TypeVar("T")
 LOCAL: Final = "local"
 _ADDRESS: Final = re.compile(r"((tcp|tls|ucx|wss?)://)?[^\s/]+:\d{1,5}/?")
 _TIMEOUT_S: Final = 10.0
-"""Chosen: the timeout for a scheduler's reply."""
+"""Heuristic: the timeout for a scheduler's reply."""
 
 _WORLD_LOCK: Final = threading.Lock()
 

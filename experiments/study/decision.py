@@ -25,7 +25,7 @@ DECIDABLE: Final[Mapping[str, Metric]] = {metric.word: metric for metric in HARM
 DEFAULT_MARGIN: Final = 0.1
 """The default equivalence margin.
 
-Chosen: failure rates are known less precisely than this, so a smaller difference changes no design
+Heuristic: failure rates are less precise than this, so a smaller difference changes no design
 decision. Resolving it takes a quarter of the years that 5 % would.
 """
 

@@ -68,7 +68,7 @@ class PointMetric(NamedTuple):
 
 
 INCIDENT_LOOKS: Final = tuple(1024 << doubled for doubled in range(6))
-"""Chosen: the incidents per design at each interim check. 512 are often too few to judge, and
+"""Heuristic: the incidents per design at each interim check. 512 are often too few to judge, and
 32,768 take ten minutes.
 """
 

@@ -115,7 +115,7 @@ MIN_FAULTS_PER_TARGET: Final = 4.0
 """
 
 _MIN_DOWNTIME_SHARE: Final = 0.1
-"""Chosen: a cause matters if it could add at least this share of the downtime."""
+"""Heuristic: a cause matters if it could add at least this share of the downtime."""
 
 DOWNTIME_METRICS: Final = (
     *("availability", "nines", "uptime", "uptime_nines"),

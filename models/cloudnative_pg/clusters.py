@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import ClassVar, Final, Literal, NamedTuple
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.failover import ManagerOf, describe_lost_majority
@@ -75,12 +75,12 @@ class Cluster(ManagerOf[PostgresqlStore]):
     orphaned: bool = state(False)
     operator_up: bool = state(True)
 
-    def __init__(self, ground: Infrastructure, store: PostgresqlStore, clusters: Clusters) -> None:
-        super().__init__(ground, store)
-        kernel, path = ground.kernel, f"cloudnative-pg/{store.name}"
-        kubernetes = ground.design.kubernetes
+    def __init__(self, infra: Infrastructure, store: PostgresqlStore, clusters: Clusters) -> None:
+        super().__init__(infra, store)
+        kernel, path = infra.kernel, f"cloudnative-pg/{store.name}"
+        kubernetes = infra.design.kubernetes
         assert kubernetes is not None
-        self.spec = spec = ground.design.cloudnative_pg[store.name]
+        self.spec = spec = infra.design.cloudnative_pg[store.name]
         self.api = clusters["kubernetes"]
         self.target = self.current = self.lease = store.first_master.process.host.name
         self.pods = {
@@ -88,11 +88,11 @@ class Cluster(ManagerOf[PostgresqlStore]):
             for host, server in store.on_hosts.items()
         }
         self.instances = tuple(
-            Instance(self, ground.table.make("instance-manager", host, spec.restart), server)
+            Instance(self, infra.table.make("instance-manager", host, spec.restart), server)
             for host, server in store.on_hosts.items()
         )
         self.operators = tuple(
-            ground.table.make("cnpg-operator", host, spec.restart) for host in spec.operator
+            infra.table.make("cnpg-operator", host, spec.restart) for host in spec.operator
         )
         for operator in self.operators:
             operator.start()
@@ -392,8 +392,8 @@ class Cluster(ManagerOf[PostgresqlStore]):
 
 
 def start_cloudnative_pg(
-    ground: Infrastructure, stores: Mapping[str, PostgresqlStore], clusters: Clusters
+    infra: Infrastructure, stores: Mapping[str, PostgresqlStore], clusters: Clusters
 ) -> Iterator[Cluster]:
     """Start the operator and the instance managers of each CloudNativePG cluster."""
-    for name in sorted(ground.design.cloudnative_pg):
-        yield Cluster(ground, stores[name], clusters)
+    for name in sorted(infra.design.cloudnative_pg):
+        yield Cluster(infra, stores[name], clusters)

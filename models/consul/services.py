@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from functools import partial
 from typing import TYPE_CHECKING
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.stores.store import Store
 from sengu.models.consul.cluster import ConsulCluster
 from sengu.models.consul.spec import ConsulServiceSpec
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 def build_consul(
-    ground: Infrastructure,
+    infra: Infrastructure,
     stores: Mapping[str, Store],
     applications: Mapping[str, tuple[Application, ...]],
 ) -> ConsulCluster:
@@ -24,10 +24,10 @@ def build_consul(
 
     The stores and applications must already be running.
     """
-    spec = ground.design.consul
+    spec = infra.design.consul
     assert spec is not None
-    agents = {host: ground.table.make("consul", host, spec.restart) for host in ground.hosts}
-    cluster = ConsulCluster(ground.kernel, ground.trace, ground.network, spec, agents)
+    agents = {host: infra.table.make("consul", host, spec.restart) for host in infra.hosts}
+    cluster = ConsulCluster(infra.kernel, infra.trace, infra.network, spec, agents)
     for name in sorted(spec.services):
         service = spec.services[name]
         if service.check is not None:

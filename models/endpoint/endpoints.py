@@ -9,9 +9,9 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final, cast
 
-from sengu.models.base.hosts.ground import Infrastructure
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.hosts_file import HostsFile
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.failover import Manager
@@ -89,9 +89,9 @@ class Endpoints(dict[str, Endpoint]):
 
     lanes: Final[tuple[Lane, ...]] = ()
 
-    def __init__(self, ground: Infrastructure, context: BuildContext) -> None:
+    def __init__(self, infra: Infrastructure, context: BuildContext) -> None:
         """Point each endpoint at the design's initial master."""
-        kernel, design = ground.kernel, ground.design
+        kernel, design = infra.kernel, infra.design
         managers = {name: context.managers[name] for name in sorted(design.endpoint)}
         super().__init__(
             (
@@ -115,7 +115,7 @@ class Endpoints(dict[str, Endpoint]):
             # The hosts file has no endpoints, so lookups go to the network's name server.
             self.names.resolvers[name] = SystemResolver(
                 kernel,
-                ground.hosts[name],
+                infra.hosts[name],
                 ResolverSpec(),
                 HostsFile(kernel, name),
                 self._answer,

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import ClassVar, Final
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.server import Server
 from sengu.models.base.people.operator import Operator
 from sengu.models.base.stores.failover import ManagerOf
@@ -26,11 +26,11 @@ class Provider(ManagerOf[Store]):
     """The cloud provider, as the manager of a data store."""
 
     title: ClassVar[str] = "the provider"
-    ground: Final[Infrastructure]
+    infra: Final[Infrastructure]
 
-    def __init__(self, ground: Infrastructure, store: Store) -> None:
-        super().__init__(ground, store)
-        self.ground = ground
+    def __init__(self, infra: Infrastructure, store: Store) -> None:
+        super().__init__(infra, store)
+        self.infra = infra
 
     def would_promote(self, replica: Server, without: str) -> bool:
         """Return True: a provider always promotes a replica."""
@@ -43,10 +43,10 @@ class Provider(ManagerOf[Store]):
 
     def set_runbook(self, runbook: Runbook) -> None:
         """Start monitoring the master."""
-        endpoint = self.ground.design.endpoint[self.store.name]
+        endpoint = self.infra.design.endpoint[self.store.name]
         assert endpoint.failover is not None
         readable = endpoint.readable_stand_bys
-        ManagedFailover(self.ground, runbook, endpoint.failover, readable=readable)
+        ManagedFailover(self.infra, runbook, endpoint.failover, readable=readable)
 
 
 class ManagedFailover(Entity):
@@ -65,20 +65,20 @@ class ManagedFailover(Entity):
     closed: tuple[str, ...] = hidden(())
 
     def __init__(
-        self, ground: Infrastructure, runbook: Runbook, takes: Distribution, *, readable: bool
+        self, infra: Infrastructure, runbook: Runbook, takes: Distribution, *, readable: bool
     ) -> None:
         """Create the failover manager.
 
         ``takes`` is the time from the loss of the master until writes resume. ``readable`` is
         whether clients can connect to a replica.
         """
-        kernel, name = ground.kernel, runbook.store.name
+        kernel, name = infra.kernel, runbook.store.name
         super().__init__(kernel, f"provider/{name}")
         self.runbook = runbook
         self.takes = takes
-        self.network = ground.network
-        self.hosts = tuple(ground.design.hosts)
-        self.operator = Operator(kernel, f"provider/{name}", ground.trace)
+        self.network = infra.network
+        self.hosts = tuple(infra.design.hosts)
+        self.operator = Operator(kernel, f"provider/{name}", infra.trace)
         empty: tuple[str, ...] = ()
         Watch(
             kernel,
@@ -185,9 +185,9 @@ class ManagedFailover(Entity):
 
 
 def start_providers(
-    ground: Infrastructure, stores: Mapping[str, Store], clusters: Clusters
+    infra: Infrastructure, stores: Mapping[str, Store], clusters: Clusters
 ) -> Iterator[Provider]:
     """Start a provider for each managed store."""
-    for name, endpoint in sorted(ground.design.endpoint.items()):
+    for name, endpoint in sorted(infra.design.endpoint.items()):
         if endpoint.failover is not None:
-            yield Provider(ground, stores[name])
+            yield Provider(infra, stores[name])

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping
 from itertools import combinations
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.stores.leased_keys import LeasedKeys, LeaseTimes
 from sengu.models.base.stores.store import Store
@@ -172,23 +172,23 @@ class EtcdCluster(Entity):
 
 
 def build_etcd(
-    ground: Infrastructure,
+    infra: Infrastructure,
     stores: Mapping[str, Store],
     applications: Mapping[str, tuple[Application, ...]],
 ) -> EtcdCluster:
     """Start the members in the steady state; their clients are built later."""
-    spec = ground.design.etcd
+    spec = infra.design.etcd
     assert spec is not None
-    return start_etcd_cluster(ground, spec, "etcd", spec.restart)
+    return start_etcd_cluster(infra, spec, "etcd", spec.restart)
 
 
 def start_etcd_cluster(
-    ground: Infrastructure, spec: EtcdSpec, program: str, restart: Distribution | None, *args: Any
+    infra: Infrastructure, spec: EtcdSpec, program: str, restart: Distribution | None, *args: Any
 ) -> EtcdCluster:
     """Start a cluster whose members run as ``program``; ``args`` go to `EtcdCluster`."""
     hosts = sorted(spec.members)
-    processes = {host: ground.table.make(program, host, restart) for host in hosts}
-    cluster = EtcdCluster(ground.kernel, ground.trace, ground.network, spec, processes, *args)
+    processes = {host: infra.table.make(program, host, restart) for host in hosts}
+    cluster = EtcdCluster(infra.kernel, infra.trace, infra.network, spec, processes, *args)
     for process in processes.values():
         process.start()
     cluster.bootstrap()

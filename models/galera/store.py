@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import ClassVar, Final
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.branches import Branches
 from sengu.models.base.stores.replicated_data import WriteMeter
@@ -33,14 +33,14 @@ class GaleraStore(BranchingStore[GaleraNode]):
     cluster: Final[Cluster]
     writers: Final[tuple[str, ...]]
 
-    def __init__(self, ground: Infrastructure, name: str) -> None:
+    def __init__(self, infra: Infrastructure, name: str) -> None:
         """Build the cluster in its steady state, all nodes synced."""
-        spec, branches, network = ground.design.galera[name], Branches(), ground.network
+        spec, branches, network = infra.design.galera[name], Branches(), infra.network
         processes = [
-            ground.server_process("mysql", host, name, spec.restart) for host in spec.members
+            infra.server_process("mysql", host, name, spec.restart) for host in spec.members
         ]
-        arbitrators = [ground.table.make("garbd", host, spec.restart) for host in spec.garbd]
-        cluster = Cluster(ground.kernel, name, spec, network, [*processes, *arbitrators])
+        arbitrators = [infra.table.make("garbd", host, spec.restart) for host in spec.garbd]
+        cluster = Cluster(infra.kernel, name, spec, network, [*processes, *arbitrators])
         members = cluster.members
         for process in arbitrators:
             Arbitrator(members[process.path])
@@ -49,9 +49,9 @@ class GaleraStore(BranchingStore[GaleraNode]):
             for process in processes
         }
         servers = dict(sorted(nodes.items()))
-        super().__init__(ground.kernel, name, servers, nodes[processes[0].path], branches)
+        super().__init__(infra.kernel, name, servers, nodes[processes[0].path], branches)
         self.spec, self.cluster = spec, cluster
-        proxy = ground.design.proxysql.get(name)
+        proxy = infra.design.proxysql.get(name)
         self.writers = tuple(proxy.writer_order(spec.members)) if proxy else spec.members
         for process in (*processes, *arbitrators):
             process.start()
@@ -62,7 +62,7 @@ class GaleraStore(BranchingStore[GaleraNode]):
         no_source: GaleraNode | None = None
         for node in nodes.values():
             path = f"{node.path}/receives"
-            Watch(ground.kernel, path, self._make_source_finder(node), node.receive, no_source)
+            Watch(infra.kernel, path, self._make_source_finder(node), node.receive, no_source)
 
     # Writers -----------------------------------------------------------------------------------
 

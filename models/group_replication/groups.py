@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import ClassVar, Final
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.failover import ManagerOf, describe_lost_majority
 from sengu.models.base.stores.stages import Stage
@@ -34,10 +34,10 @@ class GroupManager(ManagerOf[GroupStore]):
     switching: Final[Timer]
     chosen: GroupMember | None = hidden(None)
 
-    def __init__(self, ground: Infrastructure, store: GroupStore) -> None:
-        super().__init__(ground, store)
+    def __init__(self, infra: Infrastructure, store: GroupStore) -> None:
+        super().__init__(infra, store)
         self.group = store.group
-        self.switching = Timer(ground.kernel, f"{self.path}/switch")
+        self.switching = Timer(infra.kernel, f"{self.path}/switch")
 
     # Measurement -------------------------------------------------------------------------------
 

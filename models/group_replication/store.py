@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import ClassVar, Final
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.branches import Branches
 from sengu.models.base.stores.store import BranchingStore
@@ -20,18 +20,18 @@ class GroupStore(BranchingStore[GroupMember]):
     spec: Final[GroupReplicationSpec]
     group: Final[Group]
 
-    def __init__(self, ground: Infrastructure, name: str) -> None:
+    def __init__(self, infra: Infrastructure, name: str) -> None:
         """Build the group in its steady state, all members ONLINE."""
-        spec, branches = ground.design.group_replication[name], Branches()
+        spec, branches = infra.design.group_replication[name], Branches()
         servers = {}
         for host in spec.hosts:
-            process = ground.server_process("mysql", host, name, spec.restart)
-            member = GroupMember(process, spec, branches, ground.network)
+            process = infra.server_process("mysql", host, name, spec.restart)
+            member = GroupMember(process, spec, branches, infra.network)
             servers[member.address] = member
         first = servers[f"mysql@{spec.members[0]}"]
-        super().__init__(ground.kernel, name, servers, first, branches)
+        super().__init__(infra.kernel, name, servers, first, branches)
         self.spec = spec
-        self.group = Group(ground.kernel, name, servers)
+        self.group = Group(infra.kernel, name, servers)
         self.group.settle(f"mysql@{host}" for host in spec.members)
 
     def in_sync_replicas(self, master: Server) -> list[GroupMember]:

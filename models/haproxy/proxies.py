@@ -7,7 +7,7 @@ from collections.abc import Callable
 from sengu.models.application.application import Application
 from sengu.models.application.call import BackendShare
 from sengu.models.application.spec import StoreUseSpec
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.connection import End, Port
 from sengu.models.base.network.resolution import Resolution, make_proxy_resolver
 from sengu.models.base.stores.fronts import BuildContext
@@ -20,14 +20,14 @@ from sengu.models.haproxy.spec import HaproxySpec, ListenSpec
 class Proxies:
     """All HAProxy instances by host. A section is identical on each host of its block."""
 
-    def __init__(self, ground: Infrastructure, context: BuildContext) -> None:
+    def __init__(self, infra: Infrastructure, context: BuildContext) -> None:
         """Start the instances in their steady state. Their backends must already exist."""
         self.by_host: dict[str, Haproxy] = {}
         self.sections: dict[str, list[Listen]] = {}
         self.context = context
-        for _, spec in sorted(ground.design.haproxy.items()):
+        for _, spec in sorted(infra.design.haproxy.items()):
             for host in spec.hosts:
-                self._start(ground, spec, host)
+                self._start(infra, spec, host)
 
     def _ports(self, section: ListenSpec) -> dict[str, Port]:
         """Return the ports that answer the checks of a section, by server address."""
@@ -38,14 +38,14 @@ class Proxies:
         servers = manager.store.servers
         return {address: manager.health_port(address, section.check) for address in servers}
 
-    def _start(self, ground: Infrastructure, spec: HaproxySpec, host: str) -> None:
-        process = ground.table.make("haproxy", host, spec.restart)
+    def _start(self, infra: Infrastructure, spec: HaproxySpec, host: str) -> None:
+        process = infra.table.make("haproxy", host, spec.restart)
         sections = {
             name: Listen(
                 process,
                 name,
                 tuple(
-                    CheckedServer(process, ground.network, spec, name, address, port)
+                    CheckedServer(process, infra.network, spec, name, address, port)
                     for address, port in self._ports(section).items()
                 ),
             )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.connection import Port
 from sengu.models.base.stores.fronts import Addresses, Announce, BuildContext, VirtualAddress
 from sengu.models.base.system import Lane
@@ -14,21 +14,21 @@ from sengu.models.keepalived.track_script import TrackScript
 from sengu.models.keepalived.vrrp import VrrpInstance
 
 
-def start_keepalived(ground: Infrastructure, context: BuildContext) -> Addresses:
+def start_keepalived(infra: Infrastructure, context: BuildContext) -> Addresses:
     """Start all instances in the steady state, in which the highest priority holds each address."""
 
     def start(name: str, spec: VrrpInstanceSpec) -> VirtualAddress:
         return VirtualAddress(
-            ground, name, lambda announce: _start_instances(ground, context, name, spec, announce)
+            infra, name, lambda announce: _start_instances(infra, context, name, spec, announce)
         )
 
     return Addresses(
-        (start(*item) for item in sorted(ground.design.keepalived.items())), _build_lane
+        (start(*item) for item in sorted(infra.design.keepalived.items())), _build_lane
     )
 
 
 def _start_instances(
-    ground: Infrastructure,
+    infra: Infrastructure,
     context: BuildContext,
     name: str,
     spec: VrrpInstanceSpec,
@@ -36,10 +36,10 @@ def _start_instances(
 ) -> tuple[VrrpInstance, ...]:
     instances = []
     for host in sorted(spec.priority):
-        process = ground.table.make("keepalived", host, spec.restart)
+        process = infra.table.make("keepalived", host, spec.restart)
         scripts = tuple(
             TrackScript(
-                ground.kernel,
+                infra.kernel,
                 f"{process.path}/{name}/{script}",
                 process,
                 script_spec,
@@ -48,7 +48,7 @@ def _start_instances(
             for script, script_spec in sorted(spec.track_script.items())
         )
         process.start()
-        instances.append(VrrpInstance(name, process, ground.network, spec, scripts, announce))
+        instances.append(VrrpInstance(name, process, infra.network, spec, scripts, announce))
     for instance in instances:
         instance.others = tuple(other for other in instances if other is not instance)
     healthy = [candidate for candidate in instances if not candidate.in_fault]

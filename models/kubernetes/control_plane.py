@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.stores.leased_keys import LeaseTimes
 from sengu.models.base.stores.store import Store
 from sengu.models.etcd.cluster import EtcdCluster, start_etcd_cluster
@@ -22,15 +22,15 @@ _NEVER: Final = LeaseTimes(min_ttl_ns=250 * YEAR_NS, after_election_ns=0, check_
 
 
 def build_kubernetes(
-    ground: Infrastructure,
+    infra: Infrastructure,
     stores: Mapping[str, Store],
     applications: Mapping[str, tuple[Application, ...]],
 ) -> EtcdCluster:
     """Start the API servers in the steady state, each with its etcd member."""
-    spec = ground.design.kubernetes
+    spec = infra.design.kubernetes
     assert spec is not None
     members = EtcdSpec(members=tuple(sorted(spec.control_plane)), pre_vote=True)
-    return start_etcd_cluster(ground, members, "kube-apiserver", spec.restart, "kubernetes", _NEVER)
+    return start_etcd_cluster(infra, members, "kube-apiserver", spec.restart, "kubernetes", _NEVER)
 
 
 def is_api_reachable(api: EtcdCluster, host: str) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import ClassVar, Final
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.store import StoreOf
 from sengu.models.mysql.acked_writes import AckedWrites, Balance
@@ -69,22 +69,22 @@ class MySqlStore(StoreOf[MySqlServer]):
     group: Final[MySqlGroup]
     authoritative: MySqlServer | None = state(None)
 
-    def __init__(self, ground: Infrastructure, name: str) -> None:
+    def __init__(self, infra: Infrastructure, name: str) -> None:
         """Build the group in its steady state, with all replicas in sync."""
-        spec, acked_writes = ground.design.mysql[name], AckedWrites(ground.kernel)
+        spec, acked_writes = infra.design.mysql[name], AckedWrites(infra.kernel)
         servers = []
         for host in spec.hosts:
-            process = ground.server_process("mysql", host, name, spec.restart)
-            servers.append(MySqlServer(process, spec, acked_writes, ground.network))
+            process = infra.server_process("mysql", host, name, spec.restart)
+            servers.append(MySqlServer(process, spec, acked_writes, infra.network))
         group = MySqlGroup(tuple(servers))
         first = group.servers[f"mysql@{spec.master}"]
-        super().__init__(ground.kernel, name, group.servers, first)
+        super().__init__(infra.kernel, name, group.servers, first)
         self.spec = spec
         self.group = group
         if spec.read_only == "replicas":
             first.written_read_only = False
         group.settle(first)
-        operator_spec = ground.design.operator
+        operator_spec = infra.design.operator
         if operator_spec is not None and name in operator_spec.promote_by_hand:
             first.read_only = False
         self.authoritative = first

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from typing import ClassVar, Final, NamedTuple
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.stores.fronts import BuildContext
 from sengu.models.base.stores.routing_proxies import RoutingProxies, RoutingProxy
@@ -183,7 +183,7 @@ def _find_primary(member: GroupMember) -> str:
     return "" if primary in member.suspects else primary
 
 
-def start_routers(ground: Infrastructure, context: BuildContext) -> RoutingProxies[Router]:
+def start_routers(infra: Infrastructure, context: BuildContext) -> RoutingProxies[Router]:
     """Start the MySQL Routers of a design."""
-    blocks = ground.design.mysql_router
-    return RoutingProxies(ground, context, blocks, Router, "mysqlrouter", "mysql-router")
+    blocks = infra.design.mysql_router
+    return RoutingProxies(infra, context, blocks, Router, "mysqlrouter", "mysql-router")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping
 from typing import ClassVar, Final
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.failover import ManagerOf
@@ -32,20 +32,20 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
     network: Final[Network]
     programs: Final[tuple[MysqlFailover, ...]]
 
-    def __init__(self, ground: Infrastructure, store: MySqlStore, clusters: Clusters) -> None:
+    def __init__(self, infra: Infrastructure, store: MySqlStore, clusters: Clusters) -> None:
         """Start the monitors in the steady state."""
-        super().__init__(ground, store)
-        self.network = ground.network
+        super().__init__(infra, store)
+        self.network = infra.network
         consul: ConsulCluster | None = clusters.get("consul")
         tools = []
-        for name, spec in sorted(ground.design.mysqlfailover.items()):
+        for name, spec in sorted(infra.design.mysqlfailover.items()):
             if spec.of != store.name:
                 continue
-            process = ground.table.make(name, spec.host, spec.restart)
+            process = infra.table.make(name, spec.host, spec.restart)
             hooks = Hooks()
             if store.spec.published is not None and consul is not None:
                 hooks = _create_hooks(spec, store.spec.published, consul.http(spec.host))
-            tool = MysqlFailover(process, ground.network, spec, store.on_hosts, hooks)
+            tool = MysqlFailover(process, infra.network, spec, store.on_hosts, hooks)
             process.start()
             tool.settle()
             tools.append(tool)
@@ -190,11 +190,11 @@ def _create_hooks(monitor: MonitorSpec, spec: HooksSpec, api: HttpApi) -> Hooks:
 
 
 def start_mysqlfailover(
-    ground: Infrastructure, stores: Mapping[str, MySqlStore], clusters: Clusters
+    infra: Infrastructure, stores: Mapping[str, MySqlStore], clusters: Clusters
 ) -> Iterator[FailoverMonitors]:
     """Start the monitors of each MySQL group that has any."""
-    for name in sorted({monitor.of for monitor in ground.design.mysqlfailover.values()}):
-        yield FailoverMonitors(ground, stores[name], clusters)
+    for name in sorted({monitor.of for monitor in infra.design.mysqlfailover.values()}):
+        yield FailoverMonitors(infra, stores[name], clusters)
 
 
 def _build_lane(tool: MysqlFailover) -> Lane:

@@ -26,7 +26,7 @@ from sengu.models.resolver.system_resolver import SystemResolver
 from sengu.sim.engine import Kernel
 
 if TYPE_CHECKING:
-    from sengu.models.base.hosts.ground import ProcessTable
+    from sengu.models.base.hosts.infrastructure import ProcessTable
 
 # glibc queries without EDNS, and all simulated Consul versions limit such a UDP answer to 3
 # addresses (``udp_answer_limit``).

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from typing import ClassVar, Final, cast
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.server import Server
 from sengu.models.base.people.on_call import PROMOTE, OnCall
 from sengu.models.base.people.operator import Operator
@@ -70,18 +70,18 @@ class Orchestrators(ManagerOf[MySqlStore]):
     paused: bool = state(False)
     runbook: Runbook | None = state(None)
 
-    def __init__(self, ground: Infrastructure, store: MySqlStore, clusters: Clusters) -> None:
+    def __init__(self, infra: Infrastructure, store: MySqlStore, clusters: Clusters) -> None:
         """Start the nodes in the steady state, in which the source has been made writable."""
-        super().__init__(ground, store)
-        kernel, self.spec = ground.kernel, ground.design.orchestrator[store.name]
-        self.network, self.consul = ground.network, clusters.get("consul")
-        self.sites = {name: host.site for name, host in ground.design.hosts.items()}
+        super().__init__(infra, store)
+        kernel, self.spec = infra.kernel, infra.design.orchestrator[store.name]
+        self.network, self.consul = infra.network, clusters.get("consul")
+        self.sites = {name: host.site for name, host in infra.design.hosts.items()}
         store.first_master.read_only = False
         self.lags = {server: self._create_lag_alarm(server) for server in store.servers.values()}
         self.unblocked = Alarm(kernel, f"{self.path}/active-period")
         self.unblocked.arm(0)
         self.election = Timer(kernel, f"{self.path}/election")
-        make = partial(ground.table.make, "orchestrator")
+        make = partial(infra.table.make, "orchestrator")
         self.programs = tuple(
             Orchestrator(make(host, self.spec.restart), self) for host in self.spec.hosts
         )
@@ -313,9 +313,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
         """Acknowledge the last recovery, as the operator does after repairing the topology."""
         self.unblocked.arm(0)
 
-    def assign_operators(
-        self, ground: Infrastructure, on_call: OnCall | None
-    ) -> Iterable[Operator]:
+    def assign_operators(self, infra: Infrastructure, on_call: OnCall | None) -> Iterable[Operator]:
         """Have the on-call operator run a blocked failover manually (``-c recover``)."""
 
         def is_failover_blocked() -> bool:
@@ -339,8 +337,8 @@ class Orchestrators(ManagerOf[MySqlStore]):
 
 
 def start_orchestrator(
-    ground: Infrastructure, stores: Mapping[str, MySqlStore], clusters: Clusters
+    infra: Infrastructure, stores: Mapping[str, MySqlStore], clusters: Clusters
 ) -> Iterator[Orchestrators]:
     """Start the Orchestrators of each MySQL topology that has any."""
-    for name in sorted(ground.design.orchestrator):
-        yield Orchestrators(ground, stores[name], clusters)
+    for name in sorted(infra.design.orchestrator):
+        yield Orchestrators(infra, stores[name], clusters)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.stores.leased_keys import LeasedKeys
 from sengu.models.base.stores.store import Clusters
@@ -39,14 +39,12 @@ class PatroniKeys(NamedTuple):
         return len(remaining) >= len(self.servers) // 2 + 1
 
 
-def build_patroni_keys(
-    ground: Infrastructure, clusters: Clusters, spec: PatroniSpec
-) -> PatroniKeys:
+def build_patroni_keys(infra: Infrastructure, clusters: Clusters, spec: PatroniSpec) -> PatroniKeys:
     """Return the DCS of a Patroni cluster: etcd, Kubernetes or Consul, in order of preference."""
     if "etcd" in clusters:
         return _build_etcd_keys(clusters["etcd"], spec)
     if "kubernetes" in clusters:
-        return _build_kubernetes_keys(ground, clusters["kubernetes"], spec)
+        return _build_kubernetes_keys(infra, clusters["kubernetes"], spec)
     return _build_consul_keys(clusters["consul"], spec)
 
 
@@ -70,9 +68,9 @@ def _build_etcd_keys(etcd: EtcdCluster, spec: PatroniSpec) -> PatroniKeys:
 
 
 def _build_kubernetes_keys(
-    ground: Infrastructure, api: EtcdCluster, spec: PatroniSpec
+    infra: Infrastructure, api: EtcdCluster, spec: PatroniSpec
 ) -> PatroniKeys:
-    timers, renewals = spec.timers, Renewals(ground.kernel, "patroni/renewals")
+    timers, renewals = spec.timers, Renewals(infra.kernel, "patroni/renewals")
 
     def client(process: Process) -> Dcs:
         return Kubernetes(

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, ClassVar, Final
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.connection import Port
 from sengu.models.base.network.server import Server
@@ -37,18 +37,18 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
     dcs_cluster: Final[PatroniKeys]
     patronis: Final[dict[str, Patroni]]
 
-    def __init__(self, ground: Infrastructure, store: PostgresqlStore, clusters: Clusters) -> None:
+    def __init__(self, infra: Infrastructure, store: PostgresqlStore, clusters: Clusters) -> None:
         """Start the processes in the steady state, with their cycles aligned to the leader's."""
-        super().__init__(ground, store)
-        self.spec = spec = ground.design.patroni[store.name]
-        self.dcs_cluster = dcs_cluster = build_patroni_keys(ground, clusters, spec)
+        super().__init__(infra, store)
+        self.spec = spec = infra.design.patroni[store.name]
+        self.dcs_cluster = dcs_cluster = build_patroni_keys(infra, clusters, spec)
         self.patronis = {}
         for host, server in store.on_hosts.items():
-            process = ground.table.make("patroni", host, spec.restart)
+            process = infra.table.make("patroni", host, spec.restart)
             tags, dcs = spec.tags.get(host, TagsSpec()), dcs_cluster.client(process)
-            patroni = Patroni(process, spec, tags, server, dcs, ground.network, self.patronis)
+            patroni = Patroni(process, spec, tags, server, dcs, infra.network, self.patronis)
             self.patronis[host] = patroni
-        stream = ground.kernel.stream(store.path, "cycle")
+        stream = infra.kernel.stream(store.path, "cycle")
         next_ns = stream.between(0, spec.timers.loop_wait_ns)
         for patroni in self.patronis.values():
             patroni.process.start()
@@ -253,11 +253,11 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
 
 
 def start_patroni(
-    ground: Infrastructure, stores: Mapping[str, PostgresqlStore], clusters: Clusters
+    infra: Infrastructure, stores: Mapping[str, PostgresqlStore], clusters: Clusters
 ) -> Iterator[PatroniCluster]:
     """Start the Patronis of each PostgreSQL cluster that is managed by Patroni."""
-    for name in sorted(ground.design.patroni):
-        yield PatroniCluster(ground, stores[name], clusters)
+    for name in sorted(infra.design.patroni):
+        yield PatroniCluster(infra, stores[name], clusters)
 
 
 def _build_lane(patroni: Patroni) -> Lane:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import ClassVar
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.branches import Branches
 from sengu.models.base.stores.store import BranchingStore
@@ -43,22 +43,22 @@ class PostgresqlStore(BranchingStore[PostgresqlServer]):
 
     lane: ClassVar[str] = "postgresql"
 
-    def __init__(self, ground: Infrastructure, name: str) -> None:
+    def __init__(self, infra: Infrastructure, name: str) -> None:
         """Build the cluster in its steady state, with all standbys in sync."""
-        spec, branches = ground.design.postgresql[name], Branches()
+        spec, branches = infra.design.postgresql[name], Branches()
         group = PostgresqlGroup(
             tuple(
                 PostgresqlServer(
-                    ground.server_process("postgresql", host, name, spec.restart),
+                    infra.server_process("postgresql", host, name, spec.restart),
                     spec,
                     branches,
-                    ground.network,
+                    infra.network,
                 )
                 for host in spec.hosts
             )
         )
         first = group.servers[f"postgresql@{spec.primary}"]
-        super().__init__(ground.kernel, name, group.servers, first, branches)
+        super().__init__(infra.kernel, name, group.servers, first, branches)
         group.settle(first)
 
     def in_sync_replicas(self, master: Server) -> list[PostgresqlServer]:

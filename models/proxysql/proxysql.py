@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from typing import ClassVar, Final, Literal, NamedTuple
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.fronts import BuildContext
@@ -187,6 +187,6 @@ class ProxySql(RoutingProxy):
         self.check_timeout.clear()
 
 
-def start_proxysql(ground: Infrastructure, context: BuildContext) -> RoutingProxies[ProxySql]:
+def start_proxysql(infra: Infrastructure, context: BuildContext) -> RoutingProxies[ProxySql]:
     """Start the ProxySQLs of a design."""
-    return RoutingProxies(ground, context, ground.design.proxysql, ProxySql, "proxysql", "proxysql")
+    return RoutingProxies(infra, context, infra.design.proxysql, ProxySql, "proxysql", "proxysql")

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import TYPE_CHECKING, ClassVar, Final
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.store import BranchingStore
 from sengu.models.redis.good_replicas import count_good_replicas
@@ -28,16 +28,16 @@ class RedisStore(BranchingStore[RedisServer]):
     history: Final[History]
     links: Final[Mapping[str, Replication]]
 
-    def __init__(self, ground: Infrastructure, name: str) -> None:
+    def __init__(self, infra: Infrastructure, name: str) -> None:
         """Build the group in its steady state, with all replicas in sync."""
-        kernel, network = ground.kernel, ground.network
-        spec, history = self.spec_of(ground, name), History()
+        kernel, network = infra.kernel, infra.network
+        spec, history = self.spec_of(infra, name), History()
         first, *others = spec.programs(name, ())
         servers: dict[str, RedisServer] = {}
         for program in sorted(
             (first, *others), key=lambda program: (program.host, program.process)
         ):
-            process = ground.server_process(
+            process = infra.server_process(
                 program.process, program.host, name, spec.restart, program.system.process
             )
             server_spec = spec.server_on(program.host)
@@ -60,9 +60,9 @@ class RedisStore(BranchingStore[RedisServer]):
         """Whether both the append-only file and the dumps are turned off."""
         return not (self.spec.appendonly or self.spec.save_rules)
 
-    def spec_of(self, ground: Infrastructure, name: str) -> RedisGroupSpec:
+    def spec_of(self, infra: Infrastructure, name: str) -> RedisGroupSpec:
         """Return the group's block in the design."""
-        return ground.design.redis[name]
+        return infra.design.redis[name]
 
     @property
     def consul_node(self) -> str | None:

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import ClassVar, Final
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.stores.branches import EMPTY
 from sengu.models.redis.history import History
 from sengu.models.redis.replication import Replication
@@ -105,9 +105,9 @@ class Shard(RedisStore):
         for server in self.servers.values():
             server.group = tuple(self.servers.values())
 
-    def spec_of(self, ground: Infrastructure, name: str) -> RedisGroupSpec:
+    def spec_of(self, infra: Infrastructure, name: str) -> RedisGroupSpec:
         """Return this shard's spec from the design."""
-        blocks = ground.design.redis_cluster.items()
+        blocks = infra.design.redis_cluster.items()
         return next(
             group[name] for cluster, spec in blocks if name in (group := spec.shard_specs(cluster))
         )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import ClassVar, Final
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.resolution import Resolution
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.failover import ManagerOf, describe_shortfall
@@ -25,8 +25,8 @@ class ShardManager(ManagerOf[Shard]):
     bus: Final[Bus]
     shard_index: Final[int]
 
-    def __init__(self, ground: Infrastructure, store: Shard, bus: Bus) -> None:
-        super().__init__(ground, store)
+    def __init__(self, infra: Infrastructure, store: Shard, bus: Bus) -> None:
+        super().__init__(infra, store)
         self.bus = bus
         self.shard_index = bus.shards.index(store)
 
@@ -159,13 +159,13 @@ class ShardManager(ManagerOf[Shard]):
 
 
 def start_clusters(
-    ground: Infrastructure, stores: Mapping[str, Shard], clusters: Clusters
+    infra: Infrastructure, stores: Mapping[str, Shard], clusters: Clusters
 ) -> Iterator[ShardManager]:
     """Start the bus of each cluster, and yield it as the manager of each of its shards."""
-    for name, spec in sorted(ground.design.redis_cluster.items()):
+    for name, spec in sorted(infra.design.redis_cluster.items()):
         shards = {shard: stores[shard] for shard in spec.shard_specs(name)}
-        bus = Bus(ground.kernel, name, spec, shards, ground.network)
-        yield from (ShardManager(ground, store, bus) for store in shards.values())
+        bus = Bus(infra.kernel, name, spec, shards, infra.network)
+        yield from (ShardManager(infra, store, bus) for store in shards.values())
 
 
 def _build_lane(node: Node) -> Lane:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.stores.fronts import Addresses, Announce, BuildContext, VirtualAddress
 from sengu.models.base.system import Lane
@@ -54,23 +54,23 @@ def build_lane(address: MovedAddress, name: str) -> Lane:
     )
 
 
-def start_addresses(ground: Infrastructure, context: BuildContext) -> Addresses:
+def start_addresses(infra: Infrastructure, context: BuildContext) -> Addresses:
     """Assign each address to the first of its hosts."""
 
     def start(name: str, hosts: tuple[str, ...]) -> VirtualAddress:
         def holders(announce: Announce) -> tuple[MovedAddress, ...]:
             return tuple(
-                MovedAddress(name, _kernel_process(ground, name, host), announce, host == hosts[0])
+                MovedAddress(name, _kernel_process(infra, name, host), announce, host == hosts[0])
                 for host in hosts
             )
 
-        return VirtualAddress(ground, name, holders)
+        return VirtualAddress(infra, name, holders)
 
-    blocks = sorted(ground.design.address.items())
+    blocks = sorted(infra.design.address.items())
     return Addresses((start(name, spec.hosts) for name, spec in blocks), build_lane)
 
 
-def _kernel_process(ground: Infrastructure, name: str, host: str) -> Process:
+def _kernel_process(infra: Infrastructure, name: str, host: str) -> Process:
     """Return a process that represents the host's kernel, and that no fault affects."""
     path = f"address/{name}@{host}"
-    return Process(ground.kernel, path, ground.hosts[host], supervisor=None, boot=None)
+    return Process(infra.kernel, path, infra.hosts[host], supervisor=None, boot=None)

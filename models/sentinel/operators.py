@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from sengu.models.base.hosts.ground import Infrastructure, ProcessTable
+from sengu.models.base.hosts.infrastructure import Infrastructure, ProcessTable
 from sengu.models.base.people.on_call import REJOIN, OnCall
 from sengu.models.base.people.operator import MoveSpec, Operator
 from sengu.models.redis.server import RedisServer
@@ -44,21 +44,21 @@ class SentinelMover(Entity):
 
     def __init__(
         self,
-        ground: Infrastructure,
+        infra: Infrastructure,
         spec: MoveSpec,
         store: RedisStore,
         sentinel_spec: SentinelSpec,
         group: SentinelGroup,
     ) -> None:
-        kernel = ground.kernel
+        kernel = infra.kernel
         super().__init__(kernel, f"operator/sentinel-mover/{store.name}")
         self.spec = spec
         self.store = store
         self.sentinel_spec = sentinel_spec
         self.group = group
-        self.network = ground.network
-        self.table = ground.table
-        self.operator = Operator(kernel, f"sentinel-mover/{store.name}", ground.trace)
+        self.network = infra.network
+        self.table = infra.table
+        self.operator = Operator(kernel, f"sentinel-mover/{store.name}", infra.trace)
         Watch(kernel, f"{self.path}/sees", self._overloaded_host, self._schedule_move, initial="")
         Watch(kernel, f"{self.path}/may-reset", self._may_reset, self._reset, initial=False)
 

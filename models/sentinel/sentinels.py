@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping
 from typing import TYPE_CHECKING, ClassVar, Final
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.resolution import Resolution
 from sengu.models.base.network.server import Server
 from sengu.models.base.people.operator import Operator
@@ -39,19 +39,19 @@ class Sentinels(ManagerOf[RedisStore]):
     network: Final[Network]
     group: Final[SentinelGroup]
 
-    def __init__(self, ground: Infrastructure, store: RedisStore, clusters: Clusters) -> None:
+    def __init__(self, infra: Infrastructure, store: RedisStore, clusters: Clusters) -> None:
         """Start the Sentinels in the steady state, knowing the servers and each other."""
-        super().__init__(ground, store)
-        self.spec = spec = ground.design.sentinel[store.name]
-        self.network = ground.network
+        super().__init__(infra, store)
+        self.spec = spec = infra.design.sentinel[store.name]
+        self.network = infra.network
         master = store.first_master.address
         instances = create_instances(store.links)
-        scripts = _reconfig_scripts(ground, store, clusters)
+        scripts = _reconfig_scripts(infra, store, clusters)
         self.group = SentinelGroup(self.kernel, store.name, instances, master, *scripts)
         for program in sorted(spec.processes):
-            process = ground.table.make(program, spec.processes[program], spec.restart)
+            process = infra.table.make(program, spec.processes[program], spec.restart)
             process.start()
-            self.group.add(process, spec, ground.network, master)
+            self.group.add(process, spec, infra.network, master)
         self.group.settle()
         for server in store.servers.values():
             server.hellos_per_s = len(self.group.members) * NS_PER_S / HELLO_NS
@@ -209,14 +209,12 @@ class Sentinels(ManagerOf[RedisStore]):
         host = next(running, self.group.members[0]).process.host.name
         return f"redis-cli -h {host} -p 26379"
 
-    def assign_operators(
-        self, ground: Infrastructure, on_call: OnCall | None
-    ) -> Iterator[Operator]:
+    def assign_operators(self, infra: Infrastructure, on_call: OnCall | None) -> Iterator[Operator]:
         """Yield the operator that moves Sentinels, if any, and set up the split-brain alert."""
-        operator_spec = ground.design.operator
+        operator_spec = infra.design.operator
         if operator_spec is not None and operator_spec.move_sentinels is not None:
             mover = SentinelMover(
-                ground, operator_spec.move_sentinels, self.store, self.spec, self.group
+                infra, operator_spec.move_sentinels, self.store, self.spec, self.group
             )
             yield mover.operator
         if on_call is not None:
@@ -242,15 +240,15 @@ def _votes_needed(sentinel: Sentinel) -> int:
 
 
 def start_sentinels(
-    ground: Infrastructure, stores: Mapping[str, RedisStore], clusters: Clusters
+    infra: Infrastructure, stores: Mapping[str, RedisStore], clusters: Clusters
 ) -> Iterator[Sentinels]:
     """Start the Sentinels of each Redis group that has any."""
-    for name in sorted(ground.design.sentinel):
-        yield Sentinels(ground, stores[name], clusters)
+    for name in sorted(infra.design.sentinel):
+        yield Sentinels(infra, stores[name], clusters)
 
 
 def _reconfig_scripts(
-    ground: Infrastructure, store: RedisStore, clusters: Clusters
+    infra: Infrastructure, store: RedisStore, clusters: Clusters
 ) -> Iterator[Callable[[str, str], object]]:
     """Yield the ``client-reconfig-script``, if any, which registers the master in Consul.
 
@@ -261,7 +259,7 @@ def _reconfig_scripts(
     name, consul = store.spec.published, clusters.get("consul")
     if name is None or consul is None:
         return
-    apis = {host: consul.http(host) for host in ground.hosts}
+    apis = {host: consul.http(host) for host in infra.hosts}
 
     def script(host: str, master: str) -> None:
         master_host = store.servers[master].process.host.name

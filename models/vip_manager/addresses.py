@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.stores.dcs import Items
 from sengu.models.base.stores.fronts import Addresses, Announce, BuildContext, Front, VirtualAddress
@@ -26,18 +26,18 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
-def start_vip_manager(ground: Infrastructure, context: BuildContext) -> Addresses:
+def start_vip_manager(infra: Infrastructure, context: BuildContext) -> Addresses:
     """Start all vip-managers in the steady state, with the address on the leader's host."""
 
     def start(name: str, spec: VipManagerSpec) -> VirtualAddress:
         return VirtualAddress(
-            ground, name, lambda announce: _start_daemons(ground, context, name, spec, announce)
+            infra, name, lambda announce: _start_daemons(infra, context, name, spec, announce)
         )
 
     # Let the etcd members learn their leader before they are queried.
-    ground.kernel.settle()
+    infra.kernel.settle()
     return Addresses(
-        (start(*entry) for entry in sorted(ground.design.vip_manager.items())), _build_lane
+        (start(*entry) for entry in sorted(infra.design.vip_manager.items())), _build_lane
     )
 
 
@@ -55,7 +55,7 @@ def find_stale_daemons(addresses: Front | None, store: Store) -> list[Process]:
 
 
 def _start_daemons(
-    ground: Infrastructure,
+    infra: Infrastructure,
     context: BuildContext,
     name: str,
     spec: VipManagerSpec,
@@ -63,9 +63,9 @@ def _start_daemons(
 ) -> tuple[VipManager, ...]:
     daemons: list[VipManager] = []
     for host in sorted(spec.hosts):
-        process = ground.table.make("vip-manager", host, spec.restart)
+        process = infra.table.make("vip-manager", host, spec.restart)
         default = "200" if spec.dcs_type == "patroni" else host
-        checker = _build_checker(ground.design, context, process, spec)
+        checker = _build_checker(infra.design, context, process, spec)
         value = spec.trigger_value or default
         daemons.append(VipManager(name, process, value, checker, announce, daemons))
         process.start()

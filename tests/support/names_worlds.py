@@ -8,8 +8,8 @@ from ipaddress import IPv4Interface
 from types import SimpleNamespace
 from typing import Literal
 
-from sengu.models.base.hosts.ground import ProcessTable
 from sengu.models.base.hosts.host import Host
+from sengu.models.base.hosts.infrastructure import ProcessTable
 from sengu.models.consul.cluster import ConsulCluster
 from sengu.models.consul.spec import CheckSpec, ConsulSpec, Era, HttpCheckSpec
 from sengu.models.names.names import Names, build_names

@@ -24,10 +24,10 @@ if TYPE_CHECKING:
 MAX_STEPS: Final = 5
 
 _SAME_STEP_S: Final = 3.0
-"""Chosen: the maximum time between changes that are merged into one step."""
+"""Heuristic: the maximum time between changes that are merged into one step."""
 
 _MARGIN_S: Final = 10.0
-"""Chosen: how long the scenes before the fault and after the recovery are shown."""
+"""Heuristic: how long the scenes before the fault and after the recovery are shown."""
 
 _FAULT, _ROLE, _REPAIR, _SERVICE, _VOTE, _PROCESS = range(6)
 """The kinds of change, in descending order of importance."""

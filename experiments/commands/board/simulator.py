@@ -35,7 +35,7 @@ R = TypeVar("R")
 Pool = Workers | InlineExecutor
 
 _CACHED_BATCHES: Final = 20_000
-"""Chosen: the cache size. A batch of trials takes a few hundred bytes; a design has about 50."""
+"""Heuristic: the cache size. A batch of trials takes a few hundred bytes; a design has about 50."""
 
 
 class OutdatedError(Exception):

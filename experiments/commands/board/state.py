@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import ProfileLike
 
 _CACHED_DESIGNS: Final = 32
-"""Chosen: the parser's cache size. Edits and *Undo* parse the same texts repeatedly."""
+"""Heuristic: the parser's cache size. Edits and *Undo* parse the same texts repeatedly."""
 
 
 @dataclass

@@ -42,16 +42,16 @@ if TYPE_CHECKING:
 Json = dict[str, Any]
 
 _SEND_EVERY_S: Final = 0.3
-"""Chosen: the minimum interval between two updates of the table."""
+"""Heuristic: the minimum interval between two updates of the table."""
 
 _BLIP_S: Final = 2.0
-"""Chosen: the duration up to which a partial outage is ignored."""
+"""Heuristic: the duration up to which a partial outage is ignored."""
 
 _LONG_S: Final = 120.0
-"""Chosen: the duration from which an outage gets the strong colour."""
+"""Heuristic: the duration from which an outage gets the strong colour."""
 
 _TYPICAL: Final = 0.8
-"""Chosen: the ratio of median to longest outage from which a cell shows only the longest."""
+"""Heuristic: the ratio of median to longest outage from which a cell shows only the longest."""
 
 _VERDICTS: Final = {(-1,): "better", (1,): "worse", (-1, 1): "trade-off", (): ""}
 """The verdict for each set of directions in which a fault's harms have changed."""

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 Json = dict[str, Any]
 
 _MAX_SUGGESTIONS: Final = 8
-"""Chosen: the number of suggested changes to show; users would not read a longer list."""
+"""Heuristic: the number of suggested changes to show; users would not read a longer list."""
 
 
 def describe_design(design: Design, warnings: Sequence[str] = ()) -> Json:

@@ -37,7 +37,7 @@ if TYPE_CHECKING:
 
 _MAIN_RATES: Final = 4
 _MTBFS: Final = ("1d", "7d", "30d", "90d", "1y", "3y", "10y", "30y", "100y")
-"""Chosen: the number of editable rates on the page, and the MTBF values offered for each."""
+"""Heuristic: the number of editable rates on the page, and the MTBF values offered for each."""
 
 _DIFFERENCES: Final[dict[str, tuple[Formatter, str, str]]] = {
     "down_s": (format_seconds, "less downtime", "more downtime"),

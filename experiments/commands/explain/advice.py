@@ -31,13 +31,13 @@ _TRIALS: Final = 2
 
 _MIN_GAIN_SHARE: Final = 0.05
 _MIN_GAIN_S: Final = 1.0
-"""Chosen: the smallest saving worth recommending, as a share of the outage and in seconds."""
+"""Heuristic: the smallest saving worth recommending, as a share of the outage and in seconds."""
 
 _SWITCHOVER_LEAD_S: Final = 30.0
 """The seconds by which the simulated switchover precedes planned work."""
 
 _MIN_WAIT_S: Final = 2.0
-"""Chosen: a line that is logged less than this before the promotion did not delay it."""
+"""Heuristic: a line that is logged less than this before the promotion did not delay it."""
 
 _WITH_SPECIFIC_ADVICE: Final = ("patroni", "sentinel", "haproxy", "keepalived")
 """Systems that have specific advice here; for the others, the timeouts of `tune` are tried."""

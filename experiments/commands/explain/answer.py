@@ -46,7 +46,7 @@ _MAX_INCIDENTS: Final = 20
 """The number of incidents that are reported, longest first."""
 
 _LARGE_BYTES: Final = 200_000_000
-"""Chosen: the size above which a status line is printed while a log is read."""
+"""Heuristic: the size above which a status line is printed while a log is read."""
 
 
 def explain_files(

@@ -14,20 +14,20 @@ from sengu.experiments.commands.explain.log_events import Position, merge_spans
 from sengu.models.application.log_lines import DRIVER_ERROR_WORDS, GENERIC_ERRORS
 
 CONTINUOUS_S: Final = 1.0
-"""Chosen: errors at most this far apart belong to one period."""
+"""Heuristic: errors at most this far apart belong to one period."""
 
 _MAX_RETRY_S: Final = 10.0
 _MAX_TIMEOUT_S: Final = 45.0
-"""Chosen: the longest pause between retries, without and with client timeouts."""
+"""Heuristic: the longest pause between retries, without and with client timeouts."""
 
 _JITTER: Final = 1.25
-"""Chosen: the factor by which the pauses of one retry loop may differ."""
+"""Heuristic: the factor by which the pauses of one retry loop may differ."""
 
 _NEAR_S: Final = 65.0
-"""Chosen: the longest time between a client's and a server's report of the same fault."""
+"""Heuristic: the longest time between a client's and a server's report of the same fault."""
 
 _NOISE_THRESHOLD: Final = 3
-"""Chosen: an error is background noise if it has this many bursts of fewer than this many lines."""
+"""Heuristic: an error is noise if it has this many bursts of fewer than this many lines."""
 
 _VALUES: Final = re.compile(r"0x[0-9a-f]+|\d+|'[^']*'|\"[^\"]*\"")
 _TIMEOUT: Final = re.compile(r"(?i)time.?out|timed out|lost connection|link failure")

@@ -15,7 +15,7 @@ from typing import Final, NamedTuple
 from zlib import crc32
 
 TOLERANCE_S: Final = 2.0
-"""Chosen: the largest delay between two hosts' lines for one event; less skew is undetectable."""
+"""Heuristic: the largest delay between two hosts' lines for one event. It limits the accuracy."""
 
 _MAX_NAMES: Final = 2_000
 _MAX_PAIRS: Final = 20

@@ -49,7 +49,7 @@ from sengu.experiments.commands.explain.stated_faults import find_explicit_fault
 from sengu.experiments.spec.phrases import join_words
 
 _MISSED_LOOPS: Final = 3
-"""Chosen: Patroni logs in every loop, so a silence of this many loops indicates a fault."""
+"""Heuristic: Patroni logs in every loop, so a silence of this many loops indicates a fault."""
 
 
 def diagnose(logs: Logs, reports: Sequence[Report]) -> list[Fault]:

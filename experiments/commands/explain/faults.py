@@ -19,13 +19,13 @@ from sengu.experiments.spec.phrases import join_words
 from sengu.models.base.log_lines import LogLine
 
 SIMULTANEOUS_S: Final = 3.0
-"""Chosen: hosts with the same timeout notice one fault within this time of each other."""
+"""Heuristic: hosts with the same timeout notice one fault within this time of each other."""
 
 LAG_S: Final = 10.0
-"""Chosen: peers may report a fault this long after its end."""
+"""Heuristic: peers may report a fault this long after its end."""
 
 SAME_FAULT_S: Final = 30.0
-"""Chosen: symptoms of the same kind on one host within this time count as one fault."""
+"""Heuristic: symptoms of the same kind on one host within this time count as one fault."""
 
 _REFUSALS: Final = ("closed", "peer-refuses", "master-refuses", "refused")
 

@@ -46,22 +46,22 @@ if TYPE_CHECKING:
     from sengu.experiments.commands.explain.simulation_check import Fit
 
 MIN_OUTAGE_S: Final = 0.5
-"""Chosen: a shorter period is not reported as the length of an outage."""
+"""Heuristic: a shorter period is not reported as the length of an outage."""
 
 MARGIN_S: Final = 60.0
 """The time before and after an incident whose log lines are included in it."""
 
 _INCIDENT_GAP_S: Final = 120.0
-"""Chosen: symptoms that are less than this apart belong to the same incident."""
+"""Heuristic: symptoms that are less than this apart belong to the same incident."""
 
 _SKEWED_INCIDENT_GAP_S: Final = 600.0
-"""Chosen: the longer gap that is used if a clock is uncertain, as skew can split an incident."""
+"""Heuristic: the longer gap that is used if a clock is uncertain, as skew can split an incident."""
 
 _DETECTION_S: Final = 35.0
-"""Chosen: servers may log a fault this long after clients do."""
+"""Heuristic: servers may log a fault this long after clients do."""
 
 _SETTLING_S: Final = 10.0
-"""Chosen: a new cluster serves its clients this long after its last program has started."""
+"""Heuristic: a new cluster serves its clients this long after its last program has started."""
 
 _FAILOVERS: Final = ("+elected-leader", "+switch-master", "primary-left")
 """Lines that show a failover even without the logs of the servers."""

@@ -17,7 +17,7 @@ from sengu.models.base.changes import groups_of
 from sengu.models.base.files.errors import SpecError
 
 _PAUSED_S: Final = 30.0
-"""Chosen: the window in which to look for the line that a paused Patroni logs in every loop."""
+"""Heuristic: the window in which to look for the line that a paused Patroni logs in every loop."""
 
 
 @dataclass(frozen=True)

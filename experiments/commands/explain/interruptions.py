@@ -17,10 +17,10 @@ _GALERA_RESOLUTION_S: Final = 1.0
 """The resolution of MariaDB's timestamps; two lines may be this much closer than they appear."""
 
 _GROUP_AGREES_S: Final = 3.0
-"""Chosen: members of a group suspect a lost member within this time of each other."""
+"""Heuristic: members of a group suspect a lost member within this time of each other."""
 
 _STARTING_S: Final = 5.0
-"""Chosen: a restarting host logs a start within this time of its first line."""
+"""Heuristic: a restarting host logs a start within this time of its first line."""
 
 _SIGNS_OF_LOSS: Final = ("noticed", "agreed", "elected")
 

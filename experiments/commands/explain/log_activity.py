@@ -15,7 +15,7 @@ SAMPLE_S: Final = 10.0
 """The scanner records the first and last line of each such period; longer gaps are exact."""
 
 _START_UP_GAP_S: Final = 5.0
-"""Chosen: the longest gap between the lines of a program that is starting up."""
+"""Heuristic: the longest gap between the lines of a program that is starting up."""
 
 
 class ActivityIndex:

@@ -29,7 +29,7 @@ HEAD_LINES: Final = 50
 """The amount that is read to distinguish a log from a configuration file."""
 
 _MIN_TIMESTAMPS: Final = 3
-"""Chosen: a file that starts with a timestamp and contains this many is a log."""
+"""Heuristic: a file that starts with a timestamp and contains this many is a log."""
 
 _COMPRESSED: Final[tuple[tuple[bytes, Callable[[Path], io.BufferedIOBase]], ...]] = (
     (b"\x1f\x8b", gzip.GzipFile),

@@ -27,7 +27,7 @@ _MAX_PERIODS: Final = 4
 _MAX_MESSAGES: Final = 3
 
 _REPEAT_S: Final = 15.0
-"""Chosen: a line that a host repeats within this time is shown once."""
+"""Heuristic: a line that a host repeats within this time is shown once."""
 
 _LEAD_S: Final = 5.0
 """The time by which the timeline precedes the first symptom of the incident."""

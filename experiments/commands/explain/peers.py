@@ -75,10 +75,10 @@ _NEVER_SELF: Final = (
 )
 
 _BRIEF_S: Final = 2.0
-"""Chosen: a shorter loss of contact is normal, as peers reconnect whenever one of them joins."""
+"""Heuristic: a shorter loss of contact is normal, as peers reconnect whenever one of them joins."""
 
 _PUBLISHED_S: Final = 5.0
-"""Chosen: a new primary is announced within this time of its promotion."""
+"""Heuristic: a new primary is announced within this time of its promotion."""
 
 
 class Report(NamedTuple):

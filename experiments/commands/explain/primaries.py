@@ -11,10 +11,10 @@ from sengu.experiments.commands.explain.log_merge import Logs
 from sengu.experiments.commands.explain.peers import PRIMARY, Peers
 
 _SAME_START_S: Final = 2.0
-"""Chosen: lines within this time belong to one start or promotion."""
+"""Heuristic: lines within this time belong to one start or promotion."""
 
 _ELECTION_S: Final = 60.0
-"""Chosen: a member of a group becomes writable within this time of calling itself primary."""
+"""Heuristic: a member of a group becomes writable within this time of calling itself primary."""
 
 _RESTARTS: Final = ("starts", "boots", "crashed")
 _ENDS: Final = ("follows", "steps down", "ordered", "killed")

@@ -30,11 +30,11 @@ _TRIALS: Final = 3
 """The number of trials, each with different timer phases, that must contradict a hypothesis."""
 
 _DETECTION_S: Final = 5.0
-"""Chosen: a fault that only peers report began about this long before their first line."""
+"""Heuristic: a fault that only peers report began about this long before their first line."""
 
 _LONGEST_S: Final = 1800.0
 _SLACK_S: Final = 5.0
-"""Chosen: a simulated outage must last at least half of the observed one, minus this slack."""
+"""Heuristic: a simulated outage must last at least half of the observed one, minus this slack."""
 
 _STEPS: Final = ("noticed", "agreed", "elected", "promoted", "published")
 

@@ -19,7 +19,7 @@ _STAGE_ENDED_BY: Final[dict[str, Stage]] = {
 }
 
 _STEP_S: Final = 60.0
-"""Chosen: the longest time between two steps of the same failover attempt."""
+"""Heuristic: the longest time between two steps of the same failover attempt."""
 
 _JITTER_S: Final = 0.05
 

@@ -15,7 +15,7 @@ _MAX_OFFSET_S: Final = 14 * 3600.0
 _SAME_INCIDENT_S: Final = 600.0
 _SAME_MINUTE_S: Final = 60.0
 _MAX_INCIDENTS: Final = 5
-"""Chosen: a file with more incidents matches another at some offset by chance."""
+"""Heuristic: a file with more incidents matches another at some offset by chance."""
 
 
 def infer_zones(files: Sequence[ScanResult]) -> dict[ScanResult, float]:

@@ -17,7 +17,7 @@ _TYPICAL_QUANTILES: Final = (0.1, 0.9)
 """The quantiles that bound a typical duration."""
 
 TOLERANCE: Final = 0.15
-"""Chosen: the share by which a real outage may differ, as programs start later on a busy host."""
+"""Heuristic: the tolerance for a real outage, as programs start later on a busy host."""
 
 
 @dataclass(frozen=True)

@@ -78,14 +78,14 @@ TRIALS_OF_PAIRS = 2
 MOST_TRIALS = 1_000_000
 
 MAX_ROWS = 8
-"""Chosen: the table rows that are printed without ``--all``."""
+"""Heuristic: the table rows that are printed without ``--all``."""
 
 HUNG_NOT_COUNTED = (
     "Hung application instances are not counted: the model's load balancer has no health check."
 )
 
 MAX_COMMANDS = 3
-"""Chosen: the replay commands that ``--all`` prints; ``--json`` has one for each row."""
+"""Heuristic: the replay commands that ``--all`` prints; ``--json`` has one for each row."""
 
 
 def analyse_design(

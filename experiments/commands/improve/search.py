@@ -21,13 +21,13 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
 
 MAX_PAIRS: Final = 4
-"""Chosen: the maximum number of pairs of individually ineffective changes."""
+"""Heuristic: the maximum number of pairs of individually ineffective changes."""
 
 MAX_ADDITIONS: Final = 4
-"""Chosen: the maximum number of changes to try on top of the best one."""
+"""Heuristic: the maximum number of changes to try on top of the best one."""
 
 EARLY_CANDIDATES: Final = 3
-"""Chosen: the best of this many most promising changes is reported before the rest are tried."""
+"""Heuristic: the best of this many most promising changes is reported before the rest are tried."""
 
 Changes = tuple[ProposedChange, ...]
 

@@ -20,7 +20,7 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
 
 NOTABLE: Final = 0.05
-"""Chosen: the smallest relative reduction of a harm that justifies a change."""
+"""Heuristic: the smallest relative reduction of a harm that justifies a change."""
 
 
 @dataclass(frozen=True, eq=False)

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from rich.table import Table
 
 MAX_CAUSES: Final = 3
-"""Chosen: the number of costliest faults that are named."""
+"""Heuristic: the number of costliest faults that are named."""
 
 _NOTE: Final = (
     "In brackets: 95 % CI of the yearly mean. All designs meet the same incidents (paired), so\n"

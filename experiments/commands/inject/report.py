@@ -24,10 +24,10 @@ from sengu.sim.trace import Record
 from sengu.sim.watch import Watch
 
 MAX_EVENTS: Final = 18
-"""Chosen: the number of events that fill one screen, together with the summary."""
+"""Heuristic: the number of events that fill one screen, together with the summary."""
 
 _BURST_NS: Final = 10 * NS_PER_S
-"""Chosen: the time within which repetitions of an event are omitted."""
+"""Heuristic: the time within which repetitions of an event are omitted."""
 
 _SERVICE: Final = "service"
 _ESSENTIAL: Final = frozenset({"fault-begin", "fault-end", "role", "writes-lost"})

@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design
 
 MAX_LINES: Final = 5
-"""Chosen: the broken rules and unsimulated settings that are listed without ``--all``."""
+"""Heuristic: the broken rules and unsimulated settings that are listed without ``--all``."""
 
 
 class Printed(Answer):

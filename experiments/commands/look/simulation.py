@@ -36,7 +36,7 @@ if TYPE_CHECKING:
 CAPACITY: Final = "Not simulated: whether the remaining hosts can carry the load."
 
 NOTABLE_SHARE: Final = 0.05
-"""Chosen: a smaller share of the downtime from assumed parts is not mentioned."""
+"""Heuristic: a smaller share of the downtime from assumed parts is not mentioned."""
 
 
 class FirstLook:

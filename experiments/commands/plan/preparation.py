@@ -16,7 +16,7 @@ from sengu.sim.clock import NS_PER_S
 
 _MIN_SAVING_S: Final = 3.0
 _MIN_SAVING_SHARE: Final = 0.2
-"""Chosen: the minimum saving, in seconds and as a share, for a change to be proposed."""
+"""Heuristic: the minimum saving, in seconds and as a share, for a change to be proposed."""
 
 
 class Saving(NamedTuple):

@@ -36,7 +36,7 @@ from sengu.sim.metering import StateMeter
 _START_DELAY_NS: Final = 10 * NS_PER_S
 _POLL_INTERVAL_NS: Final = 10 * NS_PER_S
 _RECOVERY_NS: Final = 300 * NS_PER_S
-"""Chosen: how long clients have, after the last step, to find the master by themselves."""
+"""Heuristic: how long clients have, after the last step, to find the master by themselves."""
 _MAX_DURATION_NS: Final = 24 * 3600 * NS_PER_S
 _REDRAW_STRIDE: Final = 10_000
 """The replication step for rebuilding a world whose random Consul leader is on the wrong host."""

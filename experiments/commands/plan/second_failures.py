@@ -11,7 +11,7 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import NS_PER_S
 
 _TRIALS: Final = 4
-"""Chosen: the number of trials; the result depends on which replica is promoted."""
+"""Heuristic: the number of trials; the result depends on which replica is promoted."""
 
 _UNTIL_NS: Final = 900 * NS_PER_S
 """The end of a trial, ten minutes after the second failure; a longer outage needs a repair."""

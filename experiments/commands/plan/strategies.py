@@ -22,7 +22,7 @@ A switchover is preferred because it can be aborted, unlike a failover.
 """
 
 _MIN_SAVING_S: Final = 0.5
-"""Chosen: the minimum saving that justifies a strategy with more commands."""
+"""Heuristic: the minimum saving that justifies a strategy with more commands."""
 
 
 class RolloutStrategy(NamedTuple):

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 MAX_TARGETS: Final = 3
-"""Chosen: the number of targets that a row names; further ones are only counted."""
+"""Heuristic: the number of targets that a row names; further ones are only counted."""
 
 
 class Cell(NamedTuple):

@@ -16,15 +16,15 @@ from sengu.sim.clock import to_seconds
 TODAY, BEST, FASTEST, CALMEST = "today", "best", "fastest", "calmest"
 
 _CALMER_SHARE: Final = 0.3
-"""Chosen: the largest share of the best choice's needless failovers that "calmest" may have."""
+"""Heuristic: the largest share of the best choice's needless failovers that "calmest" may have."""
 
 
 _MIN_RATE_PER_YEAR: Final = 0.01
-"""Chosen: the lowest rate that is reported, once a century."""
+"""Heuristic: the lowest rate that is reported, once a century."""
 
 
 _FASTER_SHARE: Final = 0.9
-"""Chosen: the largest share of the best choice's outage that "fastest" may have."""
+"""Heuristic: the largest share of the best choice's outage that "fastest" may have."""
 
 
 class Silences(NamedTuple):

@@ -25,13 +25,13 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.distributions import Exponential
 
 _MIN_SENSITIVITY_SHARE: Final = 0.02
-"""Chosen: the share of the timeouts' total effect above which a fault is sensitive to them."""
+"""Heuristic: the share of the timeouts' total effect above which a fault is sensitive to them."""
 
 _IMPACT_METRICS: Final = ("down_s", "split_brain_s", "writes_lost", "needless_failovers")
 
 _ROUGH_TRIALS: Final = 8
 _TRIALS: Final = 32
-"""Chosen: the number of trials in which a master's host fails, for screening and in full."""
+"""Heuristic: the number of trials in which a master's host fails, for screening and in full."""
 
 
 @dataclass(frozen=True, eq=False)

@@ -18,7 +18,7 @@ from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measur
 from sengu.experiments.commands.tune.timeouts import TimeOut, Values, compute_distance
 
 MIN_GAIN_S: Final = 2.0
-"""Chosen: the smallest gain, per outage or per year, that is worth a change."""
+"""Heuristic: the smallest gain, per outage or per year, that is worth a change."""
 
 MAX_ROUNDS: Final = 4
 
@@ -26,14 +26,14 @@ _MAX_EXHAUSTIVE: Final = 4
 """A timeout with at most this many candidates has all of them tried in the first round."""
 
 _LOST_WRITES_TOLERANCE: Final = 1.1
-"""Chosen: lost writes may grow by this factor without counting as worse."""
+"""Heuristic: lost writes may grow by this factor without counting as worse."""
 
 _MIN_GAIN_SHARE: Final = 0.2
-"""Chosen: a change that contributes less than this share of the total gain is dropped."""
+"""Heuristic: a change that contributes less than this share of the total gain is dropped."""
 
 
 _SIGNIFICANCE_Z: Final = 2.5
-"""Chosen: a difference of this many standard errors is significant."""
+"""Heuristic: a difference of this many standard errors is significant."""
 
 
 @dataclass(frozen=True)

@@ -37,7 +37,7 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_S
 
 REPLICATES: Final = 128
-"""Chosen: they determine a standard error to within 6 %."""
+"""Heuristic: they determine a standard error to within 6 %."""
 
 HARM_OF: Final = {
     DOWNTIME: "down_s",
@@ -50,7 +50,7 @@ HARM_OF: Final = {
 _NORMAL_975: Final = 1.96
 
 _ROUGH_SHARE: Final = 0.25
-"""Chosen: a mean with a larger relative standard error is marked as rough."""
+"""Heuristic: a mean with a larger relative standard error is marked as rough."""
 
 
 def random_signs(count: int, *name: str) -> Floats:

@@ -16,13 +16,13 @@ from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 
 FULL: Final = Effort(error_share=0.04, max_events=100_000, min_occupancy=0.005, overtime=4)
-"""Chosen: the effort of every figure that is printed. 10,000 events take about a CPU second."""
+"""Heuristic: the effort of every figure that is printed. 10,000 events take about a CPU second."""
 
 ROUGH: Final = Effort(error_share=0.15, max_events=12_000, min_occupancy=0.05)
-"""Chosen: the effort with which candidate designs are screened."""
+"""Heuristic: the effort with which candidate designs are screened."""
 
 _RARE_PER_YEAR: Final = 0.2
-"""Chosen: a rarer fault is treated as exponential, whatever the distribution of its arrivals.
+"""Heuristic: a rarer fault is treated as exponential, whatever the distribution of its arrivals.
 
 Its rate is exact either way, and whole years would contain too few such faults to do better.
 """

@@ -38,7 +38,7 @@ _DERIVED: Final = {
 """Downtime outside split brain, and time in which the service is down or split."""
 
 NEGLIGIBLE: Final = {"down_s": 6.0, "split_brain_s": 1.0, "writes_lost": 1.0}
-"""Chosen: nobody changes a design for less of a harm a year than this."""
+"""Heuristic: nobody changes a design for less of a harm a year than this."""
 
 
 def read_harm(recorder: Recorder) -> Floats:

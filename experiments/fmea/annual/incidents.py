@@ -24,7 +24,7 @@ from sengu.sim.clock import YEAR_NS, to_seconds
 
 _SETTLING_NS: Final = 7 * DAY_NS
 _SETTLING_EVENTS: Final = 1000
-"""Chosen: a world never comes to rest if it has this many events so long after its last fault.
+"""Heuristic: a world never comes to rest if it has this many events so long after its last fault.
 
 Time alone would not do, since an operator's delay has a heavy tail.
 """
@@ -33,7 +33,7 @@ _NEVER_NS: Final = SERVICE_LIFE_YEARS * YEAR_NS
 """A timer that is further away, such as that of a key without a TTL, does not keep a world busy."""
 
 _GAP_NS: Final = (DAY_NS, 13 * DAY_NS)
-"""Chosen: the range of the time between two incidents. It randomises the phases of all timers."""
+"""Heuristic: the range of the time between two incidents. It randomises the timers' phases."""
 
 _MAX_CHECKPOINTS: Final = 40
 """A checkpoint of the largest shipped design takes about 4 MB."""

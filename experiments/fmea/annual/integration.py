@@ -32,23 +32,23 @@ from sengu.sim.clock import YEAR_S
 _MAX_STATES: Final = 24
 
 _MAX_UNEXPLORED: Final = 0.5
-"""Chosen: the share of the service life that may follow a visit to an unexplored state."""
+"""Heuristic: the share of the service life that may follow a visit to an unexplored state."""
 
 _MAX_LOAD: Final = 0.1
-"""Chosen: the mean number of active incidents, above which three at once begin to matter."""
+"""Heuristic: the mean number of active incidents, above which three at once begin to matter."""
 
 _FRESH_WORLDS: Final = 4
 _MAX_HISTORIES: Final = 8
 
 _PRIORITIES: Final = np.array([1.0, 0.1, 0.1])
-"""Chosen: the weights of the relative variances of downtime, split brain and lost writes."""
+"""Heuristic: the weights of the relative variances of downtime, split brain and lost writes."""
 
 _SHARED_EFFORT: Final = 0.3
-"""Chosen: after this share of the greatest effort, only the error of the downtime counts."""
+"""Heuristic: after this share of the greatest effort, only the error of the downtime counts."""
 
 _UNSEEN_S: Final = 30.0
 _UNSEEN_FACTOR: Final = 3.0
-"""Chosen: a small sample is assumed to hide a standard deviation of this many times the mean
+"""Heuristic: a small sample is assumed to hide a standard deviation of this many times the mean
 downtime of its incidents, and at most `_UNSEEN_S`.
 
 That makes room for rare outcomes, such as a client that hangs in one failover of twenty.
@@ -62,7 +62,7 @@ cluster by this much between seeds.
 """
 
 _NEGLIGIBLE_OVERLAP: Final = 0.001
-"""Chosen: overlaps are not simulated if their exposure is below this share of the downtime."""
+"""Heuristic: overlaps are not simulated if their exposure is below this share of the downtime."""
 
 
 class Effort(NamedTuple):

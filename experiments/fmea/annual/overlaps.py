@@ -22,7 +22,7 @@ from sengu.sim.clock import YEAR_S, from_seconds
 _FIRST_SIZE: Final = 16
 
 _MIN_DURATION_S: Final = 1.0
-"""Chosen: even a fault that is over at once can disturb another incident."""
+"""Heuristic: even a fault that is over at once can disturb another incident."""
 
 
 class Overlaps:

@@ -22,7 +22,7 @@ _QUANTILES: Final[Floats] = 1.0 - 2.0 ** (-np.arange(121) / 4)
 
 _PROBE_QUANTILE: Final = 0.999
 _PROBE_S: Final = 3600.0
-"""Chosen: longer than any failover takes; mysqlfailover needs up to 22 minutes."""
+"""Heuristic: longer than any failover takes; mysqlfailover needs up to 22 minutes."""
 
 _IRRATIONALS: Final = ((sqrt(5) - 1) / 2, sqrt(2) - 1, sqrt(3) - 1, sqrt(7) - 2, sqrt(11) - 3)
 

@@ -35,7 +35,7 @@ HEADLINE: Final = {
 """The harms of the headline, with their labels."""
 
 _MAX_ROWS: Final = 8
-"""Chosen: the table lists this many faults, and the others in one row."""
+"""Heuristic: the table lists this many faults, and the others in one row."""
 
 _ROW_KEYS: Final = {
     "down_s": "class_down_s",

@@ -12,8 +12,8 @@ from typing import Final
 from sengu.experiments.simulation.world.lookups import PublishedName
 from sengu.experiments.simulation.world.world import World
 from sengu.models.application.application import Application
-from sengu.models.base.hosts.ground import PUBLIC
 from sengu.models.base.hosts.host import Host
+from sengu.models.base.hosts.infrastructure import PUBLIC
 from sengu.models.base.spec.host_ranges import natural_key
 from sengu.models.base.system import Lane
 from sengu.models.names.names import Names

@@ -46,7 +46,7 @@ _DELAYS: Final[dict[Stage, str]] = {
 }
 
 _LONG_NS: Final = 60 * NS_PER_S
-"""Chosen: a second cause is reported if it lasts this long."""
+"""Heuristic: a second cause is reported if it lasts this long."""
 
 
 class _OutageCause(NamedTuple):

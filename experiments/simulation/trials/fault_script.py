@@ -67,10 +67,10 @@ _CLAUSE_EXAMPLES: Final[dict[str, str]] = {
 }
 
 LONGEST_NS: Final = 100 * YEAR_NS
-"""Chosen: longer than any useful script, and within the range of 64-bit nanoseconds."""
+"""Heuristic: longer than any useful script, and within the range of 64-bit nanoseconds."""
 
 MAX_CYCLES: Final = 10_000
-"""Chosen: the number of cycles of a flapping link that takes about a minute to simulate."""
+"""Heuristic: the number of cycles of a flapping link that takes about a minute to simulate."""
 
 
 @dataclass(frozen=True)

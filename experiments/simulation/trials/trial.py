@@ -37,7 +37,7 @@ REST_NS: Final = 60 * NS_PER_S
 """The longest rest before the script: twice the longest period of the modelled systems (30 s)."""
 
 _RESTART_NS: Final = 600 * NS_PER_S
-"""Chosen: the time allowed for a server to stop, start and catch up."""
+"""Heuristic: the time allowed for a server to stop, start and catch up."""
 
 _ELECTION_POLL_NS: Final = NS_PER_S // 10
 

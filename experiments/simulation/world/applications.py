@@ -12,31 +12,31 @@ from sengu.models.application.clients import CLIENTS
 from sengu.models.application.pool import Pool, ReadPool
 from sengu.models.application.slot_map import SlotMap
 from sengu.models.application.spec import StoreUseSpec
-from sengu.models.base.hosts.ground import PUBLIC, Infrastructure
+from sengu.models.base.hosts.infrastructure import PUBLIC, Infrastructure
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.store import Store
 
 Applications = Mapping[str, tuple[Application, ...]]
 
 
-def build_instances(ground: Infrastructure) -> dict[str, tuple[Application, ...]]:
+def build_instances(infra: Infrastructure) -> dict[str, tuple[Application, ...]]:
     """Start the instances of each application, without any connections yet."""
     applications: dict[str, tuple[Application, ...]] = {}
-    for name in sorted(ground.design.applications):
-        spec = ground.design.applications[name]
+    for name in sorted(infra.design.applications):
+        spec = infra.design.applications[name]
         instances = []
         for program in sorted(spec.instances):
-            process = ground.table.make(program, spec.instances[program], spec.restart)
+            process = infra.table.make(program, spec.instances[program], spec.restart)
             public = spec.traffic == "public"
-            to_users = ground.network.route(process.host.name, PUBLIC) if public else None
-            instances.append(Application(ground.kernel, name, process, spec, to_users))
+            to_users = infra.network.route(process.host.name, PUBLIC) if public else None
+            instances.append(Application(infra.kernel, name, process, spec, to_users))
             process.start()
         applications[name] = tuple(instances)
     return applications
 
 
 def connect(
-    ground: Infrastructure,
+    infra: Infrastructure,
     applications: Applications,
     stores: Mapping[str, Store],
     directory: Directory,
@@ -44,8 +44,8 @@ def connect(
     """Connect every instance to its data stores and to the applications that it calls."""
     for name in sorted(applications):
         for instance in applications[name]:
-            _connect_stores(ground, instance, stores, directory)
-            _connect_calls(ground, instance, directory)
+            _connect_stores(infra, instance, stores, directory)
+            _connect_calls(infra, instance, directory)
     calls = [call for group in applications.values() for caller in group for call in caller.calls]
     for name, group in applications.items():
         for instance in group:
@@ -54,7 +54,7 @@ def connect(
     # A Redis Cluster node may move to another shard.
     siblings = {
         part: parts
-        for parts in map(ground.design.parts_of, ground.design.used_stores)
+        for parts in map(infra.design.parts_of, infra.design.used_stores)
         for part in parts
     }
     for store in stores.values():
@@ -72,16 +72,16 @@ def _offered_per_s(pools: list[Pool], server: Server) -> float:
 
 
 def _connect_stores(
-    ground: Infrastructure,
+    infra: Infrastructure,
     instance: Application,
     stores: Mapping[str, Store],
     directory: Directory,
 ) -> None:
     instance.by_store = tuple(
         _connect_store(
-            ground,
+            infra,
             instance,
-            [stores[part] for part in ground.design.parts_of(name)],
+            [stores[part] for part in infra.design.parts_of(name)],
             spec,
             directory,
         )
@@ -90,7 +90,7 @@ def _connect_stores(
 
 
 def _connect_store(
-    ground: Infrastructure,
+    infra: Infrastructure,
     instance: Application,
     stores: Sequence[Store],
     use: StoreUseSpec,
@@ -109,12 +109,12 @@ def _connect_store(
         pool_spec = spec.split_among(len(connections))
         resolve = directory.resolver(store, pool_spec, instance.process)
         for number, connection in enumerate(connections):
-            process, network, place = instance.process, ground.network, (number, len(connections))
-            pool = Pool(ground.kernel, process, store.name, pool_spec, network, resolve, place)
+            process, network, place = instance.process, infra.network, (number, len(connections))
+            pool = Pool(infra.kernel, process, store.name, pool_spec, network, resolve, place)
             pool.held_ns, pool.co_writers = store.write_block_ns, store.co_writers
             pool.settle(*connection)
             if pool_spec.reads is not None and not number:
-                pool.reads = _connect_reads(ground, instance, store, spec, directory)
+                pool.reads = _connect_reads(infra, instance, store, spec, directory)
             pools.append(pool)
     fetches = CLIENTS[use.client].fetches_slots if use.client else "never"
     if is_cluster and fetches != "never":
@@ -125,7 +125,7 @@ def _connect_store(
 
 
 def _connect_reads(
-    ground: Infrastructure,
+    infra: Infrastructure,
     instance: Application,
     store: Store,
     spec: StoreUseSpec,
@@ -137,20 +137,18 @@ def _connect_reads(
     pool_spec = spec.model_copy(update=overrides)
     process = instance.process
     resolve = directory.replica_resolver(store, spec, process)
-    pool = ReadPool(
-        ground.kernel, process, f"{store.name}/reads", pool_spec, ground.network, resolve
-    )
+    pool = ReadPool(infra.kernel, process, f"{store.name}/reads", pool_spec, infra.network, resolve)
     resolution = resolve()
-    index = ground.kernel.stream(pool.path, "first").between(0, len(resolution.servers))
+    index = infra.kernel.stream(pool.path, "first").between(0, len(resolution.servers))
     relay = resolution.relays[index] if resolution.relays else None
     pool.settle(resolution.servers[index], relay, resolution.address)
     return pool
 
 
-def _connect_calls(ground: Infrastructure, instance: Application, directory: Directory) -> None:
+def _connect_calls(infra: Infrastructure, instance: Application, directory: Directory) -> None:
     calls = []
     for callee in sorted(instance.spec.calls):
         spec = instance.spec.calls[callee]
         resolve = directory.backends(callee, spec, instance.process)
-        calls.append(Call(ground.kernel, instance.process, callee, spec, ground.network, resolve))
+        calls.append(Call(infra.kernel, instance.process, callee, spec, infra.network, resolve))
     instance.calls = tuple(calls)

@@ -28,7 +28,7 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.design.links import declared_links
 from sengu.models.assembly.faults.targets import LeaderAlias, PodOperations, Targets
 from sengu.models.base.files.errors import SpecError
-from sengu.models.base.hosts.ground import PUBLIC, Infrastructure
+from sengu.models.base.hosts.infrastructure import PUBLIC, Infrastructure
 from sengu.models.base.people.on_call import FAILOVER_JOBS
 from sengu.models.base.stores.failover import Manager, ManagerOf
 from sengu.models.base.stores.fronts import BuildContext, StaticAddress
@@ -67,23 +67,23 @@ def build_world(
     of entries in a file has no effect. Raises ValueError for an unknown target.
     """
     managed = _find_managed_stores(design)
-    ground = Infrastructure.from_design(kernel, design, traced=traced, started_by_manager=managed)
+    infra = Infrastructure.from_design(kernel, design, traced=traced, started_by_manager=managed)
     kinds = {name: kind for kind in STORES for name in design.stores_in(kind.block)}
-    stores = {name: kind.build(ground, name) for name, kind in kinds.items()}
-    applications = build_instances(ground)
+    stores = {name: kind.build(infra, name) for name, kind in kinds.items()}
+    applications = build_instances(infra)
     clusters: Clusters = {
-        name: build(ground, stores, applications)
+        name: build(infra, stores, applications)
         for name, build in CLUSTERS.items()
         if getattr(design, name)
     }
-    managers = _start_managers(ground, stores, clusters)
-    directory = _build_directory(ground, BuildContext(stores, managers, clusters, applications, {}))
-    connect(ground, applications, stores, directory)
+    managers = _start_managers(infra, stores, clusters)
+    directory = _build_directory(infra, BuildContext(stores, managers, clusters, applications, {}))
+    connect(infra, applications, stores, directory)
     published = published_names(kernel, design, stores, applications, directory)
-    board = FaultBoard(kernel, ground.trace)
+    board = FaultBoard(kernel, infra.trace)
     swaps: dict[str, PlannedSwaps] = {}
-    targets = _build_targets(ground, swaps, built := list[World]())
-    crew, on_call = _build_crews(kernel, profile, ground.trace)
+    targets = _build_targets(infra, swaps, built := list[World]())
+    crew, on_call = _build_crews(kernel, profile, infra.trace)
     sources: tuple[FaultSource, ...] = ()
     if faults is not None:
         replay_faults(faults, design, profile, targets, board, crew)
@@ -91,16 +91,16 @@ def build_world(
         sources = draw_faults(design, profile, targets, board, crew, driven=driven)
     world = World(
         kernel=kernel,
-        trace=ground.trace,
-        hosts=ground.hosts,
-        processes=ground.table.by_name,
-        network=ground.network,
+        trace=infra.trace,
+        hosts=infra.hosts,
+        processes=infra.table.by_name,
+        network=infra.network,
         stores=stores,
         managers=managers,
         clusters=clusters,
         directory=directory,
         applications=applications,
-        service=ServiceState(kernel, design, ground.network, managers, applications, published),
+        service=ServiceState(kernel, design, infra.network, managers, applications, published),
         board=board,
         targets=targets,
         crews=tuple(group for group in (crew, on_call) if group is not None),
@@ -108,7 +108,7 @@ def build_world(
         swaps=swaps,
     )
     built.append(world)
-    _start_runbook_users(world, ground, kinds, on_call)
+    _start_runbook_users(world, infra, kinds, on_call)
     schedule_planned_work(world, design, profile, faults)
     return _settle(world)
 
@@ -120,17 +120,17 @@ def _find_managed_stores(design: DesignSpec) -> frozenset[str]:
 
 
 def _start_managers(
-    ground: Infrastructure, stores: Mapping[str, Store], clusters: Clusters
+    infra: Infrastructure, stores: Mapping[str, Store], clusters: Clusters
 ) -> dict[str, Manager]:
     """Start the failover managers, and return them by store."""
-    design = ground.design
+    design = infra.design
     started = {
         manager.store.name: manager
         for kind in MANAGERS
         if getattr(design, kind.block)
-        for manager in kind.start(ground, _select_stores(design, kind.of, stores), clusters)
+        for manager in kind.start(infra, _select_stores(design, kind.of, stores), clusters)
     }
-    return {name: started.get(name) or ManagerOf(ground, store) for name, store in stores.items()}
+    return {name: started.get(name) or ManagerOf(infra, store) for name, store in stores.items()}
 
 
 def _select_stores(
@@ -141,33 +141,33 @@ def _select_stores(
 
 
 def _start_runbook_users(
-    world: World, ground: Infrastructure, kinds: Mapping[str, StoreKind], on_call: Crew | None
+    world: World, infra: Infrastructure, kinds: Mapping[str, StoreKind], on_call: Crew | None
 ) -> None:
     """Start operators, providers and scripts, which all act on a store through its runbook."""
     runbooks = world.runbooks
     for name, kind in kinds.items():
         runbooks[name] = kind.runbook(world.stores[name], world.managers[name], world.clusters)
-    start_operators(world, ground, runbooks, on_call)
+    start_operators(world, infra, runbooks, on_call)
     for name, manager in world.managers.items():
         manager.set_runbook(runbooks[name])
-    start_scripts(world, ground, runbooks)
+    start_scripts(world, infra, runbooks)
 
 
-def _build_directory(ground: Infrastructure, context: BuildContext) -> Directory:
+def _build_directory(infra: Infrastructure, context: BuildContext) -> Directory:
     """Start the name service, proxies and virtual IPs, and return their `Directory`."""
-    names = _build_names(ground, context.clusters.get("consul"))
+    names = _build_names(infra, context.clusters.get("consul"))
     stores = sorted(context.stores.items())
-    static_addresses = {name: StaticAddress(ground.kernel, store) for name, store in stores}
-    if (manual := ground.design.hosts_file) is not None:
-        hosts = ground.design.hosts
+    static_addresses = {name: StaticAddress(infra.kernel, store) for name, store in stores}
+    if (manual := infra.design.hosts_file) is not None:
+        hosts = infra.design.hosts
         names = names or build_local_resolvers(
-            manual, ground.hosts, lambda host: hosts[host].address
+            manual, infra.hosts, lambda host: hosts[host].address
         )
         write_manual_entries(manual, names, static_addresses)
     for block, start in FRONTS.items():
-        if getattr(ground.design, block):
-            context.fronts[block] = start(ground, context)
-    return Directory(ground, context, names, static_addresses)
+        if getattr(infra.design, block):
+            context.fronts[block] = start(infra, context)
+    return Directory(infra, context, names, static_addresses)
 
 
 def _settle(world: World) -> World:
@@ -181,10 +181,10 @@ def _settle(world: World) -> World:
 
 
 def _build_targets(
-    ground: Infrastructure, swaps: Mapping[str, PlannedSwaps], built: Sequence[World]
+    infra: Infrastructure, swaps: Mapping[str, PlannedSwaps], built: Sequence[World]
 ) -> Targets:
     """Return the fault targets. ``swaps`` and ``built`` are filled before the first fault."""
-    _create_script_processes(ground)
+    _create_script_processes(infra)
 
     def begin(store: str) -> None:
         swaps[store].begin()
@@ -194,34 +194,34 @@ def _build_targets(
 
     updater = cache(lambda store: RollingUpdate(built[0], store))
     pods = PodOperations(
-        tuple(sorted(name for name, host in ground.design.hosts.items() if host.pod)),
+        tuple(sorted(name for name, host in infra.design.hosts.items() if host.pod)),
         blocks_drain=lambda pod: blocks_drain(built[0], pod),
         has_hook=lambda pod: has_hook(built[0], pod),
         may_evict=lambda pod, waited_ns: may_evict(built[0], pod, waited_ns),
         update=lambda store, cause: updater(store).begin(cause),
     )
     members: dict[str, tuple[str, ...]] = {}
-    for program in ground.design.programs():
+    for program in infra.design.programs():
         if program.system.stores_data and program.group:
             members[program.group] = (*members.get(program.group, ()), program.host)
-    begin_swap = {name: partial(begin, name) for name in ground.design.swapped_stores}
-    switchovers = {name: partial(hand_over, name) for name in ground.design.stores}
+    begin_swap = {name: partial(begin, name) for name in infra.design.swapped_stores}
+    switchovers = {name: partial(hand_over, name) for name in infra.design.stores}
     aliases = {
         name: host
-        for host, spec in ground.design.hosts.items()
+        for host, spec in infra.design.hosts.items()
         for name in spec.also
-        if name not in ground.design.hosts
+        if name not in infra.design.hosts
     }
     return Targets(
-        ground.hosts,
-        ground.table.by_name,
-        ground.network,
+        infra.hosts,
+        infra.table.by_name,
+        infra.network,
         begin_swap,
         aliases,
         switchovers=switchovers,
         pods=pods,
         members=members,
-        leaders=_leader_aliases(ground.design, built),
+        leaders=_leader_aliases(infra.design, built),
     )
 
 
@@ -242,21 +242,21 @@ def _leader_aliases(design: DesignSpec, built: Sequence[World]) -> dict[str, Lea
     return aliases
 
 
-def _build_names(ground: Infrastructure, consul: ConsulCluster | None) -> Names | None:
-    spec = ground.design.names
+def _build_names(infra: Infrastructure, consul: ConsulCluster | None) -> Names | None:
+    spec = infra.design.names
     if spec is None or consul is None:
         return None
-    hosts, applications = ground.design.hosts, ground.design.applications
+    hosts, applications = infra.design.hosts, infra.design.applications
     listed = {
         name: [*applications[service.of].instances.values()]
         for name, service in consul.spec.services.items()
         if service.of in applications
     }
     return build_names(
-        ground.kernel,
+        infra.kernel,
         spec,
-        ground.hosts,
-        ground.table,
+        infra.hosts,
+        infra.table,
         consul,
         lambda host: hosts[host].address,
         listed,
@@ -279,28 +279,28 @@ def _build_crews(
     return crew("crew", people.fix, fix_of), crew("on-call", people.restart, decisions)
 
 
-def _create_script_processes(ground: Infrastructure) -> None:
+def _create_script_processes(infra: Infrastructure) -> None:
     """Create the processes of all scripts without starting them.
 
     Raises SpecError if the code of a script is missing.
     """
-    for name, spec in sorted(ground.design.scripts.items()):
+    for name, spec in sorted(infra.design.scripts.items()):
         if not spec.has_code:
             raise SpecError(f"scripts.{name}", 0, 0, missing_code_error(name, spec.code))
         for host in sorted(spec.hosts):
-            ground.table.make(name, host, spec.restart)
+            infra.table.make(name, host, spec.restart)
 
 
-def start_scripts(world: World, ground: Infrastructure, runbooks: Mapping[str, Runbook]) -> None:
+def start_scripts(world: World, infra: Infrastructure, runbooks: Mapping[str, Runbook]) -> None:
     """Start the scripts. A script may contact any host, so all routes are created."""
-    if not ground.design.scripts:
+    if not infra.design.scripts:
         return
     question = Callees(world, runbooks).build_request
-    for name, spec in sorted(ground.design.scripts.items()):
+    for name, spec in sorted(infra.design.scripts.items()):
         for host in sorted(spec.hosts):
             process = world.processes[f"{name}@{host}"]
-            script = Script(process, to_function_name(name), spec, ground.network, question)
+            script = Script(process, to_function_name(name), spec, infra.network, question)
             world.scripts[process.path] = script
             process.start()
-    for first, second in combinations(ground.design.hosts, 2):
-        ground.network.route(first, second)
+    for first, second in combinations(infra.design.hosts, 2):
+        infra.network.route(first, second)

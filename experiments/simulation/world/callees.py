@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 from sengu.experiments.simulation.world.host_commands import HOSTS, HostContext
 from sengu.experiments.simulation.world.kinds import STORES
 from sengu.models.application.commands import APPLICATION_COMMANDS
-from sengu.models.base.hosts.ground import PUBLIC
 from sengu.models.base.hosts.host import Host
+from sengu.models.base.hosts.infrastructure import PUBLIC
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
 from sengu.models.base.spec.commands import Command, ServerTarget, parse_command

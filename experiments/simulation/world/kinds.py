@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Final, NamedTuple
 
 from sengu.models.application.application import Application
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.spec.commands import Command
 from sengu.models.base.stores.failover import Manager
 from sengu.models.base.stores.fronts import BuildContext, Front

@@ -14,7 +14,7 @@ from sengu.models.application.application import Application
 from sengu.models.application.call import BackendShare
 from sengu.models.application.spec import CallSpec, Runtime, StoreUseSpec, VipProvider
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.connection import Address, End
 from sengu.models.base.network.resolution import Resolution
@@ -50,13 +50,13 @@ class Directory:
 
     def __init__(
         self,
-        ground: Infrastructure,
+        infra: Infrastructure,
         context: BuildContext,
         names: Names | None,
         written: Mapping[str, StaticAddress],
     ) -> None:
-        self.design = ground.design
-        self.network = ground.network
+        self.design = infra.design
+        self.network = infra.network
         self.consul: ConsulCluster | None = context.clusters.get("consul")
         self.names = names
         self.managers = context.managers

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.simulation.world.planned_swaps import PlannedSwaps, Switchovers
 from sengu.experiments.simulation.world.service_state import ServiceState
 from sengu.models.application.pool import Pool
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.people.on_call import (
     OnCall,
@@ -75,27 +75,25 @@ class Restorer:
 
 
 def start_operators(
-    world: World, ground: Infrastructure, runbooks: dict[str, Runbook], crew: Crew | None
+    world: World, infra: Infrastructure, runbooks: dict[str, Runbook], crew: Crew | None
 ) -> None:
     """Start the operators of the design. ``crew`` is the on-call crew of the profile."""
-    spec = ground.design.operator or (DEFAULT_OPERATOR if crew is not None else None)
+    spec = infra.design.operator or (DEFAULT_OPERATOR if crew is not None else None)
     if spec is None:
         return
     on_call = None
     if crew is not None and spec.on_call:
-        on_call = OnCall(crew, spec, ground.trace, world.board)
+        on_call = OnCall(crew, spec, infra.trace, world.board)
     if on_call is not None:
         add_dead_program_alert(
             on_call, _sorted_processes(world), partial(_is_user_visible, world.service)
         )
     for _, runbook in sorted(runbooks.items()):
-        world.operators.extend(runbook.manager.assign_operators(ground, on_call))
+        world.operators.extend(runbook.manager.assign_operators(infra, on_call))
     for name, runbook in sorted(runbooks.items()):
         if on_call is not None:
             written = world.directory.written[name]
-            addresses = (
-                world.frontends.get("vip_manager") if name in ground.design.patroni else None
-            )
+            addresses = world.frontends.get("vip_manager") if name in infra.design.patroni else None
             is_misrouted = partial(find_stale_daemons, addresses, runbook.store)
             add_stuck_client_alert(
                 on_call, _store_pools(world, name), runbook, written, is_misrouted

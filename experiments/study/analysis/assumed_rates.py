@@ -58,7 +58,7 @@ _ZONE: Final = re.compile(
 """Typical names of cloud zones: ``az1``, ``zone-b``, ``eu-central-1a``, ``europe-west3-c``."""
 
 _NEAR_NS: Final = NS_PER_S // 1000
-"""Chosen: the largest one-way latency between zones. Round trips between zones of an AWS region
+"""Heuristic: the largest one-way latency between zones. Round trips between zones of an AWS region
 take 0.5 to 1.5 ms (flashgrid.io, "Latencies between AWS availability zones", 2023).
 """
 

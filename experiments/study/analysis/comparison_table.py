@@ -43,7 +43,7 @@ if TYPE_CHECKING:
     from sengu.experiments.study.stopping import Stopping
 
 _MIN_PAIRING_FACTOR: Final = 2.0
-"""Chosen: the smallest variance reduction from pairing that is mentioned."""
+"""Heuristic: the smallest variance reduction from pairing that is mentioned."""
 
 
 def describe_typical_years(rankings: Sequence[Ranking], profile: str) -> list[str]:

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 _MIN_RATIO: Final = 1.25
 _MIN_DIFFERENCE_S: Final = 30.0
-"""Chosen: a first year that differs by a smaller factor, or by less time, is not mentioned."""
+"""Heuristic: a first year that differs by a smaller factor, or by less time, is not mentioned."""
 
 _NORMAL_995: Final = 2.576
 

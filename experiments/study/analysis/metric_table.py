@@ -22,7 +22,7 @@ _CELL_WIDTHS: Final = range(29, 10, -2)
 """The width of the table, the padding of a column, and the cell widths to try in turn."""
 
 _MAX_ROWS_WITH_INTERVALS: Final = 8
-"""Chosen: with their intervals, more rows would not fit on one screen."""
+"""Heuristic: with their intervals, more rows would not fit on one screen."""
 
 
 def render_metrics(

@@ -52,7 +52,7 @@ if TYPE_CHECKING:
     from sengu.experiments.study.result import StudyResult
 
 AT_MOST: Final = 0.01
-"""The default share of months that may miss an SLO. Chosen: it is one month in eight years, which
+"""The default share of months that may miss an SLO. Heuristic: one month in eight years, which
 the default of 100 years can resolve.
 """
 

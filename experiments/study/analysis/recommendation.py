@@ -50,7 +50,7 @@ MeanOf = Callable[[Metric, str], float]
 
 MIN_SHARE: Final = 0.05
 _MIN_DIFFERENCE: Final = {DOWNTIME: 0.05, SPLIT_BRAIN: 1.0, WRITES_LOST: 1.0}
-"""Chosen: a smaller yearly difference, relative or in the metric's unit, does not matter."""
+"""Heuristic: a smaller yearly difference, relative or in the metric's unit, does not matter."""
 
 _Pair = tuple[str, str]
 

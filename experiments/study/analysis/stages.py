@@ -27,7 +27,7 @@ Point = tuple[str, str]
 _INCIDENT: Final = ("design", "profile", "replication", "incident")
 
 DECISIVE_SHARE: Final = 0.2
-"""Chosen: an assumption is mentioned if it causes at least this share of the downtime."""
+"""Heuristic: an assumption is mentioned if it causes at least this share of the downtime."""
 
 
 def detection_times(directory: Path) -> dict[Point, Interval]:

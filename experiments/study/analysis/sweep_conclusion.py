@@ -56,14 +56,14 @@ PAIRED_BY: Final = ("design", "profile", "replication", "status", "horizon_s")
 """The columns of ``runs`` that a conclusion needs in addition to those of its metrics."""
 
 _MIN_SHARE: Final = 0.15
-"""Chosen: a smaller relative change is not worth a conclusion, even if it is significant."""
+"""Heuristic: a smaller relative change is not worth a conclusion, even if it is significant."""
 
 _ERROR_RATE: Final = 0.05
 _MAX_EACH_WAY: Final = 2
-"""Chosen: the most metrics that a sentence names in each direction."""
+"""Heuristic: the most metrics that a sentence names in each direction."""
 
 _MAX_FACTOR: Final = 100
-"""Chosen: the largest ratio to print; above it, the two values are printed instead."""
+"""Heuristic: the largest ratio to print; above it, the two values are printed instead."""
 
 
 class Effect(NamedTuple):

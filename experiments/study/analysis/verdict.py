@@ -17,10 +17,10 @@ if TYPE_CHECKING:
     from sengu.experiments.study.analysis.paired_comparison import Ranking
 
 SIGNIFICANCE_LEVEL: Final = 0.05
-"""Chosen: the significance level of the sign test."""
+"""Heuristic: the significance level of the sign test."""
 
 _CLOSE: Final = 0.5
-"""Chosen: designs are called close if their difference is bounded by this share of the mean."""
+"""Heuristic: designs are called close if their difference is bounded by this share of the mean."""
 
 
 class YearsApart(NamedTuple):

@@ -12,8 +12,8 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Final, Literal, NamedTuple
 
-from sengu.models.base.hosts.ground import PUBLIC
 from sengu.models.base.hosts.host import Host
+from sengu.models.base.hosts.infrastructure import PUBLIC
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.spec.quantities import did_you_mean
 from sengu.sim.network import Network, Path

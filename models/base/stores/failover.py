@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, Self, TypeAlias, TypeVar
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.connection import Port
 from sengu.models.base.network.resolution import Resolution
@@ -50,18 +50,18 @@ class ManagerOf(Entity, Generic[D_co]):
     store: Final[D_co]  # type: ignore[misc]  # see StoreOf
     by_hand: Final[bool]
 
-    def __init__(self, ground: Infrastructure, store: D_co) -> None:
-        super().__init__(ground.kernel, f"manager/{store.name}")
+    def __init__(self, infra: Infrastructure, store: D_co) -> None:
+        super().__init__(infra.kernel, f"manager/{store.name}")
         self.store = store
-        operator = ground.design.operator
+        operator = infra.design.operator
         self.by_hand = operator is not None and store.name in operator.promote_by_hand
 
     @classmethod
     def for_each_store(
-        cls, ground: Infrastructure, stores: Mapping[str, D_co], clusters: Clusters
+        cls, infra: Infrastructure, stores: Mapping[str, D_co], clusters: Clusters
     ) -> list[Self]:
         """Create an independent manager for each store."""
-        return [cls(ground, store) for _, store in sorted(stores.items())]
+        return [cls(infra, store) for _, store in sorted(stores.items())]
 
     # For meters --------------------------------------------------------------------------------
 
@@ -247,9 +247,7 @@ class ManagerOf(Entity, Generic[D_co]):
         """Return the commands that an operator runs for :meth:`restart`."""
         return ()
 
-    def assign_operators(
-        self, ground: Infrastructure, on_call: OnCall | None
-    ) -> Iterable[Operator]:
+    def assign_operators(self, infra: Infrastructure, on_call: OnCall | None) -> Iterable[Operator]:
         """Set up manual maintenance of the programs, and return the operators who act unpaged."""
         return ()
 

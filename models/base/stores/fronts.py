@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, NamedTuple, Protocol, cast
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.arp import ArpEntry, Holder
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.failover import Manager
@@ -58,11 +58,11 @@ class VirtualAddress:
     """
 
     def __init__(
-        self, ground: Infrastructure, name: str, start: Callable[[Announce], tuple[Holder, ...]]
+        self, infra: Infrastructure, name: str, start: Callable[[Announce], tuple[Holder, ...]]
     ) -> None:
         """Create the address, calling ``start`` to start the programs that can hold it."""
         self.name = name
-        self.ground = ground
+        self.infra = infra
         self.entries: dict[str, ArpEntry] = {}
         self.holders = start(self._announce)
         self.first = next(
@@ -76,7 +76,7 @@ class VirtualAddress:
     def get_arp_entry(self, host: str) -> ArpEntry:
         """Return the ARP entry of a client host. Call this only while the world is being built."""
         if host not in self.entries:
-            client, network = self.ground.hosts[host], self.ground.network
+            client, network = self.infra.hosts[host], self.infra.network
             self.entries[host] = ArpEntry(self.name, client, network, self.holders, self.first)
         return self.entries[host]
 

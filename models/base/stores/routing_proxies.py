@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, TypeVar
 
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.connection import End
 from sengu.models.base.network.resolution import Resolution, make_proxy_resolver
@@ -105,7 +105,7 @@ class RoutingProxies(dict[str, list[P]], Generic[P]):
 
     def __init__(
         self,
-        ground: Infrastructure,
+        infra: Infrastructure,
         context: BuildContext,
         blocks: Mapping[str, Any],
         make: Callable[[Process, Any, Any, Network], P],
@@ -121,8 +121,8 @@ class RoutingProxies(dict[str, list[P]], Generic[P]):
         for name, spec in sorted(blocks.items()):
             self[name] = []
             for host in spec.hosts:
-                process = ground.table.make(program, host, spec.restart)
-                proxy = make(process, spec, context.stores[name], ground.network)
+                process = infra.table.make(program, host, spec.restart)
+                proxy = make(process, spec, context.stores[name], infra.network)
                 process.start()
                 proxy.settle()
                 self[name].append(proxy)

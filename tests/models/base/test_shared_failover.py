@@ -11,7 +11,7 @@ import sengu
 from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.simulation.world import building
 from sengu.experiments.simulation.world.kinds import ManagerKind
-from sengu.models.base.hosts.ground import Infrastructure
+from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.failover import ManagerOf
@@ -39,9 +39,9 @@ class Shard(ManagerOf[Store]):
 _NODES: list[Process] = []
 
 
-def _start(ground: Infrastructure, stores: Mapping[str, Any], clusters: object) -> Iterator[Shard]:
+def _start(infra: Infrastructure, stores: Mapping[str, Any], clusters: object) -> Iterator[Shard]:
     _NODES[:] = [server.process for store in stores.values() for server in store.servers.values()]
-    yield from (Shard(ground, store) for store in stores.values())
+    yield from (Shard(infra, store) for store in stores.values())
 
 
 def test_several_stores_can_share_their_managers(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -27,7 +27,7 @@ TOP_PROPOSALS: Final = 3
 """The number of proposals that users are expected to read."""
 
 MIN_SHARE_OF_BEST: Final = 0.9
-"""Chosen: a change that saves this fraction of the best one's saving counts as equally good."""
+"""Heuristic: a change that saves this fraction of the best one's saving counts as equally good."""
 
 _WEB = {"web": {"instances": ["a", "b"], "stores": ["shop"]}}
 

@@ -43,7 +43,7 @@ from tests.support.shipped_specs import design_of, profile_of
 from tests.validation.report import Fact, Report
 
 _EXPECTED_LARGE: Final = 5.0
-"""Chosen: the number of large incidents expected in the simulated years."""
+"""Heuristic: the number of large incidents expected in the simulated years."""
 
 
 class Years(NamedTuple):

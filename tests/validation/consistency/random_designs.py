@@ -40,7 +40,7 @@ MAX_CPU_S: Final = 30.0
 """The CPU time after which a run is considered not to terminate."""
 
 MAX_OUTAGE_S: Final = 3 * 86_400.0
-"""Chosen: few faults last a day, and operators clear their after-effects within hours."""
+"""Heuristic: few faults last a day, and operators clear their after-effects within hours."""
 
 _DAY_NS: Final = 86_400 * NS_PER_S
 _STRESS_HORIZON_NS: Final = 300 * NS_PER_S

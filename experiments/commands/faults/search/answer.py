@@ -29,10 +29,10 @@ if TYPE_CHECKING:
     from sengu.experiments.figures.picture import Picture
 
 MAX_CRASHES: Final = 5
-"""Chosen: the number of distinct simulator errors that are listed."""
+"""Heuristic: the number of distinct simulator errors that are listed."""
 
 SHOWN_CHAINS: Final = 3
-"""Chosen: the chains that are printed without ``--all``. Only the first has its timeline."""
+"""Heuristic: the chains that are printed without ``--all``. Only the first has its timeline."""
 
 
 class Finding(NamedTuple):

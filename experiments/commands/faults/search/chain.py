@@ -9,7 +9,7 @@ from sengu.models.assembly.faults.kinds import FAULT_KINDS
 from sengu.sim.clock import NS_PER_S
 
 TICK_NS: Final = NS_PER_S // 10
-"""The time resolution of a chain. Chosen: finer timing cannot be reproduced on real servers."""
+"""The time resolution of a chain. Heuristic: finer timing cannot be reproduced on real servers."""
 
 Family = Literal["stop", "pause", "network", "disk", "switchover", "defect"]
 """A group of similar fault kinds. Mechanisms and annual rates treat them as one."""

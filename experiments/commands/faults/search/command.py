@@ -45,15 +45,15 @@ DEPTH: Final = 3
 MAX_DEPTH: Final = 8
 
 BUDGET: Final = 2000
-"""Chosen: about half a minute of CPU for seven hosts."""
+"""Heuristic: about half a minute of CPU for seven hosts."""
 
 BEYOND_SINGLES: Final = 1000
-"""Chosen: the default budget leaves at least this many chains after all single faults."""
+"""Heuristic: the default budget leaves at least this many chains after all single faults."""
 
 MAX_BUDGET: Final = 10_000_000
 
 REMEDY_SHARE: Final = 10
-"""Chosen: the budget is divided by this for the search that verifies a remedy."""
+"""Heuristic: the budget is divided by this for the search that verifies a remedy."""
 
 
 def find_chains(

@@ -22,7 +22,7 @@ T = TypeVar("T")
 R = TypeVar("R")
 
 WORLDS: Final = 4
-"""Chosen: the number of seeds in a search. They vary timer phases and elected leaders."""
+"""Heuristic: the number of seeds in a search. They vary timer phases and elected leaders."""
 
 
 class Run(NamedTuple):

@@ -20,7 +20,7 @@ from sengu.experiments.fmea.failure_modes import BEGINS_NS, REPAIRED_NS
 from sengu.experiments.study.workers import MapInOrder
 
 MAX_MECHANISMS: Final = 5
-"""Chosen: the maximum number of chains in a result."""
+"""Heuristic: the maximum number of chains in a result."""
 
 ROUND: Final = range(12, 4097)
 """The range of round sizes.
@@ -29,13 +29,13 @@ Rounds grow with the search: early results guide it most, and large rounds keep 
 """
 
 BATCH: Final = 16
-"""Chosen: the chains that a worker takes at once, a few tenths of a second."""
+"""Heuristic: the chains that a worker takes at once, a few tenths of a second."""
 
 MAX_DRAWS: Final = 20
-"""Chosen: the space is exhausted after this many draws per chain of a round."""
+"""Heuristic: the space is exhausted after this many draws per chain of a round."""
 
 ALL_WORLDS_WEIGHT: Final = 3
-"""Chosen: a long single fault of at least this weight is tried with every seed."""
+"""Heuristic: a long single fault of at least this weight is tried with every seed."""
 
 
 class Search:

@@ -35,13 +35,13 @@ from sengu.sim.streams import Streams
 T = TypeVar("T")
 
 P_REPAIR_ONLY: Final = 0.15
-"""Chosen: the share of moves that repair a fault earlier instead of adding one."""
+"""Heuristic: the share of moves that repair a fault earlier instead of adding one."""
 
 P_PURSUIT: Final = 0.5
-"""Chosen: the share of moves that follow the master with the same fault, while any are left."""
+"""Heuristic: the share of moves that follow the master with the same fault, while any are left."""
 
 AROUND_TIMER: Final = (0.5, 0.9, 1.2, 2.2)
-"""Chosen: durations as multiples of a timeout: well below, just below, just above, double."""
+"""Heuristic: durations as multiples of a timeout: well below, just below, just above, double."""
 
 
 class Opening(NamedTuple):

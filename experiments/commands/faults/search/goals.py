@@ -100,7 +100,7 @@ GOALS: Final = {
         Goal("outage", unrepaired_outage_s, 0.0),
     )
 }
-"""Chosen: the thresholds ignore a brief overlap during a failover, and writes in flight."""
+"""Heuristic: the thresholds ignore a brief overlap during a failover, and writes in flight."""
 
 
 def severity(trial: Trial) -> float:

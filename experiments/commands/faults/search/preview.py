@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 BUDGET = 120
-"""Chosen: chains for a design of up to `HOSTS` hosts. Larger ones get fewer, as each costs more."""
+"""Heuristic: the chain budget for up to `HOSTS` hosts. Larger designs get fewer chains."""
 
 HOSTS: Final = 6
 DEPTH: Final = 3

@@ -33,16 +33,16 @@ from sengu.sim.distributions import Distribution
 from sengu.sim.streams import Stream, Streams
 
 MAX_SAMPLES: Final = 100
-"""Chosen: the maximum number of trials per fault of a chain; half of it while none is harmful."""
+"""Heuristic: the maximum number of trials per fault of a chain; halved if none is harmful."""
 
 ENOUGH_HITS: Final = 25
-"""Chosen: sampling ends at this effective number of harmful samples, an error of about 20 %."""
+"""Heuristic: sampling ends at this effective number of harmful samples, an error of about 20 %."""
 
 LONGEST_NS: Final = 2 * 3600 * NS_PER_S
-"""Chosen: longer faults are truncated, to save CPU time."""
+"""Heuristic: longer faults are truncated, to save CPU time."""
 
 NEAR: Final = 2
-"""Chosen: half of the gaps are drawn within this factor of the chain's own."""
+"""Heuristic: half of the gaps are drawn within this factor of the chain's own."""
 
 RAREST: Final = 1e-9
 """The smallest tail probability of a sampled duration."""

@@ -25,11 +25,11 @@ from sengu.sim.streams import Stream, Streams
 
 RETIMINGS: Final = 16
 STRETCH: Final = (0.5, 5.0)
-"""Chosen: a change that only shifts the harmful window fixes nothing. So a chain is also tried with
+"""Heuristic: a change that only shifts the harmful window fixes nothing. A chain is also tried with
 this many other timings, with each gap between its events scaled by a factor in this range."""
 
 LIMITED: Final = 1 / 3
-"""Chosen: a change limits a chain if at most this share of the harm remains."""
+"""Heuristic: a change limits a chain if at most this share of the harm remains."""
 
 
 class Remedy(NamedTuple):

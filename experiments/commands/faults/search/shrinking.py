@@ -11,10 +11,10 @@ from sengu.experiments.commands.faults.search.space import SHORTEST_LONG_NS
 from sengu.experiments.commands.faults.search.states import State
 
 FAR_WORSE: Final = 4
-"""Chosen: a chain is reported beside a simpler one if its harm is this many times greater."""
+"""Heuristic: a chain is reported beside a simpler one if its harm is this many times greater."""
 
 SAME_HARM: Final = 0.8
-"""Chosen: a fault is shortened only while this share of the harm remains."""
+"""Heuristic: a fault is shortened only while this share of the harm remains."""
 
 MAX_HALVINGS: Final = 3
 

@@ -71,13 +71,13 @@ VARIANTS: Final = (
 """Every fault kind. The chosen weights favour clean faults, which are easy to reproduce."""
 
 MAX_TWINS: Final = 4
-"""Chosen: the number of interchangeable hosts that get faults, besides their replicas."""
+"""Heuristic: the number of interchangeable hosts that get faults, besides their replicas."""
 
 MAX_TARGETS: Final = 300
-"""Chosen: the maximum number of links and of partitions. It covers all for up to nine hosts."""
+"""Heuristic: the maximum number of links and of partitions. It covers all for up to nine hosts."""
 
 SHORTEST_LONG_NS: Final = 90 * NS_PER_S
-"""Chosen: a long fault outlasts timeouts of a minute, such as ``wal_sender_timeout``."""
+"""Heuristic: a long fault outlasts timeouts of a minute, such as ``wal_sender_timeout``."""
 
 
 class FaultSpace:

@@ -11,7 +11,7 @@ from sengu.models.base.stores.store import Store
 from sengu.sim.watch import Watch
 
 STALE_WRITES: Final = 20
-"""Chosen: a server that lacks more acknowledged writes than this is stale, not merely lagging."""
+"""Heuristic: a server that lacks more acknowledged writes than this is stale."""
 
 
 class ServerState(NamedTuple):

@@ -16,7 +16,7 @@ from sengu.experiments.spec.phrases import join_words
 from sengu.sim.clock import NS_PER_S
 
 MAX_EVENTS: Final = 8
-"""Chosen: the maximum number of reactions in a story."""
+"""Heuristic: the maximum number of reactions in a story."""
 
 _TWO_MASTERS: Final = "too: two masters"
 _STALE: Final = "but lacks acknowledged ones"

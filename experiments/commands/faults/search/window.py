@@ -10,7 +10,7 @@ from sengu.experiments.commands.faults.search.experiment import Experiment
 from sengu.sim.clock import NS_PER_S, to_seconds
 
 LATEST_NS: Final = 3600 * NS_PER_S
-"""Chosen: a window that is still open after this time is reported as unlimited."""
+"""Heuristic: a window that is still open after this time is reported as unlimited."""
 
 
 class Window(NamedTuple):

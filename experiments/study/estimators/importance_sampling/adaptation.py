@@ -36,16 +36,16 @@ from sengu.experiments.study.estimators.importance_sampling.weighted_sample impo
 )
 
 _NATURAL_SHARE: Final = 0.15
-"""Chosen: the natural distribution's share of every mixture; its inverse bounds the weights."""
+"""Heuristic: the natural distribution's share of every mixture; its inverse bounds the weights."""
 
 _BIASED_SHARE: Final = 0.2
-"""Chosen: the share of every mixture that is reserved for exploration."""
+"""Heuristic: the share of every mixture that is reserved for exploration."""
 
 _OWN_SHARE: Final = 0.2
-"""Chosen: the share learned from a state's own incidents, where there are enough of them."""
+"""Heuristic: the share learned from a state's own incidents, where there are enough of them."""
 
 _MIN_OWN_INCIDENTS: Final = 100
-"""Chosen: the minimum number of incidents for a state's own proposal."""
+"""Heuristic: the minimum number of incidents for a state's own proposal."""
 
 _LEARNED_WEIGHT: Final = 0.9
 """The weight of the learned probabilities in a proposal. Measured: higher is better for metrics
@@ -53,7 +53,7 @@ that many incidents contribute to, but at 1 rare events are hardly ever found.
 """
 
 _PRIOR_INCIDENTS: Final = 30.0
-"""Chosen: the prior weight, in incidents, with which a fault is pooled with others of its kind.
+"""Heuristic: the prior weight, in incidents, with which a fault is pooled with others of its kind.
 
 The first part rarely samples the crash of the host to which the master will later move. Measured:
 10 or 100 change the variance by at most a tenth. Without pooling, adaptation gained less than half
@@ -64,7 +64,7 @@ _P_OVERLAP: Final = 0.5
 """The approximate share of forced second faults that occur before the world is quiescent."""
 
 _SHORTEST_S: Final = 1.0
-"""Chosen: the minimum length of an incident; that of a dormant fault would be 0."""
+"""Heuristic: the minimum length of an incident; that of a dormant fault would be 0."""
 
 
 class Observations(NamedTuple):

@@ -24,7 +24,7 @@ from sengu.experiments.study.estimators.importance_sampling.proposal import (
 from sengu.experiments.study.estimators.importance_sampling.weighted_sample import WeightedSample
 
 _PRIOR_INCIDENTS: Final = 2.0
-"""Chosen: the prior weight, in incidents, with which a state's mean is shrunk towards the overall
+"""Heuristic: the prior weight, in incidents, that shrinks a state's mean towards the overall
 mean; a state may have been observed only once.
 """
 

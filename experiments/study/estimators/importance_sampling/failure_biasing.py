@@ -24,10 +24,10 @@ from sengu.experiments.study.estimators.importance_sampling.proposal import (
 from sengu.sim.fault_sources import FaultSource
 
 _P_FORCED: Final = 0.5
-"""Chosen: the probability that the biased distribution forces a second fault."""
+"""Heuristic: the probability that the biased distribution forces a second fault."""
 
 INITIAL_LENGTH_S: Final = 3600.0
-"""Chosen: the initial guess for the length of an incident, excluding the repair."""
+"""Heuristic: the initial guess for the length of an incident, excluding the repair."""
 
 
 class BaseProposals(NamedTuple):

@@ -34,7 +34,7 @@ DURATION_STRATA: Final = np.exp2([*range(-1, -20, -1), -19])
 """The natural probabilities of the duration strata.
 
 Durations are stratified by their exceedance probability: at least a half, at least a quarter, and
-so on. Chosen: the longest two in a million form the last stratum.
+so on. Heuristic: the longest two in a million form the last stratum.
 """
 
 

@@ -37,10 +37,10 @@ from sengu.experiments.study.estimators.importance_sampling.yearly_mean import E
 from sengu.models.assembly.design.design import DesignSpec
 
 _MIN_STREAMS: Final = 32
-"""Chosen: the minimum number of streams for adaptation and for an error estimate."""
+"""Heuristic: the minimum number of streams for adaptation and for an error estimate."""
 
 _PARTS: Final = 4
-"""Chosen: the number of parts. Each doubles the total, so the unadapted first is an eighth."""
+"""Heuristic: the number of parts. Each doubles the total, so the unadapted first is an eighth."""
 
 Map = Callable[[Callable[[StreamOrder], list[Cycle]], Iterable[StreamOrder]], Iterable[list[Cycle]]]
 

@@ -42,7 +42,7 @@ probability only when it is sampled often.
 """
 
 _MIN_OBSERVED: Final = 10.0
-"""Chosen: the minimum number of incidents for estimating a state's transitions. A state that was
+"""Heuristic: the minimum number of incidents for estimating a state's transitions. A state that was
 observed twice without a change would otherwise be absorbing. States with fewer incidents are
 assumed to return to the initial state.
 """

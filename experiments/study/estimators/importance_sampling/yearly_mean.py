@@ -33,7 +33,7 @@ _METHOD: Final = "weighted incidents (Fay-Feuer), jackknife over streams"
 _ADJUSTED: Final = f"{_METHOD}, control variates"
 
 _MAX_MERGED_SHARE: Final = 0.5
-"""Chosen: the largest reliable share of merged strata; see the figures in :func:`yearly_mean`."""
+"""Heuristic: the largest reliable share of merged strata; see :func:`yearly_mean`."""
 
 _MAX_JACKKNIFE_GROUPS: Final = 200
 """The maximum number of jackknife groups per part; each needs a pass over all incidents."""

@@ -36,13 +36,13 @@ HARMS: Final[dict[str, Harm]] = {"unserved_s": "down", "split_brain_s": "split-b
 """The kinds of outage that splitting can estimate, by column of ``runs``."""
 
 SPLITS: Final = (1, 8, 8)
-"""Chosen: the default splitting factors. Single faults are frequent, and need no splitting."""
+"""Heuristic: the default splitting factors. Single faults are frequent, and need no splitting."""
 
 MAX_BRANCHES: Final = 100_000
-"""Chosen: the limit on the product of the splitting factors; more is probably a typo."""
+"""Heuristic: the limit on the product of the splitting factors; more is probably a typo."""
 
 _ROUNDING_SHARE: Final = 1e-9
-"""Chosen: a relative tolerance well above rounding errors."""
+"""Heuristic: a relative tolerance well above rounding errors."""
 
 Floats = NDArray[np.float64]
 Map = Callable[[Callable[[int], Tree], Iterable[int]], Iterable[Tree]]
