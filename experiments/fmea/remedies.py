@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from itertools import islice
 from statistics import fmean
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.annual.estimator import AnnualEstimator
 from sengu.experiments.fmea.attribution import find_decisive_timer, verify_hints
@@ -71,6 +71,16 @@ _TARGETED_HARMS: Final[dict[HarmKind, tuple[Harm, ...]]] = {
     "split brain": ("split_brain_s", "writes_lost"),
     "lost writes": ("writes_lost", "split_brain_s"),
 }
+
+
+class _Demerits(NamedTuple):
+    """The drawbacks of a remedy, the most important first; remedies are ranked by them."""
+
+    has_serious_cost: bool
+    is_partial: bool
+    misses_faults: bool
+    opens_split_brain: bool
+    serious_costs: int
 
 
 def survey_placements(
@@ -157,11 +167,12 @@ def find_remedy(
 ) -> Remedy | None:
     """Return the best change that helps: without a serious cost, and complete, if possible.
 
-    Two changes are combined if no single one helps, or if the best one opens a split brain. A
-    serious cost is not worth paying against a minor harm, or for an outage that still lasts.
+    Two changes are combined if no single one helps, if the best one opens a split brain, or if it
+    leaves an outage that the fix of an earlier finding ends. A serious cost is not worth paying
+    against a minor harm, or for an outage that still lasts.
     """
     is_minor = not finding.is_lasting and finding.outcome.writes_lost < MANY_WRITES
-    demerits: dict[Remedy, tuple[bool, bool, bool, int]] = {}
+    demerits: dict[Remedy, _Demerits] = {}
 
     def evaluate(changes: Iterable[ProposedChange]) -> Remedy | None:
         for change in islice(_select_helpful(finding, evaluator, changes), MAX_EVALUATED):
@@ -171,18 +182,18 @@ def find_remedy(
             is_partial = finding.harm == "outage" and not fault_row(after).worst.is_brief
             if serious and (is_minor or is_partial):
                 continue
-            demerits[remedy] = (
-                bool(serious),
-                bool(remedy.remains),
-                bool(_new_splits(remedy)),
-                serious,
+            demerits[remedy] = _Demerits(
+                bool(serious), is_partial, bool(remedy.remains), bool(_new_splits(remedy)), serious
             )
-            if not any(demerits[remedy]):
+            if not (serious or remedy.remains):
                 break
         return min(demerits, key=demerits.__getitem__, default=None)
 
     singles = [*dict.fromkeys((*preferred, *_list_candidates(finding, evaluator.design.spec)))]
     best = evaluate(singles) or evaluate(_propose_pairs(finding, evaluator, singles, preferred))
+    if best and demerits[best].is_partial:
+        change = best.change
+        best = evaluate(combine(earlier, change) for earlier in preferred if earlier != change)
     fenced = best and evaluate(_propose_fencing(best, evaluator))
     return best if fenced and _new_splits(fenced) else fenced
 
@@ -214,7 +225,7 @@ def _list_candidates(finding: Finding, design: DesignSpec) -> list[ProposedChang
 def _select_helpful(
     finding: Finding, evaluator: FixEvaluator, changes: Iterable[ProposedChange]
 ) -> Iterator[ProposedChange]:
-    """Yield the changes that reduce a finding's harm over all its trials, and keep redundancy."""
+    """Yield changes that reduce a finding's harm over all its trials without losing redundancy."""
     fault, before = finding.outcome.fault, finding.outcome.with_ideal_balancer
     helps_worst = partial(_helps_worst, finding, evaluator)
     for change in filter(helps_worst, changes):
@@ -343,11 +354,10 @@ def _describe_result(finding: Finding, after: FaultOutcome) -> str:
     if finding.harm == "split brain" and "split brain" in harms_of(after):
         data = describe_effect(after, "split brain")
     elif row.writes_lost:
-        data = "there is one master only, " * (finding.harm == "split brain")
+        data = "there is only one master, but " * (finding.harm == "split brain")
         data += describe_effect(after, "lost writes")
     else:
-        data = "there is one master only" if finding.harm == "split brain" else "no write is lost"
-    if row.worst.is_brief:
-        return f"{data}, and {outage}"
-    is_worse = worsened_harm(finding.outcome, after) == "outage"
-    return f"{data}, but {outage}" if is_worse else f"{data}; as before, {outage}"
+        data = "there is only one master" if finding.harm == "split brain" else "no write is lost"
+    if not row.worst.is_brief and worsened_harm(finding.outcome, after) != "outage":
+        return f"{data}; as before, {outage}"
+    return f"{data}, {'and' if row.worst.is_brief or ', but ' in data else 'but'} {outage}"

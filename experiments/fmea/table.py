@@ -128,6 +128,15 @@ def group_equal_outcomes(outcomes: Iterable[FaultOutcome]) -> list[list[FaultOut
     return list(groups.values())
 
 
+def describe_uncounted(outcomes: Iterable[FaultOutcome]) -> str:
+    """Return the footnote of a table that omits hung application instances; "" if none hangs."""
+    if all(outcome.with_ideal_balancer is outcome for outcome in outcomes):
+        return ""
+    return (
+        "Hung application instances are not counted: the model's load balancer has no health check."
+    )
+
+
 def fault_table(outcomes: Iterable[FaultOutcome], title: str) -> Table:
     """Return the table for a terminal, with one row for each group of equal faults."""
     return _table(

@@ -51,21 +51,22 @@ def _describe_survival(
     design: DesignSpec, losses: dict[str, FaultOutcome], findings: Sequence[Finding]
 ) -> str:
     rows = {target: fault_row(outcome) for target, outcome in losses.items()}
-    fatal = {target: target for target, row in rows.items() if row.is_lasting}
-    for finding in findings:
-        for outcome in (finding.outcome, *finding.others):
-            kind, _, target = outcome.fault.partition(" ")
-            if finding.placement != INITIAL and finding.is_lasting and kind == "down":
-                fatal.setdefault(target, f"{target} (after a failover)")
-    hosts = [label for target, label in fatal.items() if target in design.hosts]
-    sites = [label for target, label in fatal.items() if target not in design.hosts]
+    always = {target for target, row in rows.items() if row.is_lasting}
+    after_failover = {
+        outcome.fault.removeprefix("down ")
+        for finding in findings
+        if finding.placement != INITIAL and finding.is_lasting
+        for outcome in (finding.outcome, *finding.others)
+    }
+    hosts = [host for host in design.hosts if host in always | after_failover]
+    sites = [site for site in design.sites if site in always | after_failover]
     if len(hosts) == len(design.hosts):
         return "The design does not survive the loss of any host."
     has_sites = len(design.sites) > 1
     if len(hosts) > MAX_NAMED:
         text = f"The design survives the loss of only {len(design.hosts) - len(hosts)} of its hosts"
     elif hosts:
-        text = f"The design survives the loss of any host except {join_words(hosts)}"
+        text = f"The design survives the loss of any host except {_name(hosts, always, 'and')}"
     else:
         is_complete = has_sites and not sites
         survived = [row for target, row in rows.items() if is_complete or target in design.hosts]
@@ -73,9 +74,21 @@ def _describe_survival(
         text = f"The design survives the loss of {scope} {_describe_recovery(survived)}"
     if not has_sites:
         return f"{text}. All hosts are at one site."
-    if sites and hosts:
-        return f"{text}. It does not survive the loss of the site {join_words(sites, 'or')}."
-    return f"{text}, but not that of the site {join_words(sites, 'or')}." if sites else f"{text}."
+    if not sites:
+        return f"{text}."
+    lead = ". It does not survive the loss" if hosts else ", but not that"
+    return f"{text}{lead} of the site {_name(sites, always, 'or')}."
+
+
+def _name(targets: Sequence[str], always: set[str], conjunction: str) -> str:
+    """List fatal losses; those that are not in ``always`` are fatal only after a failover."""
+    first = [target for target in targets if target in always]
+    later = join_words([target for target in targets if target not in always], conjunction)
+    if not later:
+        return join_words(first, conjunction)
+    if not first:
+        return f"{later} after a failover"
+    return f"{', '.join(first)} {conjunction}, after a failover, {later}"
 
 
 def _describe_recovery(rows: Sequence[FaultRow]) -> str:

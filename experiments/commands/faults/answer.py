@@ -43,6 +43,7 @@ from sengu.experiments.fmea.survey import (
 from sengu.experiments.fmea.table import (
     change_table,
     command,
+    describe_uncounted,
     design_arguments,
     fault_table,
     finding_command,
@@ -80,9 +81,6 @@ MOST_TRIALS = 1_000_000
 MAX_ROWS = 8
 """Heuristic: the table rows that are printed without ``--all``."""
 
-HUNG_NOT_COUNTED = (
-    "Hung application instances are not counted: the model's load balancer has no health check."
-)
 
 MAX_COMMANDS = 3
 """Heuristic: the replay commands that ``--all`` prints; ``--json`` has one for each row."""
@@ -349,8 +347,8 @@ class Faults(Rows):
             yield short_table(
                 groups, f"\nThe worst {count} of {self.tried} {noun} (--all has more)"
             )
-        if any(outcome.with_ideal_balancer is not outcome for outcome in self.found):
-            yield HUNG_NOT_COUNTED
+        if note := describe_uncounted(self.found):
+            yield note
         if self._has_pairs:
             yield self._describe_harmless()
 

@@ -148,11 +148,7 @@ class Improvements(Rows):
     @property
     def rates(self) -> list[str]:
         """The kind of sites and links that the rates assume, and the dominant rate."""
-        down_s: dict[str, float] = {}
-        for fault in self.found.baseline.faults:
-            cause = fault.source.cause
-            down_s[cause] = down_s.get(cause, 0.0) + fault.mean_of("down_s")
-        costly = sorted(down_s, key=lambda cause: -down_s[cause])
+        costly = self.found.baseline.downtime_by_cause
         return [*describe_rates(self.design.spec, self.profile.name, self.profile.spec, costly)]
 
     @property

@@ -12,7 +12,7 @@ from sengu.experiments.api.studies import derive_exit_status
 from sengu.experiments.commands.review.page import render_page
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.spec.phrases import pluralise
-from sengu.experiments.study.analysis.assumed_rates import describe_study_rates
+from sengu.experiments.study.analysis.assumed_rates import describe_rates
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -38,7 +38,10 @@ class Page(Answer):
         review = self._review
         verdicts = [*(slo.text for slo in self.results.promised), *self.results.decisions]
         yield from format_paragraph(verdicts)
-        yield from format_paragraph(describe_study_rates(review.stored))
+        design = review.designs[review.subject].spec
+        for name, profile in review.profiles.items():
+            causes = review.annual[review.subject, name].downtime_by_cause
+            yield from format_paragraph([*describe_rates(design, name, profile, causes)])
         yield f"{self.path}: {pluralise(len(review.designs), 'design')}, {review.years} years each"
 
     def json(self) -> object:

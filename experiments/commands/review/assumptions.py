@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from collections import defaultdict
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -42,6 +41,8 @@ _EFFECTS: Final = {
     "logins": "refuses logins",
 }
 """Verb phrases for the common fault kinds; other kinds are shown by name."""
+
+_RATE_STATUS: Final = {"sourced": "from a cited source", "as stated": "as the profile states it"}
 
 
 class Assumption(NamedTuple):
@@ -108,16 +109,16 @@ def _list_provenance_caveats(review: Review, name: str) -> Iterator[tuple[str, s
 
 def main_cause(year: YearlyTotal, profile: ProfileSpec) -> str:
     """Describe the profile entry that causes the most downtime, with its share and rate, or ""."""
-    seconds = defaultdict[str, float](float)
-    for fault in year.faults:
-        seconds[fault.source.cause] += fault.mean_of("down_s")
-    entries = [entry for entry in list_profile_entries(profile) if seconds[entry.name]]
+    seconds = year.downtime_by_cause
+    entries = [entry for entry in list_profile_entries(profile) if entry.name in seconds]
     if not entries:
         return ""
     entry = max(entries, key=lambda entry: seconds[entry.name])
     share = format_percent(round(seconds[entry.name] / year.mean_of("down_s"), 2))
-    cause = cause_label(entry.name)
-    return f"{cause}, with {share} of the downtime: {entry.text} ({entry.status})."
+    return (
+        f"{cause_label(entry.name)}, with {share} of the downtime: {entry.text}. "
+        f"This rate is {_RATE_STATUS.get(entry.status, entry.status)}."
+    )
 
 
 def list_profile_entries(

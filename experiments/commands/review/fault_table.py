@@ -31,16 +31,14 @@ def build_fault_rows(outcomes: Sequence[FaultOutcome], design: DesignSpec) -> It
 
     The cells are the fault, the outage, the split brain, the lost writes and the recovery.
     """
-    groups = group_equal_outcomes(outcome for outcome in outcomes if not outcome.harmless)
-    # A hung application instance is a simplification of the model, so it gets no rank or colour.
-    for group in sorted(
-        groups, key=lambda group: group[0].with_ideal_balancer.severity, reverse=True
-    ):
+    counted = (outcome.with_ideal_balancer for outcome in outcomes)
+    groups = group_equal_outcomes(outcome for outcome in counted if not outcome.harmless)
+    for group in sorted(groups, key=lambda group: group[0].severity, reverse=True):
         row = fault_row(group[0])
         outage = row.downtime_cell + f" ({row.affected_users})" * bool(row.share_suffix)
         yield [
             Cell(_describe_group(group, design)),
-            Cell(outage, "" if fault_row(group[0].with_ideal_balancer).worst.is_brief else "down"),
+            Cell(outage, "" if row.worst.is_brief else "down"),
             Cell(
                 row.two_masters.text + row.stores_suffix,
                 "" if row.two_masters.is_brief else "split",
@@ -59,7 +57,9 @@ def _describe_group(group: Sequence[FaultOutcome], design: DesignSpec) -> str:
     sentences = []
     for template, names in targets.items():
         others = len(names) - MAX_TARGETS
-        named = join_words([*names[:MAX_TARGETS], f"{others} more"] if others > 1 else names, "or")
+        named = join_words(
+            [*names[:MAX_TARGETS], f"one of {others} others"] if others > 1 else names, "or"
+        )
         sentences.append(template.format(f"host {named}" if names[0] in design.hosts else named))
     text = "; ".join(sentences)
     # The name of a process or site keeps its case.

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.prices import list_paid_hosts
+from sengu.experiments.fmea.annual.harm import NEGLIGIBLE
 from sengu.experiments.fmea.annual.table import (
     HEADLINE,
     describe_first_year,
@@ -156,7 +157,8 @@ def list_annual_effects(
         figures = [
             (label, format_mean(before, harm), format_mean(after, harm))
             for harm, label in HEADLINE.items()
-            if after.reduction(harm, before).is_significant
+            if (reduction := after.reduction(harm, before)).is_significant
+            and abs(reduction.estimate) >= NEGLIGIBLE[harm]
         ]
         changed_figures = [(label, old, new) for label, old, new in figures if old != new]
         yield (

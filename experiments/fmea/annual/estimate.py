@@ -139,6 +139,15 @@ class YearlyTotal:
         return sum(fault.mean_of(harm) for fault in self.faults)
 
     @property
+    def downtime_by_cause(self) -> dict[str, float]:
+        """The annual downtime of each profile entry that causes any, the largest first."""
+        seconds = defaultdict[str, float](float)
+        for fault in self.faults:
+            seconds[fault.source.cause] += fault.mean_of("down_s")
+        ranked = sorted(seconds.items(), key=lambda item: -item[1])
+        return {cause: down_s for cause, down_s in ranked if down_s}
+
+    @property
     def availability(self) -> float:
         """The share of the time in which users are served."""
         return 1.0 - self.mean_of("down_s") / YEAR_S

@@ -128,11 +128,12 @@ def _are_zones(sites: Sequence[str]) -> bool:
 
 
 def describe_rates(
-    design: DesignSpec, name: str, profile: ProfileSpec, causes: Iterable[str]
+    design: DesignSpec, name: str, profile: ProfileSpec, causes: Iterable[str], subject: str = ""
 ) -> Iterator[str]:
     """Describe the assumed sites and links, and the rate that dominates the result.
 
     ``name`` is the profile's name. ``causes`` are the causes of downtime, largest first.
+    ``subject`` names the design that they belong to, if other designs have another main cause.
     """
     sites, links = (
         _describe_sites(infer_site_kind(design), name, profile),
@@ -145,7 +146,7 @@ def describe_rates(
     if main_cause := next(
         filter(None, (_describe_main_cause(cause, name, profile) for cause in causes)), ""
     ):
-        yield main_cause
+        yield f"Main cause{f' for {subject}' * bool(subject)}: {main_cause}"
 
 
 def read_points(stored: StudyResult) -> tuple[StudyPoint, ...]:
@@ -159,22 +160,26 @@ def read_points(stored: StudyResult) -> tuple[StudyPoint, ...]:
 def describe_study_rates(stored: StudyResult) -> list[str]:
     """Return the `describe_rates` sentences for each profile of a study, if it can be read.
 
-    With several designs, they describe the one with the most sites and the largest overall cause.
+    With several designs, they describe the sites of the one that has the most, and the main cause
+    of the one with the most downtime.
     """
     if not (points := read_points(stored)):
         return []
-    minutes: dict[str, Counter[str]] = {}
+    minutes: dict[str, dict[str, Counter[str]]] = {}
     for summary in stored.summaries():
-        by_cause = {
-            name: value.estimate for name, value in summary.unserved_minutes_by_cause.items()
-        }
-        minutes.setdefault(summary.profile, Counter()).update(by_cause)
+        by_cause = summary.unserved_minutes_by_cause.items()
+        minutes.setdefault(summary.profile, {})[summary.design] = Counter(
+            {cause: value.estimate for cause, value in by_cause if value.estimate}
+        )
     sentences: list[str] = []
-    for name, causes in minutes.items():
+    for name, designs in minutes.items():
         profile_points = [point for point in points if point.profile_name == name]
-        largest_point = max(profile_points, key=lambda point: len(point.design.sites))
-        costly = [cause for cause, value in causes.most_common() if value]
-        sentences += describe_rates(largest_point.design, name, largest_point.profile, costly)
+        widest = max(profile_points, key=lambda point: len(point.design.sites))
+        worst = max(designs, key=lambda design: designs[design].total())
+        leading = {causes.most_common(1)[0][0] for causes in designs.values() if causes}
+        costly = [cause for cause, _ in designs[worst].most_common()]
+        subject = worst if len(leading) > 1 else ""
+        sentences += describe_rates(widest.design, name, widest.profile, costly, subject)
     return sentences
 
 
@@ -249,9 +254,9 @@ def _describe_main_cause(cause: str, name: str, profile: ProfileSpec) -> str:
     example = next((text for text, least_s in _EXAMPLE_MTBFS.items() if mean_s > least_s), "1h")
     rate = f"MTBF {format_seconds(mean_s)} for {_describe_targets(fault)}"
     if not _is_shipped_rate(cause, name, profile):
-        return f"Main cause: {cause} ({rate})."
+        return f"{cause} ({rate})."
     return (
-        f"Main cause: {cause} ({rate}).\n"
+        f"{cause} ({rate}).\n"
         f"To use your own rate: --set profile.{mtbf_path(cause, fault)}={example}"
     )
 

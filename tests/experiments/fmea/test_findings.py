@@ -191,7 +191,7 @@ def test_findings_cover_the_master_after_a_failover():
     finding = next(finding for finding in findings if finding.outcome.fault == "down west")
     assert finding.when == "After a failover to b, when the site west is lost"
     assert Design.of(REDIS, finding.settings).spec.redis == MASTER_WITH_MAJORITY.spec.redis
-    assert "site west (after a failover)" in design_verdict(REDIS.spec, outcomes, findings).survives
+    assert "site west after a failover" in design_verdict(REDIS.spec, outcomes, findings).survives
 
 
 def test_a_fix_is_simulated():

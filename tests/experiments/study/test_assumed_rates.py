@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+import sengu
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.spec.catalogue import load_profile, split_overrides
 from sengu.experiments.study.analysis.assumed_rates import KINDS, describe_rates, infer_site_kind
@@ -97,3 +98,23 @@ def test_the_rate_of_a_link_is_marked_as_a_sum_of_causes() -> None:
     """
     (sentence,) = describe_rates(two_databases("fra ber"), *load_profile("cloud-2015"), [])
     assert sentence.endswith(" causes combined.")
+
+
+def test_the_main_cause_names_its_design_if_designs_differ(tmp_path) -> None:
+    """If this fails, a study would name a cause that does not lead in the design at hand."""
+    common = "redis: {shop: [a]}\napplications: {web: [b]}\n"
+    (tmp_path / "near.yaml").write_text(f"hosts: {{a: east, b: east}}\n{common}")
+    (tmp_path / "far.yaml").write_text(f"hosts: {{a: east, b: west}}\n{common}")
+    (tmp_path / "rates.yaml").write_text(
+        "faults:\n"
+        "  crash: {fault: down, on: hosts, mtbf: 30d, mttr: 5min}\n"
+        "  link: {fault: cut, on: site-paths, mtbf: 30d, mttr: 20min}\n"
+    )
+
+    def describe(*designs: str) -> str:
+        paths = [tmp_path / f"{design}.yaml" for design in designs]
+        results = sengu.run(paths, profile=tmp_path / "rates.yaml", years=5, workers=1)
+        return str(results)
+
+    assert "Main cause for far: link (" in describe("near", "far")
+    assert "Main cause: crash (" in describe("near")
