@@ -210,8 +210,9 @@ def rank_findings(
     """Group the weaknesses by harm and mechanism, and rank the groups by their annual harm.
 
     Faults without a rate follow, the worst first, and then those of assumed hosts. The worst
-    finding and the first split brain are always among the first `SHOWN`. ``moved`` are the tables
-    of other master placements; they add the mechanisms that the initial placement does not have.
+    finding and the first split brain are always among the first `SHOWN`, and a repeated root cause
+    comes after all distinct ones. ``moved`` are the tables of other master placements; they add the
+    mechanisms that the initial placement does not have.
     """
     rates = FaultRates(design, profile)
     groups: dict[_Group, tuple[PlacedTable, list[FaultOutcome]]] = {}
@@ -242,8 +243,24 @@ def rank_findings(
         return []
     splits = [finding for finding in findings if finding.harm == "split brain"]
     required = {findings.index(finding) for finding in (worst_finding(findings), *splits[:1])}
-    order = sorted(range(len(findings)), key=lambda index: index not in required)
+    by_need = sorted(range(len(findings)), key=lambda index: index not in required)
+    firsts: dict[tuple[str, bool], int] = {}
+    for index in by_need:
+        firsts.setdefault(_root_cause(findings[index], design), index)
+    distinct = {*required, *firsts.values()}
+    order = sorted(by_need, key=lambda index: (findings[index].assumed, index not in distinct))
     return [findings[index] for index in (*sorted(order[:SHOWN]), *order[SHOWN:])]
+
+
+def _root_cause(finding: Finding, design: DesignSpec) -> tuple[str, bool]:
+    """Return a key that is equal for findings with one root cause.
+
+    In "A, and B", B is the missing safeguard. Unless it is one named setting, a master that
+    restarts needs a different safeguard from one that was only unreachable.
+    """
+    cause = finding.outcome.cause_of(finding.harm, hints=True)
+    root = cause if finding.harm == "outage" else cause.rpartition(", and ")[2]
+    return generalise_cause(root, design), " restarts " in cause and not cause.endswith(")")
 
 
 def worst_finding(findings: Iterable[Finding]) -> Finding:

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.findings import FEW_WRITES, worst_finding
+from sengu.experiments.fmea.failure_modes import STOP_ALL
+from sengu.experiments.fmea.findings import FEW_WRITES, build_finding, worst_finding
 from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.wording import NO_HARM, FaultRow, fault_row
 from sengu.experiments.results.formatting import short_number
@@ -44,22 +45,28 @@ def design_verdict(
         for outcome in outcomes
         if outcome.fault.startswith("down ")
     }
-    return DesignVerdict(_describe_survival(design, losses, findings), _describe_worst(findings))
+    return DesignVerdict(
+        _describe_survival(design, losses, findings), _describe_worst(design, findings)
+    )
 
 
 def _describe_survival(
     design: DesignSpec, losses: dict[str, FaultOutcome], findings: Sequence[Finding]
 ) -> str:
     rows = {target: fault_row(outcome) for target, outcome in losses.items()}
-    always = {target for target, row in rows.items() if row.is_lasting}
+    always = {
+        target: f"{target} (split brain)" if row.worst.is_brief else target
+        for target, row in rows.items()
+        if row.is_lasting
+    }
     after_failover = {
         outcome.fault.removeprefix("down ")
         for finding in findings
         if finding.placement != INITIAL and finding.is_lasting
         for outcome in (finding.outcome, *finding.others)
     }
-    hosts = [host for host in design.hosts if host in always | after_failover]
-    sites = [site for site in design.sites if site in always | after_failover]
+    hosts = [host for host in design.hosts if host in always or host in after_failover]
+    sites = [site for site in design.sites if site in always or site in after_failover]
     if len(hosts) == len(design.hosts):
         return "The design does not survive the loss of any host."
     has_sites = len(design.sites) > 1
@@ -80,9 +87,9 @@ def _describe_survival(
     return f"{text}{lead} of the site {_name(sites, always, 'or')}."
 
 
-def _name(targets: Sequence[str], always: set[str], conjunction: str) -> str:
-    """List fatal losses; those that are not in ``always`` are fatal only after a failover."""
-    first = [target for target in targets if target in always]
+def _name(targets: Sequence[str], always: Mapping[str, str], conjunction: str) -> str:
+    """List fatal losses; those without a label in ``always`` are fatal only after a failover."""
+    first = [always[target] for target in targets if target in always]
     later = join_words([target for target in targets if target not in always], conjunction)
     if not later:
         return join_words(first, conjunction)
@@ -99,10 +106,30 @@ def _describe_recovery(rows: Sequence[FaultRow]) -> str:
     return text + f", losing up to {short_number(lost)} writes" * (lost > FEW_WRITES)
 
 
-def _describe_worst(findings: Sequence[Finding]) -> str:
+def _find_worst_fault(design: DesignSpec, findings: Sequence[Finding]) -> Finding:
+    """Return the worst finding, or a fault of the same kind that loses far more writes."""
+    worst = worst_finding(findings)
+    if worst.harm == "outage" or worst.loses_all_data:
+        return worst
+    rivals = (
+        outcome
+        for finding in findings
+        if (finding.harm, finding.is_lasting) == (worst.harm, worst.is_lasting)
+        and finding.placement == INITIAL
+        and not finding.assumed
+        for outcome in (finding.outcome, *finding.others)
+        if not outcome.fault.startswith(STOP_ALL)
+    )
+    rival = max(rivals, key=lambda outcome: outcome.writes_lost, default=worst.outcome)
+    if rival.writes_lost <= 2 * worst.outcome.writes_lost + FEW_WRITES:
+        return worst
+    return build_finding(rival, design, worst.harm) or worst
+
+
+def _describe_worst(design: DesignSpec, findings: Sequence[Finding]) -> str:
     if not findings:
         return "No single fault is worse than a normal failover."
-    worst = worst_finding(findings)
+    worst = _find_worst_fault(design, findings)
     row = fault_row(worst.outcome)
     if worst.loses_all_data:
         harm = "the loss of all data"

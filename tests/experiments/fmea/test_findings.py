@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 import sengu
@@ -84,6 +86,11 @@ SHARD_AT_ONE_SITE = parse_design("""
 hosts: {a: east, b: west, c: north, d: west, e: east, f: north, app: east}
 redis-cluster: {db: {shards: [[a, d], [b, e], [c, f]]}}
 applications: {web: {instances: [app], stores: [db]}}
+""")
+STALE_SLOTS = parse_design("""
+hosts: {east: [a, b], west: [c, d], north: [e, f], apps: [app]}
+redis-cluster: {db: {shards: [[a, b], [c, f], [e, d]]}}
+applications: {web: {instances: [app], stores: {db: {keeps-slots: yes}}}}
 """)
 
 
@@ -192,6 +199,43 @@ def test_findings_cover_the_master_after_a_failover():
     assert finding.when == "After a failover to b, when the site west is lost"
     assert Design.of(REDIS, finding.settings).spec.redis == MASTER_WITH_MAJORITY.spec.redis
     assert "site west after a failover" in design_verdict(REDIS.spec, outcomes, findings).survives
+
+
+def test_a_repeated_root_cause_ranks_after_distinct_ones():
+    """If this fails, two of the three printed findings could have the same cause and fix."""
+    design = Design.of(UNANIMOUS, ["sentinel.shop.quorum=2", "redis.shop.save=''"])
+    faults = ("isolate a", "down a", "hang a", "kill redis@a", "logins redis@a", "cut east-west")
+    findings = ranked(design, survey(design, *faults))
+    unfenced = ["nothing stops the old master" in finding.cause for finding in findings]
+    assert sum(unfenced[:SHOWN]) == 1 < sum(unfenced)
+
+
+def test_the_verdict_says_if_a_loss_ends_in_a_split_brain():
+    """If this fails, a design whose failover works would seem to have none."""
+    design = Design.of(ORCHESTRATED, ["mysql.db.read-only=replicas"])
+    outcomes = survey(design, "down a", "down b")
+    verdict = design_verdict(design.spec, outcomes, ranked(design, outcomes))
+    assert "any host except a (split brain)." in verdict.survives
+
+
+def test_the_worst_case_is_the_largest_loss_whatever_its_rate():
+    """If this fails, the verdict would name a frequent fault although a rare one is far worse."""
+    outcomes = survey(REDIS, "cut east-west", "isolate a")
+    (finding,) = ranked(REDIS, outcomes)
+    (trial,) = finding.outcome.trials
+    mild = replace(finding.outcome, trials=(replace(trial, writes_lost=5000.0),))
+    verdict = design_verdict(REDIS.spec, outcomes, [finding._replace(outcome=mild)])
+    assert verdict.worst.endswith("(a) is partitioned from all other hosts.")
+
+
+def test_a_partial_fix_joins_the_fix_of_an_earlier_finding():
+    """If this fails, a fix would leave an outage that the advice above it ends."""
+    outcomes = survey(STALE_SLOTS, "down west", "down east")
+    findings = [build_finding(outcome, STALE_SLOTS.spec, "outage") for outcome in outcomes]
+    findings.sort(key=lambda finding: "slot map" not in finding.cause)
+    first, second = add_remedies(findings, STALE_SLOTS, outcomes, map)
+    assert {*first.remedy.change.settings} < {*second.remedy.change.settings}
+    assert "until" not in second.remedy.result
 
 
 def test_a_fix_is_simulated():
