@@ -91,10 +91,10 @@ def main(arguments: Sequence[str] | None = None) -> int:
         collect_between_runs()
         # Otherwise pydantic scans all installed packages for plugins.
         os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
-    words = sys.argv[1:] if arguments is None else arguments
+    argv = sys.argv[1:] if arguments is None else arguments
     prepare_streams()
     try:
-        code = _run_command(words)
+        code = _run_command(argv)
         sys.stdout.flush()
         return code
     except OSError as error:
@@ -102,7 +102,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     except Exception as error:
         if arguments is not None:
             raise  # A Python caller needs the traceback.
-        return report_bug(error, words)
+        return report_bug(error, argv)
     finally:
         if arguments is None:
             # Another Ctrl-C while Python shuts down would replace the exit code.
@@ -110,11 +110,11 @@ def main(arguments: Sequence[str] | None = None) -> int:
         flush_stderr()
 
 
-def _run_command(words: Sequence[str]) -> int:
+def _run_command(argv: Sequence[str]) -> int:
     """Run the command and return its exit code; raises OSError if the output cannot be written."""
     try:
-        result = typer.main.get_command(application(*words[:1])).main(
-            args=[*words], prog_name="sengu", standalone_mode=False
+        result = typer.main.get_command(application(*argv[:1])).main(
+            args=[*argv], prog_name="sengu", standalone_mode=False
         )
     except typer.Exit as stop:
         return stop.exit_code

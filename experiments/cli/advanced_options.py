@@ -24,7 +24,7 @@ _EXECUTION: Final = {
     "chunk_runs": (None, "--chunk-runs", "N", "Runs per chunk"),
 }
 _ENGINE: Final = {
-    "engine": ("fast", "--engine", "fast|naive|audit", "The engine; naive and audit test sengu"),
+    "engine": ("fast", "--engine", "fast|naive|audit", "For testing sengu: the engine"),
 }
 _ESTIMATORS: Final = {
     "estimator": (
@@ -82,8 +82,8 @@ def add_execution_options(command: Callable[..., None]) -> Callable[..., None]:
         from sengu.experiments.api.planning import ADVANCED_OPTIONS
         from sengu.experiments.study.execution import OnError
 
-        word = read_choice("on_error", on_error, get_args(OnError))
-        advanced = ADVANCED_OPTIONS.get()._replace(on_error=word, chunk_runs=chunk_runs)
+        policy = read_choice("on_error", on_error, get_args(OnError))
+        advanced = ADVANCED_OPTIONS.get()._replace(on_error=policy, chunk_runs=chunk_runs)
         token = ADVANCED_OPTIONS.set(advanced)
         try:
             command(**options)
@@ -115,10 +115,10 @@ def add_estimator_options(command: Callable[..., None]) -> Callable[..., None]:
             sizes = {"incidents": incidents, "splits": splits}
             _run_estimator(estimator, context, options | sizes)
             return
-        chosen = read_choice("engine", engine, get_args(Engine))
+        engine_name = read_choice("engine", engine, get_args(Engine))
         only_years = is_given(context, "estimator")
         token = ADVANCED_OPTIONS.set(
-            ADVANCED_OPTIONS.get()._replace(engine=chosen, only_years=only_years)
+            ADVANCED_OPTIONS.get()._replace(engine=engine_name, only_years=only_years)
         )
         try:
             command(context=context, **options)
@@ -174,7 +174,7 @@ def _run_estimator(estimator: str, context: typer.Context, options: Mapping[str,
 
 def _parse_integers(option: str, text: str) -> list[int]:
     try:
-        return [int(word) for word in text.split(",")]
+        return [int(item) for item in text.split(",")]
     except ValueError:
         raise UsageError(
             f"{option}: expected positive whole numbers, for example 1,8,8; got '{text[:60]}'"

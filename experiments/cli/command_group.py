@@ -1,4 +1,4 @@
-"""Command dispatch: resolves the first word, which may be a command, a file or a mistake.
+"""Command dispatch: resolve the first argument, which may be a command, a file or a typo.
 
 Files go to the default command, ``help`` and ``version`` work as commands, and an empty command
 line prints first steps.
@@ -25,13 +25,13 @@ from sengu.experiments.study.interruption import Terminated, raise_on_terminatio
 _SUGGESTIONS: Final = {
     **dict.fromkeys(("ls", "designs", "profiles"), "list"),
     **dict.fromkeys(("cat", "print"), "show"),
-    **{word: question.name for question in QUESTIONS for word in question.also},
+    **{alias: question.name for question in QUESTIONS for alias in question.also},
 }
 """Names that users guess, and the command to suggest for each."""
 
 _SUFFIXES: Final = (".conf", ".cfg", ".cnf", ".yml", ".yaml", ".json", ".hcl")
-_TABLES: Final = (".csv", ".tsv")
-_MAX_FILES, _MAX_BYTES, _MAX_NAMED = 200, 1_000_000, 4
+_TABLE_SUFFIXES: Final = (".csv", ".tsv")
+_MAX_FILES, _MAX_BYTES, _MAX_LISTED = 200, 1_000_000, 4
 """Limits on the search for configuration files when ``sengu`` has no arguments."""
 
 _FIRST_STEPS: Final = """\
@@ -51,8 +51,8 @@ _EXAMPLES: Final = {
 def _hide_python_types(parameters: list[Any]) -> list[Any]:
     """Show only an option's placeholder in the help, where typer would print ``<list[str]>``."""
     for parameter in parameters:
-        shown = parameter.metavar if parameter.param_type_name == "option" else None
-        parameter.display_type_rich = lambda ctx, shown=shown: shown
+        metavar = parameter.metavar if parameter.param_type_name == "option" else None
+        parameter.display_type_rich = lambda ctx, metavar=metavar: metavar
     return parameters
 
 
@@ -89,40 +89,43 @@ class CommandGroup(TyperGroup):
         return "" if name == FILES else name, command, rest
 
     def _resolve_unknown_command(self, ctx: Any, args: list[str]) -> list[str]:
-        word, *rest = args
-        if Path(word).suffix.lower() in _TABLES and Path(word).is_file():
-            command = f"sengu learn {shlex.quote(word)} --design my-design.yaml"
+        argument, *rest = args
+        if Path(argument).suffix.lower() in _TABLE_SUFFIXES and Path(argument).is_file():
+            command = f"sengu learn {shlex.quote(argument)} --design my-design.yaml"
             raise UsageError(
-                f"{word}: is a table; to build a profile from a list of outages, run: {command}"
+                f"{argument} is a table. To build a profile from a list of outages, run: {command}"
             )
-        if _is_file_or_shipped_name(word):
+        if _is_file_or_shipped_name(argument):
             return [FILES, *args]
         if ctx.resilient_parsing:
             return args
-        if word == "help":
+        if argument == "help":
             if rest and self.get_command(ctx, rest[0]) is not None:
                 return [rest[0], "--help"]
             typer.echo(ctx.get_help())
             raise typer.Exit
-        if word == "version":
+        if argument == "version":
             from sengu.experiments.study.version import program_version
 
             typer.echo(f"sengu {program_version()}")
             raise typer.Exit
-        if word in _SUGGESTIONS:
-            raise UsageError(f"there is no command '{word}'; try sengu {_SUGGESTIONS[word]}")
-        if (Path(word) / "spec.json").is_file():
+        if argument in _SUGGESTIONS:
             raise UsageError(
-                f"{word}: is a results directory; to read it, run: sengu resume {shlex.quote(word)}"
+                f"there is no command '{argument}'; try sengu {_SUGGESTIONS[argument]}"
             )
-        if Path(word).is_dir():
+        if (Path(argument) / "spec.json").is_file():
+            raise UsageError(
+                f"{argument} is a results directory; to read it, run: "
+                f"sengu resume {shlex.quote(argument)}"
+            )
+        if Path(argument).is_dir():
             return [FILES, *args]
-        if Path(word).suffix in _SUFFIXES or "/" in word:
+        if Path(argument).suffix in _SUFFIXES or "/" in argument:
             from sengu.models.base.files.errors import redact_secrets
             from sengu.models.base.spec.quantities import did_you_mean
 
-            hint = did_you_mean(word, [*map(str, _list_config_candidates())])
-            raise UsageError(f"{redact_secrets(word)}: no such file{hint}")
+            hint = did_you_mean(argument, [*map(str, _list_config_candidates())])
+            raise UsageError(f"{redact_secrets(argument)}: no such file{hint}")
         return self._reject_misspelt_design(args)
 
     def _reject_misspelt_design(self, args: list[str]) -> list[str]:
@@ -156,25 +159,27 @@ class CommandGroup(TyperGroup):
 def format_first_steps() -> str:
     """Return the getting-started hints, using any configuration files in this directory."""
     examples = dict(_EXAMPLES)
-    local_files = [*islice(filter(_is_configuration, _list_config_candidates()), _MAX_NAMED)]
+    local_files = [*islice(filter(_is_configuration, _list_config_candidates()), _MAX_LISTED)]
     if local_files:
         purpose = examples.pop("patroni.yml haproxy.cfg")
         examples = {shlex.join(map(str, local_files)): purpose, **examples}
-    lines = "\n".join(f"  sengu {words}\n      {purpose}" for words, purpose in examples.items())
+    lines = "\n".join(
+        f"  sengu {arguments}\n      {purpose}" for arguments, purpose in examples.items()
+    )
     return _FIRST_STEPS.format(examples=lines).rstrip()
 
 
-def _is_file_or_shipped_name(word: str) -> bool:
-    """Return whether the word is a file, or the name of a shipped design or profile."""
-    if Path(word).is_file():
+def _is_file_or_shipped_name(argument: str) -> bool:
+    """Return whether the argument is a file, or the name of a shipped design or profile."""
+    if Path(argument).is_file():
         return True
     from sengu.experiments.spec.draft_location import find_moved_draft
     from sengu.experiments.spec.shipped import shipped
     from sengu.models.base.files.contents import is_stream
 
-    if is_stream(word) or find_moved_draft(word):
+    if is_stream(argument) or find_moved_draft(argument):
         return True
-    return word in {*shipped("design"), *shipped("profile")}
+    return argument in {*shipped("design"), *shipped("profile")}
 
 
 def _list_config_candidates() -> Iterator[Path]:

@@ -28,7 +28,7 @@ DESIGNS: Final = ("deck-redis", "deck-redis-never-moved")
 PROFILE: Final = "cloud-2015"
 YEARS: Final = 100
 FIRST_YEARS: Final = 5
-"""The years of a first pass that takes a few seconds, so that output appears early."""
+"""The number of years in a quick first pass, which gives early output."""
 
 OUT: Final = Path("demo-output")
 FAULT: Final = "cut east-west at 60s for 45s"
@@ -45,7 +45,7 @@ Hosts and programs crash, and the link between the sites fails occasionally.
 Is that manual step worth it?
 """
 
-COMPARED: Final = ("downtime", "failovers-false", "split-brain")
+COMPARED_METRICS: Final = ("downtime", "failovers-false", "split-brain")
 
 
 _Years = Annotated[
@@ -90,10 +90,10 @@ def demo(
     execution = build_execution(workers)
     with stream_output():
         show([_INTRODUCTION])
-        first, _ = simulate_designs(DESIGNS, PROFILE, execution, years=FIRST_YEARS)
+        first_pass, _ = simulate_designs(DESIGNS, PROFILE, execution, years=FIRST_YEARS)
         show(
             [
-                _summarise_first_years(first),
+                _summarise_first_years(first_pass),
                 f"Simulating {years} years of each design, for narrower confidence intervals ...\n",
             ]
         )
@@ -120,10 +120,10 @@ def demo(
             f"      edit this copy, then: sengu run my-design.yaml --profile {PROFILE}",
         ]
     )
-    ending = derive_exit_status(result)
-    for line in ending.why:
+    status = derive_exit_status(result)
+    for line in status.why:
         print_note(line)
-    raise typer.Exit(ending.exit_code)
+    raise typer.Exit(status.exit_code)
 
 
 def _summarise_first_years(result: StudyResult) -> str:
@@ -138,12 +138,12 @@ def _summarise_first_years(result: StudyResult) -> str:
 
 
 def draw_conclusions(runs: pd.DataFrame, summaries: Sequence[DesignSummary] = ()) -> list[str]:
-    """Return a sentence for each metric in ``COMPARED`` that says which design is better."""
+    """Return a sentence for each of `COMPARED_METRICS` that says which design is better."""
     from sengu.experiments.results.metrics import parse_metric
     from sengu.experiments.study.analysis.paired_comparison import rank_by_metric
     from sengu.experiments.study.analysis.verdict import verdicts
 
-    rankings = (rank_by_metric(runs, summaries, parse_metric(word)) for word in COMPARED)
+    rankings = (rank_by_metric(runs, summaries, parse_metric(name)) for name in COMPARED_METRICS)
     return [
         f"{verdict.text()}." for ranking in rankings if ranking for verdict in verdicts(ranking)
     ]

@@ -67,8 +67,8 @@ def show(
     The output is itself a design file, which you can save, edit and run. With `--profile`, trailing
     comments list each fault with its targets, its rate and the source of that rate.
 
-    For a results directory it prints the designs and profiles that were run; for a profile, its
-    file.
+    For a results directory, the command prints the designs and profiles that were run. For a
+    profile, it prints the profile's file.
 
     Example: `sengu show deck-redis --profile cloud-2015 > my-design.yaml`
     """
@@ -82,7 +82,7 @@ def show(
 
     if design not in shipped("design") and os.path.isfile(os.path.join(design, SPEC)):
         if overrides:
-            raise UsageError(f"--set: applies to a design, but {design} is a results directory")
+            raise UsageError(f"--set applies to a design, but {design} is a results directory")
         typer.echo("\n---\n".join(_format_study(Path(design), profile)))
         return
     document = document_of(design)
@@ -94,7 +94,7 @@ def show(
     refuse_repeated_paths("--set", overrides or [])
     for_design, for_profile = split_overrides(overrides or [])
     if for_profile and not profile:
-        raise UsageError("--set profile...: requires --profile")
+        raise UsageError("--set profile.KEY=VALUE requires --profile")
     document = find("design", design)
     spec, completed = read_spec(document.root(), DesignSpec, for_design, folder=document.folder)
     lines = list(_format_design(document.name, spec, assumption_comments(completed.assumptions)))
@@ -131,8 +131,8 @@ def _format_design(
     from sengu.experiments.spec.resolved import resolved_yaml
 
     hint = "; replace the values marked as assumed with your own" if comments else ""
-    head = f"# design {name}, every default filled in{hint}"
-    return head, resolved_yaml(design, comments, ranges=True).rstrip("\n")
+    header = f"# design {name}, every default filled in{hint}"
+    return header, resolved_yaml(design, comments, ranges=True).rstrip("\n")
 
 
 def _format_profile(name: str, profile: ProfileSpec, design: DesignSpec) -> Iterator[str]:
@@ -182,7 +182,7 @@ def schema(
 ) -> None:
     """Print the JSON Schema of design or profile files.
 
-    With it, an editor completes keys and marks mistakes.
+    Editors use the schema to complete keys and mark mistakes.
 
     Example: `sengu schema design > design.schema.json`
     """

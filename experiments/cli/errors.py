@@ -87,8 +87,8 @@ def _suggest_profile(design: str | None) -> str:
         match = infer_site_kind(load_design(design or "patroni-3-sites")[1])
     except SpecError:
         match = infer_site_kind(load_design("patroni-3-sites")[1])
-    why = f", as {match.why}" if match.why else ""
-    return f" It sets the faults and their rates: try --profile {match.profile}{why}."
+    reason = f", as {match.why}" if match.why else ""
+    return f" The profile sets the faults and their rates: try --profile {match.profile}{reason}."
 
 
 def _suggest_fault(design: str | None) -> str:
@@ -101,7 +101,7 @@ def _suggest_fault(design: str | None) -> str:
         host = first_store(load_design(design)[1]) if design else ""
     except SpecError:
         host = ""
-    return f' It names the fault to inject: try --fault "down {host or "a01"} at 60s for 5min".'
+    return f' Name the fault to inject: try --fault "down {host or "a01"} at 60s for 5min".'
 
 
 def _print_error(text: str, code: int) -> int:
@@ -143,13 +143,13 @@ def report_os_error(error: OSError) -> int:
     return 1 if error.filename is None else 2
 
 
-def report_bug(error: Exception, words: Sequence[str]) -> int:
+def report_bug(error: Exception, argv: Sequence[str]) -> int:
     """Report a bug in sengu in one line, with the traceback in a file; return the exit code."""
     from sengu.experiments.study.version import program_version
     from sengu.models.base.files.errors import redact_secrets
 
     summary = f"{type(error).__name__}: {' '.join(str(error).split())[:200]}"
-    command = redact_secrets(shlex.join(["sengu", *words]))
+    command = redact_secrets(shlex.join(["sengu", *argv]))
     report = (
         f"sengu {program_version()}, Python {sys.version.split()[0]}, {sys.platform}\n"
         f"{command}\n\n{''.join(traceback.format_exception(error))}"

@@ -99,25 +99,25 @@ def extend_options(
 
 def read_share(option: str, text: str) -> float:
     """Parse ``5%`` or ``0.05``, also with a decimal comma; raise UsageError for other text."""
-    words = text.strip()[:60]
-    number = words.removesuffix("%").replace(",", ".")
+    stripped = text.strip()[:60]
+    number = stripped.removesuffix("%").replace(",", ".")
     try:
         share = float(number)
     except ValueError:
-        raise UsageError(f"{option}: expected a percentage such as 5%, got '{words}'") from None
+        raise UsageError(f"{option}: expected a percentage such as 5%, got '{stripped}'") from None
     # A number above 1, such as 99.95, is a percentage even without the sign.
-    return share / 100.0 if words.endswith("%") or share > 1 else share
+    return share / 100.0 if stripped.endswith("%") or share > 1 else share
 
 
-def refuse_repeated_options(command: Any, parent: Any, words: Sequence[str]) -> None:
+def refuse_repeated_options(command: Any, parent: Any, argv: Sequence[str]) -> None:
     """Raise UsageError if an option that takes one value is given more than once."""
     context = command.context_class(command, info_name=command.name, parent=parent)
-    parsed = command.make_parser(context).parse_args(args=[*words])[2]
+    parsed = command.make_parser(context).parse_args(args=[*argv])[2]
     for option in parsed:
         is_single = option.param_type_name == "option" and not option.multiple
         if is_single and not option.is_flag and parsed.count(option) > 1:
             raise UsageError(
-                f"{command.name} {option.opts[0]}: is given {parsed.count(option)} times, "
+                f"{command.name} {option.opts[0]} is given {parsed.count(option)} times, "
                 "but takes one value"
             )
 
@@ -129,7 +129,7 @@ def refuse_repeated_paths(option: str, texts: Sequence[str]) -> None:
         path, _, value = text.partition("=")
         if path.strip() in values:
             raise UsageError(
-                f"{option} {path.strip()[:200]}: is given twice ({values[path.strip()][:60]} and "
+                f"{option} {path.strip()[:200]} is given twice ({values[path.strip()][:60]} and "
                 f"{value[:60]}); remove one"
             )
         values[path.strip()] = value

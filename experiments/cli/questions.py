@@ -1,4 +1,7 @@
-"""Commands generated from questions. To add one, write its package and list it in `QUESTIONS`."""
+"""Commands generated from the public functions that have the ``@question`` decorator.
+
+To add a command, write its package and list its function in `QUESTIONS`.
+"""
 
 from __future__ import annotations
 
@@ -164,15 +167,15 @@ def _load_design(files: list[str], config_options: Mapping[str, list[str]]) -> o
     from sengu.experiments.api.designs import parse_design
     from sengu.experiments.spec.configs.drafts.build import draft_yaml
 
-    words = [*files]
+    argv = [*files]
     for name, values in config_options.items():
-        words += (f"{get_usage(name).partition(' ')[0]}={value}" for value in values)
-    if len(words) == 1:
+        argv += (f"{get_usage(name).partition(' ')[0]}={value}" for value in values)
+    if len(argv) == 1:
         return files[0]
     parsed = {name: _PARSERS[name](values) for name, values in config_options.items()}
     deployment = DesignInput.of(files, **parsed).deployment
     assert deployment is not None  # these options are rejected with a design
-    print_note(f"to see what was assumed, run: sengu design {join(words)} > {_DRAFT_NAME}")
+    print_note(f"to see what was assumed, run: sengu design {join(argv)} > {_DRAFT_NAME}")
     return parse_design(draft_yaml(deployment), _DRAFT_NAME).named("design")
 
 
@@ -263,7 +266,7 @@ def _check_options(
         needed = [name for name in REQUIRED_COMPANIONS.get(option.name, ()) if name in flags]
         if needed and not option.has_own_usage and names.isdisjoint(needed):
             companions = " or ".join(flags[name] for name in needed)
-            raise UsageError(f"{option.flag}: requires {companions}")
+            raise UsageError(f"{option.flag} requires {companions}")
         if option.name == "settings" or option.type.role is Role.VARIATIONS:
             refuse_repeated_paths(option.flag, raw[option.name])
 
@@ -271,14 +274,14 @@ def _check_options(
 def _check_file_option(file: FileOption, inputs: Any, passed: Sequence[str]) -> None:
     """Raise UsageError if a file option does not apply to these inputs and options."""
     if file.not_with in passed and file.except_with not in passed:
-        raise UsageError(f"--{file.not_with}: cannot be combined with {file.flag}; leave one out")
+        raise UsageError(f"--{file.not_with} cannot be combined with {file.flag}; leave one out")
     if file.of_files:
         from sengu.experiments.api.arguments import as_list
         from sengu.experiments.api.design_input import is_design
 
-        words = as_list(inputs)
-        if not Path(words[0]).is_dir() and is_design(words):
-            raise UsageError(f"{file.flag}: applies to configuration files, not to a design")
+        sources = as_list(inputs)
+        if not Path(sources[0]).is_dir() and is_design(sources):
+            raise UsageError(f"{file.flag} applies to configuration files, not to a design")
 
 
 def _guard_files(outputs: Mapping[FileOption, Path]) -> AbstractContextManager[None]:
@@ -325,7 +328,7 @@ def _reword_argument_errors(options: Sequence[Argument]) -> Iterator[None]:
         flags = {option.name: option.flag for option in options}
         if error.argument not in flags:
             raise
-        why = (
+        reason = (
             error.why.replace(error.other, flags.get(error.other, "")) if error.other else error.why
         )
-        raise UsageError(f"{flags[error.argument]}: {why}") from None
+        raise UsageError(f"{flags[error.argument]}: {reason}") from None

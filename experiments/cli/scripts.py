@@ -25,17 +25,17 @@ _Scripts = Annotated[
 def add_script_option(command: Callable[..., None]) -> Callable[..., None]:
     """Add ``--script`` to a command, making the code available to the designs that it loads."""
 
-    def run_with_scripts(*words: Any, scripts: list[Path] | None, **options: Any) -> None:
+    def run_with_scripts(*args: Any, scripts: list[Path] | None, **options: Any) -> None:
         from sengu.models.script.code import Code, code_warnings, unused_code_warnings, use_code
 
         codes = [Code.read(file) for file in scripts or ()]
-        for remark in code_warnings(codes):
-            print_note(f"note: {remark}")
+        for warning in code_warnings(codes):
+            print_note(f"note: {warning}")
         with use_code(codes):
             try:
-                command(*words, **options)
+                command(*args, **options)
             finally:
-                for remark in unused_code_warnings(codes):
-                    print_note(f"note: {remark}")
+                for warning in unused_code_warnings(codes):
+                    print_note(f"note: {warning}")
 
     return extend_options(command, run_with_scripts, {"scripts": (_Scripts, None)})

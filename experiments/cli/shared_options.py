@@ -45,7 +45,7 @@ SHARED: Final = {
     "horizon": _build_option(
         "--horizon TIME",
         str,
-        "The length of each run, such as 30d. Any length but 1y implies --fresh-start.",
+        "The length of each run, such as 30d. Any length other than 1y implies --fresh-start.",
         rich_help_panel=MORE_OPTIONS_PANEL,
     ),
     "fresh_start": _build_option(
@@ -71,7 +71,7 @@ SHARED: Final = {
         "--decide NAME",
         _Text,
         "Simulate until a sequential test decides which design is better on this metric: downtime, "
-        "split-brain or writes-lost. By default it simulates 10 to 10,000 years.",
+        "split-brain or writes-lost. By default, 10 to 10,000 years are simulated.",
         rich_help_panel=_STOPPING,
     ),
     "worth": _build_option(
@@ -84,7 +84,7 @@ SHARED: Final = {
         "--precision 5%",
         _Text,
         "Simulate until the 95 % confidence interval of each mean is within this relative error. "
-        "It simulates at least --years, and by default at most 100,000 years.",
+        "The minimum is --years, and the default maximum is 100,000 years.",
         rich_help_panel=_STOPPING,
     ),
     "metrics": _build_option(
@@ -111,8 +111,8 @@ SHARED: Final = {
     "promise": _build_option(
         "--promise|--slo|--sla 99.95%",
         _Text,
-        "A monthly availability SLO: report how often it is missed. The exit code is 1 if it is "
-        "missed too often, and 3 if more years are needed to decide.",
+        "A monthly availability SLO: report how often it is missed. Exit code 1 means that it is "
+        "missed too often, and 3 that more years are needed to decide.",
     ),
     "at_most": _build_option(
         "--at-most 1%",
@@ -135,4 +135,4 @@ REQUIRED_COMPANIONS: Final = {
     "at_most": ("promise",),
     "force": ("study", "out"),
 }
-"""For each dependent option, the options of which it requires at least one."""
+"""The options that each dependent option requires; any one of them is enough."""

@@ -24,8 +24,8 @@ NAMES: Final = {
     "clients": "whether and when connection pools recover after their server moves. *ok* within "
     "1.5 s or a tenth of the measured times.",
     "client-advice": "real clients with the settings that `sengu check` recommends recover within "
-    "150 s from an unresponsive server. Run as root on Debian, it repeats the measurements, which "
-    "takes ten minutes.",
+    "150 s from an unresponsive server. As root on Debian, the measurements are repeated, "
+    "which takes ten minutes.",
     "source-rules": "the decisions of Patroni, HAProxy, keepalived and Sentinel, function by "
     "function: which were compared, which match, and which are not modelled.",
     "run-sheets": "the runbooks of `sengu plan`, run verbatim on real servers, against the "
@@ -41,8 +41,8 @@ NAMES: Final = {
     "stages": "the stages of outages add up to the downtime.",
     "adjusted": "means adjusted by control variates against those of independent years, and the "
     "variance reduction.",
-    "incident-mode": "incident-mode means against those of whole years, and the speed-up. Takes two"
-    " hours on two CPUs.",
+    "incident-mode": "incident-mode means against those of plain simulation, and the speed-up. "
+    "Takes two hours on two CPUs.",
     "splitting": "splitting means against those of plain runs, and the speed-up. Takes half an "
     "hour on two CPUs.",
     "improvements": "for ten small designs, whether the best single change is among the first "
@@ -57,8 +57,8 @@ _HELP: Final = "\n\n".join(
         "WHAT is one of:",
         *(f"* `{name}`: {description}" for name, description in NAMES.items()),
         "*sample* marks a difference within the sampling error of the measurements (99 %). *MISS* "
-        "marks a larger one, and sets the exit code to 1. *known* marks a documented difference, "
-        "which does not.",
+        "marks a larger difference, and sets the exit code to 1. *known* marks a documented "
+        "difference, which does not affect the exit code.",
         "Example: `sengu validate mysqlfailover --trials 400`",
     )
 )

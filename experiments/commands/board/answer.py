@@ -13,7 +13,7 @@ class Board(Answer):
 
     Attributes:
         text: the design that the page showed last.
-        kept: the file with its unsaved changes; None if there are none.
+        kept: the file to which its unsaved changes were written; None if there were none.
         variants: the files of further unsaved variants.
     """
 

@@ -101,7 +101,7 @@ def _find_program(design: DesignSpec, place: Path, host: str) -> PlacedProgram:
     for program in design.programs():
         if (program.place, program.host) == (place, host):
             return program
-    raise ValueError("that program no longer exists")
+    raise ValueError("the program is no longer in the design")
 
 
 def _add_host(text: str, host: str, site: str) -> str:
@@ -135,23 +135,23 @@ def _add_store(text: str, kind: str, design: DesignSpec) -> str:
     return apply_settings(edit_tree(text, use), settings)
 
 
-def _move_program(text: str, program: PlacedProgram, to: str, parse: Parse) -> str:
+def _move_program(text: str, program: PlacedProgram, target_host: str, parse: Parse) -> str:
     """Move a program to another host, swapping it with any program of the same kind there."""
     design = parse(text).spec
-    drawn = [other for other in design.programs() if other.text]
+    visible = [other for other in design.programs() if other.text]
     if not is_movable(program, design):
-        servers = (other for other in drawn if other.system.stores_data)
+        servers = (other for other in visible if other.system.stores_data)
         location = program.group, program.host
         program = next(
             (other for other in servers if (other.group, other.host) == location), program
         )
     peers = (
         other
-        for other in drawn
+        for other in visible
         if other.place[:2] == program.place[:2] or other.process == program.process
     )
-    displaced = next((peer for peer in peers if peer.host == to), None)
-    swap = {program.host: to} | ({to: program.host} if displaced else {})
+    displaced = next((peer for peer in peers if peer.host == target_host), None)
+    swap = {program.host: target_host} | ({target_host: program.host} if displaced else {})
 
     def move(tree: Tree) -> None:
         block, key = locate_in_tree(tree, program.place)
@@ -160,7 +160,7 @@ def _move_program(text: str, program: PlacedProgram, to: str, parse: Parse) -> s
             block.clear()
             block.update(items)
             return
-        block[key] = to
+        block[key] = target_host
         if displaced is not None:
             block, key = locate_in_tree(tree, displaced.place)
             block[key] = program.host

@@ -34,13 +34,13 @@ _FAULT, _ROLE, _REPAIR, _SERVICE, _VOTE, _PROCESS = range(6)
 
 
 def record_playback(
-    design: DesignSpec, orders: tuple[str, ...], seed: int, *, small: bool
+    design: DesignSpec, commands: tuple[str, ...], seed: int, *, small: bool
 ) -> dict[str, Any]:
     """Simulate fault commands and return their playback, with times since the first fault.
 
     Raises ValueError if a command is invalid.
     """
-    faults = parse_script(design, orders)
+    faults = parse_script(design, commands)
     until_ns = max(fault.at_ns + (fault.lasts_ns or 0) for fault in faults) + AFTER_NS
     trial, scenes = record_scenes(TrialConfig(design, faults, until_ns, seed))
     end_s = to_seconds(trial.end_ns - trial.fault_ns)
@@ -118,8 +118,8 @@ def _build_lanes(scenes: Sequence[Scene]) -> Iterator[dict[str, Any]]:
 
 def _build_lane(name: str, states: Sequence[ProcessState]) -> dict[str, Any]:
     bars = [
-        {"frames": len([*run]), "state": word}
-        | {"background": PALETTE[look].face, "color": PALETTE[look].text}
-        for (word, look), run in groupby(states)
+        {"frames": len([*run]), "state": label}
+        | {"background": PALETTE[style].face, "color": PALETTE[style].text}
+        for (label, style), run in groupby(states)
     ]
     return {"name": name, "bars": bars}

@@ -43,7 +43,7 @@ def board(
             ``my-design.yaml`` if it has none. Without an existing file, the page offers designs
             to start from.
         port: the port on 127.0.0.1; 0 selects a free one.
-        browser: open the page in a browser. Its address is always printed.
+        browser: open the page in a browser. The address is printed in either case.
         profile: the failure profile; by default the one that matches the design's sites and links.
         settings: overrides to apply before the board opens, each as ``path=value``. Paths in the
             profile begin with ``profile.``

@@ -238,20 +238,22 @@ def _merge_mapping(
                 node.ca.items[mask_ranges([*entries][-1])] = comment
         before = {key: item for key, item in before.items() if key not in names}
         after = {key: item for key, item in after.items() if key not in names}
-    written = {known_key(str(key), shape): key for key in node}
+    existing_keys = {known_key(str(key), shape): key for key in node}
     removed, added = before.keys() - after.keys(), after.keys() - before.keys()
     if len(removed) == len(added) == 1 and (old := min(removed)) in node:
         # A renamed entry keeps its position, its form and its comment.
         new, position, comment = min(added), [*node].index(old), node.ca.items.pop(old, None)
         node.insert(position, new, node.pop(old))
         node.ca.items.update({new: comment} if comment else {})
-        before, written = before | {new: before[old]}, written | {new: new}
+        before, existing_keys = before | {new: before[old]}, existing_keys | {new: new}
     for key in removed:
-        node.pop(written.get(key, key), None)
+        node.pop(existing_keys.get(key, key), None)
     for key, value in after.items():
-        if key in written:
-            current = node[written[key]]
-            node[written[key]] = _merge(current, before.get(key), value, child_shape(shape, key))
+        if key in existing_keys:
+            current = node[existing_keys[key]]
+            node[existing_keys[key]] = _merge(
+                current, before.get(key), value, child_shape(shape, key)
+            )
         elif key not in before or before[key] != value:
             node[key] = _to_short_form(value)
     return node

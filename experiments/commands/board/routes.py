@@ -106,7 +106,7 @@ def _describe_side_effects(before: DesignSpec, current: DesignSpec) -> Iterator[
     for name, old in before.applications.items():
         new = current.applications.get(name)
         if new is not None and len(new.instances) < len(old.instances):
-            yield f"Load is not simulated: test that fewer instances of {name} can carry it."
+            yield f"Load is not simulated: test that fewer instances of {name} can handle it."
 
 
 def _load_designs(board: BoardState, body: Body) -> list[Design]:
@@ -144,10 +144,10 @@ def _handle_remedy(board: BoardState, body: Body, send: Send) -> None:
     for finding in islice(matching, 1):
         # As in the other commands, prefer a fix that an earlier finding already uses.
         earlier = ranked[: ranked.index(finding)] if finding in ranked[:SHOWN] else []
-        *_, complete = complete_findings([*earlier, finding], evaluator)
-        remedy = complete.remedy
+        *_, completed = complete_findings([*earlier, finding], evaluator)
+        remedy = completed.remedy
         fix = {"text": remedy.text, "settings": remedy.change.settings} if remedy else {}
-        send({"cause": complete.cause, **fix})
+        send({"cause": completed.cause, **fix})
 
 
 def _handle_year(board: BoardState, body: Body, send: Send) -> None:
@@ -155,19 +155,19 @@ def _handle_year(board: BoardState, body: Body, send: Send) -> None:
     prices = read_prices(*(price or 0 for price in body["prices"]))
     design, *baseline = _load_designs(board, body)
     profile = board.select_profile(design)
-    changed = _build_profile(board, body, design)
+    edited_profile = _build_profile(board, body, design)
     rates, current = [], None
     for estimate in board.simulator.estimate_year(design.spec, profile.spec):
         rates = [*list_main_rates(estimate, profile.spec, body["rates"])]
-        current = estimate.at_rates_of(list_sources(design.spec, changed))
+        current = estimate.at_rates_of(list_sources(design.spec, edited_profile))
         send({"columns": [build_yearly_rows(design.spec, current, prices)], "rates": rates})
-    if changed != profile.spec:
-        *_, current = board.simulator.estimate_year(design.spec, changed)
+    if edited_profile != profile.spec:
+        *_, current = board.simulator.estimate_year(design.spec, edited_profile)
         send({"columns": [build_yearly_rows(design.spec, current, prices)], "rates": rates})
     assert current is not None
     rows = build_yearly_rows(design.spec, current, prices)
     for earlier in baseline:
-        *_, before = board.simulator.estimate_year(earlier.spec, changed)
+        *_, before = board.simulator.estimate_year(earlier.spec, edited_profile)
         columns = [rows, build_yearly_rows(earlier.spec, before, prices)]
         send({"columns": columns, "verdict": describe_yearly_change(current, before)})
 

@@ -68,9 +68,9 @@ class Simulator:
         for thread in self._shutdown_threads:
             thread.join()
 
-    def call(self, pool: str, work: Callable[[], R]) -> R:
+    def call(self, pool: str, function: Callable[[], R]) -> R:
         """Run a function in the named pool, and return its result."""
-        return self._wait(pool, self._get_pool(pool).submit(work))
+        return self._wait(pool, self._get_pool(pool).submit(function))
 
     def make_mapper(self, sent_at: float) -> MapInOrder:
         """Return a caching ``map`` over the workers for a request, and cancel earlier requests."""
@@ -131,14 +131,14 @@ class Simulator:
                 raise OutdatedError from None
             raise
 
-    def _map(self, sent_at: float, work: Callable[[T], R], items: Iterable[T]) -> Iterator[R]:
+    def _map(self, sent_at: float, function: Callable[[T], R], items: Iterable[T]) -> Iterator[R]:
         """Submit only a few items ahead, so that a later request does not queue behind these."""
         pending: deque[Future[R]] = deque()
         design, design_key = None, ""
         for item in items:
             if sent_at != self._latest_sent_at:
                 raise OutdatedError
-            submit = partial(self._get_pool("faults").submit, partial(work, item))
+            submit = partial(self._get_pool("faults").submit, partial(function, item))
             if isinstance(item, TrialBatch):
                 if item.design is not design:
                     design, design_key = item.design, make_fingerprint(item.design)

@@ -122,7 +122,7 @@ class FaultTable:
         self._sent_s = time.monotonic()
 
     def _build_rows(self, *, complete: bool) -> Iterator[tuple[tuple[float, ...], Json]]:
-        """Yield (sort key, row) for each harmful fault, keyed by its worst impact.
+        """Yield (sort key, row) for each harmful fault; the key is the fault's worst impact.
 
         Until the table is complete, the outcome in one of the designs may still be pending.
         """
@@ -158,8 +158,8 @@ def _list_harms(outcome: FaultOutcome) -> Iterator[tuple[str, str]]:
     row = fault_row(outcome)
     is_blip = row.share and row.worst.is_brief and row.worst.seconds <= _BLIP_S
     if row.worst.ends and not is_blip:
-        usual, worst = row.down, row.worst
-        is_typical = usual.ends == worst.ends and usual.seconds >= _TYPICAL * worst.seconds
+        typical, worst = row.down, row.worst
+        is_typical = typical.ends == worst.ends and typical.seconds >= _TYPICAL * worst.seconds
         text = f"{row.share} down {worst.text if is_typical else row.downtime_cell}".strip()
         yield "down" + " brief" * (worst.is_brief and worst.seconds < _LONG_S), text
     if row.two_masters.ends:

@@ -66,13 +66,13 @@ def _list_problems(
     design: Design, timeouts: Sequence[TimeOut], warnings: Sequence[str]
 ) -> Iterator[Json]:
     """Yield the findings of `sengu check` and the warnings, each with the affected setting."""
-    whole = design.whole()
+    document = design.whole()
     # A value that the file does not set is located at its block, which many findings point to.
     setting_at = {
         place.mark: number
         for number, timeout in enumerate(timeouts)
         for path in timeout.paths
-        if (place := locate(whole, path)).key == path[-1]
+        if (place := locate(document, path)).key == path[-1]
     }
     for finding in check_design(design):
         rule, breach = finding.rule, finding.breach

@@ -54,8 +54,10 @@ def build_yearly_rows(
     rows = {}
 
     for harm, name in HEADLINE.items():
-        value, number = year.interval_of(harm), formatter_for(harm)
-        rows[name] = value.text_parts(number, brief=True) if value.estimate else ("none seen", "")
+        value, formatter = year.interval_of(harm), formatter_for(harm)
+        rows[name] = (
+            value.text_parts(formatter, brief=True) if value.estimate else ("none seen", "")
+        )
         if harm == "down_s" and (rates := format_rate_range(year, harm)):
             rows["… with uncertain rates"] = "", rates
     if len(design.stores) > 1:
@@ -79,9 +81,9 @@ def describe_yearly_change(current: YearlyTotal, before: YearlyTotal) -> str:
     advice = recommend_by_year({"Better": current, "Worse": before})
     differences = []
     for metric in (metric for metrics in advice.decisive.values() for metric in metrics):
-        number, less, more = _DIFFERENCES[harm := HARM_OF[metric]]
+        formatter, less, more = _DIFFERENCES[harm := HARM_OF[metric]]
         saved = before.mean_of(harm) - current.mean_of(harm)
-        differences.append(f"{number(abs(saved))} {less if saved > 0 else more}")
+        differences.append(f"{formatter(abs(saved))} {less if saved > 0 else more}")
     if not differences:
         return "No meaningful annual difference."
     return f"{advice.design or 'Trade-off'}: {', '.join(differences)} a year."

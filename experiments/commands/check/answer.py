@@ -47,7 +47,7 @@ class Checked(Findings, Answer):
         deployment: the configuration files.
         designs: the description and the findings of each design or profile.
         strict: whether designs and notices also affect the exit code.
-        typed: the directories that were given; the suggested command names them, not their files.
+        directories: the directory arguments, which the suggested command repeats.
     """
 
     def __init__(
@@ -58,13 +58,13 @@ class Checked(Findings, Answer):
         clients: Iterable[str] = (),
         *,
         strict: bool,
-        typed: Sequence[str] = (),
+        directories: Sequence[str] = (),
     ) -> None:
         super().__init__(
             [*findings, *(finding for _, group in designs.values() for finding in group)]
         )
         self._config_findings, self.deployment, self.designs = findings, deployment, designs
-        self._clients, self.strict, self._typed = tuple(clients), strict, typed
+        self._clients, self.strict, self._directories = tuple(clients), strict, directories
 
     def parts(self) -> Iterator[str]:
         yield from describe_deployment(self.deployment)
@@ -86,15 +86,16 @@ class Checked(Findings, Answer):
 
     def remarks(self) -> Iterator[str]:
         """Yield notes on unread files and unsimulated options, and suggest the next command."""
-        for word, (_, findings) in self.designs.items():
+        for source, (_, findings) in self.designs.items():
             if findings:
                 exit_note = "" if self.strict else "; they affect the exit code only with --strict"
-                yield f"to see the impact of these findings: sengu faults {quote(word)}{exit_note}"
+                command = f"sengu faults {quote(source)}"
+                yield f"to see the impact of these findings: {command}{exit_note}"
         yield from self.deployment.notes
         if self.deployment.configs:
             yield from self.deployment.unread
             yield from (f"not simulated: {line}" for line in unused_options(self.deployment))
-            yield _suggest_command(self.deployment, self._clients, self._typed)
+            yield _suggest_command(self.deployment, self._clients, self._directories)
 
 
 def check_files(
@@ -116,11 +117,11 @@ def check_files(
         *(error for error in file_set.skipped if error.file in {*named, URL}),
     ]
     designs: dict[str, tuple[str, Findings]] = {}
-    for word in file_set.designs:
+    for source in file_set.designs:
         try:
-            designs[word] = _check_design_file(word, ignore)
+            designs[source] = _check_design_file(source, ignore)
         except SpecError as error:
-            if word in named or not isinstance(error, ForeignFileError):
+            if source in named or not isinstance(error, ForeignFileError):
                 errors.append(error)
     for file_error in errors:
         if not is_command_line():
@@ -135,7 +136,7 @@ def check_files(
     require_places(deployment)
     directories = files if all(Path(config).is_dir() for config in files) else ()
     answer = Checked(
-        config_findings, deployment, designs, clients, strict=strict, typed=directories
+        config_findings, deployment, designs, clients, strict=strict, directories=directories
     )
     unknown = [error for error in errors if isinstance(error, ForeignFileError)]
     if len(unknown) < len(errors) or len(unknown) == len(files):
@@ -148,11 +149,11 @@ def check_files(
     return answer
 
 
-def _check_design_file(word: str, ignore: Iterable[str]) -> tuple[str, Findings]:
+def _check_design_file(source: str, ignore: Iterable[str]) -> tuple[str, Findings]:
     """Describe and check a design or profile; this loads the specs of all systems."""
     from sengu.experiments.commands.check.documents import describe_document
 
-    description, design = describe_document(word)
+    description, design = describe_document(source)
     return description, check_design(design, ignore) if design else Findings([])
 
 
@@ -184,7 +185,9 @@ def describe_findings(findings: Findings, deployment: Deployment) -> Iterator[st
         yield Verbatim(f"inconclusive: {printable(reason)}; no rule is broken in {files}")
 
 
-def _suggest_command(deployment: Deployment, clients: Iterable[str], typed: Sequence[str]) -> str:
+def _suggest_command(
+    deployment: Deployment, clients: Iterable[str], directories: Sequence[str]
+) -> str:
     """Return the command that simulates the files, or the reason why none can."""
     try:
         require_draft(deployment)
@@ -197,6 +200,6 @@ def _suggest_command(deployment: Deployment, clients: Iterable[str], typed: Sequ
     options += [f"--version={name}={version}" for name, version in deployment.versions.items()]
     options += [f"--place={name}={','.join(hosts)}" for name, hosts in deployment.places.items()]
     options += [f"--client={client}" for client in clients]
-    names = typed or dict.fromkeys(config.name for config in deployment.configs)
+    names = directories or dict.fromkeys(config.name for config in deployment.configs)
     names = dict.fromkeys("-" if is_stream(name) else name for name in names)
     return f"to see what each failure does: sengu {join([*names, *options])}"

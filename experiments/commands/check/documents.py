@@ -23,12 +23,12 @@ from sengu.models.base.spec.quantities import nearest
 from sengu.models.base.spec.shapes import known_keys
 
 
-def describe_document(word: str) -> tuple[str, Design | None]:
+def describe_document(source: str) -> tuple[str, Design | None]:
     """Describe a design or profile file, and return the design if it is one.
 
     Raises SpecError if it is invalid.
     """
-    document = document_of(word)
+    document = document_of(source)
     if kind_of(document) == "profile":
         profile = Profile(replace(document, kind="profile"))
         return f"profile {profile.name}, {_describe_profile(profile.spec)}", None
@@ -39,17 +39,17 @@ def describe_document(word: str) -> tuple[str, Design | None]:
     return f"{summary}\n    assumed: {assumed}" if assumed else summary, design
 
 
-def document_of(word: str) -> Document:
+def document_of(source: str) -> Document:
     """Return the design or profile that an argument names; raise SpecError if there is none."""
-    if not is_path(word) and word in shipped("profile"):
-        return find("profile", word)
-    if not is_path(word) and word not in shipped("design") and os.path.isfile(word):
-        word = f"./{word}"
-    return find("design", word)
+    if not is_path(source) and source in shipped("profile"):
+        return find("profile", source)
+    if not is_path(source) and source not in shipped("design") and os.path.isfile(source):
+        source = f"./{source}"
+    return find("design", source)
 
 
-_DESIGN: Final = ("hosts", "network", "applications")
-_PROFILE: Final = ("faults", "people", "extends")
+_DESIGN_KEYS: Final = ("hosts", "network", "applications")
+_PROFILE_KEYS: Final = ("faults", "people", "extends")
 """The top-level keys that distinguish a design from a profile."""
 
 
@@ -61,19 +61,19 @@ def kind_of(document: Document) -> Kind:
         return sum(2 * (key in distinctive) or bool(nearest(key, distinctive)) for key in keys)
 
     keys = list(parse_document(document.text, document.label).entries)
-    for_design, for_profile = known_keys((DesignSpec,)), known_keys((ProfileSpec,))
-    shared = {*for_design} & {*for_profile}
-    as_design, as_profile = score(for_design), score(for_profile)
+    design_keys, profile_keys = known_keys((DesignSpec,)), known_keys((ProfileSpec,))
+    shared = {*design_keys} & {*profile_keys}
+    design_score, profile_score = score(design_keys), score(profile_keys)
     # Files of other programs have blocks called `redis` or `sentinel`, too.
-    typical = (*_DESIGN, *_PROFILE, *shared)
-    is_own = any(get_close_matches(key[:80].lower(), typical, cutoff=0.8) for key in keys)
-    if not is_own or (as_design == as_profile and not shared & {*keys}):
+    typical = (*_DESIGN_KEYS, *_PROFILE_KEYS, *shared)
+    has_sengu_keys = any(get_close_matches(key[:80].lower(), typical, cutoff=0.8) for key in keys)
+    if not has_sengu_keys or (design_score == profile_score and not shared & {*keys}):
         reason = (
-            f"neither a design ({', '.join(_DESIGN)}) nor a profile ({', '.join(_PROFILE)}), nor a "
-            "configuration file that sengu reads"
+            f"neither a design ({', '.join(_DESIGN_KEYS)}) nor a profile "
+            f"({', '.join(_PROFILE_KEYS)}), nor a configuration file that sengu reads"
         )
         raise ForeignFileError(document.label, 1, 1, reason)
-    return "design" if as_design > as_profile else "profile"
+    return "design" if design_score > profile_score else "profile"
 
 
 def _describe_design(design: DesignSpec) -> str:

@@ -36,9 +36,9 @@ def check(
     Consul and consul-template. Design and profile files are checked too. ``-`` reads standard
     input, such as the output of ``helm template`` or ``docker compose config``.
 
-    Exit code 1: configuration files have errors or warnings. With ``--strict``, also for notices
-    and for findings in designs. Exit code 2: a file is invalid or unreadable. Files of unknown
-    programs are listed and skipped.
+    The exit code is 1 if configuration files have errors or warnings. With ``--strict``, notices
+    and findings in designs count too. The exit code is 2 if a file is invalid or unreadable. Files
+    of unknown programs are listed and skipped.
 
     Args:
         files: configuration files or their directories, designs or profiles (YAML files, or names

@@ -42,7 +42,7 @@ if TYPE_CHECKING:
 
 
 _SINGLE_FAULTS = "Single faults, not weighted by how often they occur:"
-"""The heading of the single faults, which may favour a different design than the years do."""
+"""The heading of the single faults, which may favour another design than the annual metrics."""
 
 
 def _format_single_faults(sentences: Sequence[str]) -> Iterable[str]:
@@ -92,6 +92,7 @@ class Comparison(Answer):
         rates: Sequence[str] = (),
         faults: Sequence[str] = (),
     ) -> None:
+        """Store the comparison; ``found`` becomes ``rankings``."""
         self.rankings = found
         self.hosts = dict(hosts or {})
         self.decisions, self.notes = tuple(decisions), tuple(notes)
@@ -200,9 +201,11 @@ class Comparison(Answer):
         for profile in dict.fromkeys(ranking.profile for ranking in self.rankings):
             summaries, advice = self._select_summaries(profile), self.recommendations.get(profile)
             if advice is not None:
-                under = f"Under {profile}. " * (len(self.recommendations) > 1)
+                prefix = f"Under {profile}. " * (len(self.recommendations) > 1)
                 typical = describe_typical_years(self.rankings, profile)
-                yield from format_paragraph([under + advice.text + self._host_count_note, *typical])
+                yield from format_paragraph(
+                    [prefix + advice.text + self._host_count_note, *typical]
+                )
             if complete or advice is None:
                 yield render_rankings(self.rankings, profile, summaries)
             else:

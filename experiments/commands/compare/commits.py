@@ -18,20 +18,20 @@ if TYPE_CHECKING:
 
 
 def describe_commit_latency(designs: Mapping[str, DesignSpec]) -> Iterator[str]:
-    """Yield the extra write latency of each design that, unlike another, commits synchronously.
+    """Yield the extra write latency of each design that commits synchronously if another does not.
 
     Also yield the limitation of Patroni's non-strict synchronous mode.
     """
     optional_waits = {name: _find_optional_waits_ns(design) for name, design in designs.items()}
     for name, design in designs.items():
-        longer_ns = [
-            slower_ns
+        latencies_ns = [
+            latency_ns
             for other, paths in optional_waits.items()
-            for path, slower_ns in paths.items()
+            for path, latency_ns in paths.items()
             if path not in optional_waits[name] and path.split(".")[1] in design.stores
         ]
-        if longer_ns:
-            latency = f"{short_number(max(longer_ns) / NS_PER_S * 1000)} ms"
+        if latencies_ns:
+            latency = f"{short_number(max(latencies_ns) / NS_PER_S * 1000)} ms"
             yield f"Each write takes {latency} longer with {QUOTED.format(name)}."
     for name, design in designs.items():
         for patroni in design.patroni.values():

@@ -46,8 +46,9 @@ def compare(
     The single faults that distinguish the designs are printed first. Then all designs are simulated
     with the same faults (common random numbers). Several profiles show whether the ranking changes.
 
-    **How many years?** ``--decide downtime`` continues until one design has significantly less, or
-    the difference is too small to matter. The exit code is 1 if ``--max-years`` is reached first.
+    **How many years?** ``--decide downtime`` continues until one design has significantly less
+    downtime, or the difference is too small to matter. The exit code is 1 if ``--max-years`` is
+    reached first.
 
     Args:
         designs: two or more designs: YAML files, or names from ``sengu list``.

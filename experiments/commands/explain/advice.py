@@ -56,6 +56,8 @@ class Advice(NamedTuple):
     """A recommended change: the setting, its file, and its old and new value.
 
     Attributes:
+        was, better: the current and the recommended value.
+        why: the reason why the change helps.
         changes: the change as ``--set`` arguments.
         orders: the ``--fault`` arguments to simulate instead, if the change affects them.
         down_s: the simulated outage with the change; None if it was not simulated.
@@ -83,7 +85,7 @@ class Advice(NamedTuple):
 
 
 def find_advice(incident: Incident, seed: int = 0) -> list[Advice]:
-    """Return helpful changes, best first, simulating them only if the cause is likely."""
+    """Return helpful changes, best first. They are simulated only if the cause is likely."""
     logged = {advice.setting: advice for advice in _find_advice_in_logs(incident)}
     if incident.fit is None or incident.stood is None or incident.cause.sure < LIKELY:
         return [*logged.values()]
@@ -98,13 +100,17 @@ def find_advice(incident: Incident, seed: int = 0) -> list[Advice]:
         if not before or not after:
             continue
         saved_s = [old.down_s - new.down_s for old, new in zip(before, after, strict=True)]
-        saved = [old.writes_lost - new.writes_lost for old, new in zip(before, after, strict=True)]
+        saved_writes = [
+            old.writes_lost - new.writes_lost for old, new in zip(before, after, strict=True)
+        ]
         # An acknowledged write that is lost counts as much as a second without service.
-        benefit = min(map(add, saved_s, saved))
-        is_noise = advice.better == _DURABILITY_SETTINGS.get(advice.setting) and fmean(saved) < 1
+        benefit = min(map(add, saved_s, saved_writes))
+        is_noise = (
+            advice.better == _DURABILITY_SETTINGS.get(advice.setting) and fmean(saved_writes) < 1
+        )
         if benefit >= max(_MIN_GAIN_S, _MIN_GAIN_SHARE * before[0].down_s) and not is_noise:
             down_s = fmean(outcome.down_s for outcome in after)
-            saves_writes = fmean(saved) > max(fmean(saved_s), 1)
+            saves_writes = fmean(saved_writes) > max(fmean(saved_s), 1)
             lost = max(outcome.writes_lost for outcome in after) if saves_writes else None
             gain_s = max(0.0, incident.down_s - down_s)
             helpful.append((benefit, advice._replace(down_s=down_s, lost=lost, gain_s=gain_s)))
@@ -136,7 +142,7 @@ def _find_advice_in_logs(incident: Incident) -> Iterator[Advice]:
     until_s = incident.moments.get("promoted", incident.end_s) - _MIN_WAIT_S
     for event in incident.events:
         if event.line.setting and incident.start_s - 1.0 <= event.at_s <= until_s:
-            reason = f"it controls the behaviour logged at {event.position}"
+            reason = f"this setting controls the behaviour logged at {event.position}"
             yield Advice(event.line.setting, event.program, "", "", reason)
 
 
@@ -168,7 +174,7 @@ def _propose_general_changes(design: DesignSpec) -> Iterator[Advice]:
         if redis.min_replicas_to_write:
             yield Advice(
                 "min-replicas-to-write", "redis.conf", str(redis.min_replicas_to_write), "0",
-                "the master accepts writes without a replica, but they can be lost",
+                "the master accepts writes without a replica, though such writes can be lost",
                 (f"redis.{name}.min-replicas-to-write=0",),
             )  # fmt: skip
     for name, haproxy in design.haproxy.items():
@@ -217,19 +223,19 @@ def _propose_patroni_changes(path: str, patroni: Any) -> Iterator[Advice]:
     if patroni.pause:
         yield Advice(
             "pause", file, "true", "false",
-            "Patroni does not fail over in maintenance mode; leave it with patronictl resume",
+            "Patroni does not fail over in maintenance mode, which patronictl resume ends",
             (f"{path}.pause=no",),
         )  # fmt: skip
     if patroni.synchronous_mode_strict:
         yield Advice(
             "synchronous_mode_strict", file, "true", "false",
-            "commits wait for a replica; without strict mode, a failover can lose them",
+            "commits no longer wait for a missing replica, but a failover can then lose writes",
             (f"{path}.synchronous-mode-strict=no",),
         )  # fmt: skip
     if not patroni.synchronous_mode:
         yield Advice(
             "synchronous_mode", file, "false", "true",
-            "a commit waits until a replica has it",
+            "a commit waits until it has reached a replica",
             (f"{path}.synchronous-mode=yes",),
         )  # fmt: skip
 
@@ -299,7 +305,7 @@ def _propose_changes_for_cause(design: DesignSpec, outcome: SimulatedOutcome) ->
         blocks: Mapping[str, Any] | Any = getattr(design, hypothesis.program, {})
         names = [f".{name}" for name in blocks] if isinstance(blocks, Mapping) else [""]
         killed = tuple(
-            f"kill {order.split()[1]} at {FAULT_START_S:.0f}s" for order in hypothesis.orders
+            f"kill {command.split()[1]} at {FAULT_START_S:.0f}s" for command in hypothesis.orders
         )
         yield Advice(
             "Restart", f"{program}.service", "no", "on-failure",
@@ -322,8 +328,8 @@ def _propose_changes_for_cause(design: DesignSpec, outcome: SimulatedOutcome) ->
                 )  # fmt: skip
     elif hypothesis.kind == "bad change":
         check = {"haproxy": "haproxy -c", "keepalived": "keepalived --config-test"}
-        since = " (keepalived 2.0.4 or later)" * (hypothesis.program == "keepalived")
+        caveat = " (keepalived 2.0.4 or later)" * (hypothesis.program == "keepalived")
         yield Advice(
             check.get(hypothesis.program, "a trial start"), _RUNBOOK, "none", "before each restart",
-            f"an invalid file is detected while the old process still runs{since}", habit=True,
+            f"an invalid file is detected while the old process still runs{caveat}", habit=True,
         )  # fmt: skip

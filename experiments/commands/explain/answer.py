@@ -55,7 +55,7 @@ def explain_files(
     zone: str | None,
     trials: int,
     seed: int,
-    reading: Callable[[Path], object],
+    on_read: Callable[[Path], object],
 ) -> Explanation:
     """Read the logs, and build a design from the other files."""
     trials, seed = read_integer("trials", trials, 1, _MAX_TRIALS), read_integer("seed", seed)
@@ -66,7 +66,7 @@ def explain_files(
     def announce(path: Path) -> None:
         if path.stat().st_size > _LARGE_BYTES:
             print_status(f"reading {path}")
-        reading(path)
+        on_read(path)
 
     logs = read_logs(paths, announce)
     loaded, design_note = None if design is None else Design.of(design), ""
@@ -130,7 +130,7 @@ class Explanation(Rows):
         self,
         logs: Logs,
         design: Design | None,
-        why_not: str = "",
+        design_note: str = "",
         *,
         trials: int,
         seed: int,
@@ -157,14 +157,14 @@ class Explanation(Rows):
         self.other_faults = [report for report in reports if not report.incident.affects_writes]
         self.notes = (
             *_list_clock_notes(logs),
-            *self._list_input_notes(len(incidents) - len(reports), why_not),
+            *self._list_input_notes(len(incidents) - len(reports), design_note),
         )
 
     def _list_input_notes(self, omitted: int, design_note: str) -> Iterator[str]:
         finder, clock = self._finder, self._clock
         for periods, reason in (
             (finder.start_up_errors, "the cluster was starting"),
-            (finder.unrelated_errors, "nothing links them to a data store"),
+            (finder.unrelated_errors, "nothing links the errors to a data store"),
         ):
             if lasting := [period for period in periods if period.end_s > period.start_s]:
                 start_s, end_s, runs = max(
@@ -251,10 +251,10 @@ class Explanation(Rows):
 
     def post_mortem(self, incident: int | None = None) -> str:
         """Return the post-mortem of the incident with this index (default: the worst)."""
-        from sengu.experiments.commands.explain.post_mortem import write_post_mortem
+        from sengu.experiments.commands.explain.post_mortem import render_post_mortem
 
         report = self._select_report(incident)
-        return write_post_mortem(
+        return render_post_mortem(
             report, self._clock.format_date(report.incident.start_s), self.notes
         )
 

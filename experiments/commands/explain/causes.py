@@ -59,7 +59,7 @@ class Cause(NamedTuple):
         at_s: the time of its first symptom, in seconds since 1970; None if unknown.
         program: the affected program, ``host`` for all of them, ``store`` for a switchover.
         lasted_s: the time until its last symptom; None if the logs do not show its end.
-        sure: a heuristic score from 0 to 1, not a probability.
+        sure: the confidence in this cause: a heuristic score from 0 to 1, not a probability.
     """
 
     kind: Kind

@@ -31,11 +31,11 @@ _NOISE_THRESHOLD: Final = 3
 
 _VALUES: Final = re.compile(r"0x[0-9a-f]+|\d+|'[^']*'|\"[^\"]*\"")
 _TIMEOUT: Final = re.compile(r"(?i)time.?out|timed out|lost connection|link failure")
-_WAITED: Final = re.compile(
+_WAIT_TIME: Final = re.compile(
     r"(?<!\bretrying )(?<!\btry again )\b(?:after|took|waited|elapsed:?)\s+"
     r"(\d+(?:\.\d+)?)\s*(ms|millis\w*|s|sec\w*)\b"
 )
-_NAMES_STORE: Final = re.compile(
+_STORE_NAME: Final = re.compile(
     r"(?i)postgres|psycopg|jdbc|redis|sentinel|mysql|mariadb|database|\bsql|\bdb\b"
     r"|\b(?:5432|6432|6379|3306)\b"
 )
@@ -50,7 +50,7 @@ class ErrorKind(NamedTuple):
     Attributes:
         template: the message without its variable parts.
         words: the part of the message that matches the table of driver errors.
-        generic: whether any broken connection could cause it, and the line names no data store.
+        generic: whether the error fits any broken connection, and names no data store.
     """
 
     host: str
@@ -81,22 +81,22 @@ class ErrorPeriod(NamedTuple):
     runs: Sequence[ErrorRun]
 
 
-def classify_error(host: str, tag: str, text: str, words: str) -> ErrorKind | None:
-    """Classify a line that contains the driver error ``words``; None if no request failed."""
-    if words in GENERIC_ERRORS and _SENTINEL_PORT in text:
+def classify_error(host: str, tag: str, text: str, driver_error: str) -> ErrorKind | None:
+    """Classify a line that contains ``driver_error``; return None if no request failed."""
+    if driver_error in GENERIC_ERRORS and _SENTINEL_PORT in text:
         return None
-    if words in DRIVER_ERROR_WORDS and _HARMLESS.search(text, 0, 100):
+    if driver_error in DRIVER_ERROR_WORDS and _HARMLESS.search(text, 0, 100):
         return None
-    generic = words in DRIVER_ERROR_WORDS or (
-        words in GENERIC_ERRORS and not _NAMES_STORE.search(text)
+    generic = driver_error in DRIVER_ERROR_WORDS or (
+        driver_error in GENERIC_ERRORS and not _STORE_NAME.search(text)
     )
     template = _VALUES.sub("#", text)[:200]
-    return ErrorKind(host, tag, template, words, generic, bool(_TIMEOUT.search(text)))
+    return ErrorKind(host, tag, template, driver_error, generic, bool(_TIMEOUT.search(text)))
 
 
 def parse_wait_s(text: str) -> float:
     """Return the duration in a message such as ``not saved after 5.0 s``, or 0."""
-    match = _WAITED.search(text)
+    match = _WAIT_TIME.search(text)
     return float(match[1]) / (1000 if match[2].startswith("m") else 1) if match else 0.0
 
 

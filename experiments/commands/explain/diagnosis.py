@@ -65,7 +65,11 @@ def diagnose(logs: Logs, reports: Sequence[Report]) -> list[Fault]:
     )
     reports = sorted([*reports, *_find_patroni_pauses(logs)], key=lambda report: report.at_s)
     partitions = [fault for fault in faults if fault.cause.kind == "network cut"]
-    reports = [report for report in reports if not any(cut.explains(report) for cut in partitions)]
+    reports = [
+        report
+        for report in reports
+        if not any(partition.explains(report) for partition in partitions)
+    ]
     faults += merge_hosts(find_unclean_restarts(logs, reports, faults))
     for report in reports:
         # With an uncertain clock, a known fault of that host may be the same one at another time.
@@ -111,12 +115,12 @@ def _is_joining(logs: Logs, report: Report) -> bool:
     return is_first_start and report.at_s < first_s + SIMULTANEOUS_S
 
 
-def _indicates_link_failure(report: Report, stated: Sequence[Fault]) -> bool:
+def _indicates_link_failure(report: Report, explicit_faults: Sequence[Fault]) -> bool:
     """Return whether a report is evidence of a broken link.
 
     A stopping program reports the peers that it leaves, and Patroni polls them only rarely.
     """
-    stops = (fault for fault in stated if fault.cause.kind == "planned work")
+    stops = (fault for fault in explicit_faults if fault.cause.kind == "planned work")
     reporter_stops = (stop for stop in stops if report.event.host in stop.cause.where)
     is_stopping = any(0 <= report.at_s - stop.at_s < SIMULTANEOUS_S for stop in reporter_stops)
     return not is_stopping and report.event.program != "patroni"
@@ -195,20 +199,20 @@ def _diagnose_report(logs: Logs, report: Report, reports: Sequence[Report]) -> F
     related = [other for other in reports if other.subject == host and at_s <= other.at_s < last_s]
     clues = make_report_clues(related)
     if all(other.event.fields.get("layer") == "Layer4" for other in related):
-        option = CandidateCause("network cut", "network", POSSIBLE)
-        return make_fault({host, report.event.host}, at_s, report.until_s, clues, option)
+        candidate = CandidateCause("network cut", "network", POSSIBLE)
+        return make_fault({host, report.event.host}, at_s, report.until_s, clues, candidate)
     resumed_s = logs.activity.find_adjacent_times(LogSource(host), at_s + 1.0)[1]
     next_events = (event for event in logs.by_host[host] if 0 <= event.at_s - resumed_s < LAG_S)
     steps = [event for event in next_events if is_start(event) or event.line.event == "stops"]
     if steps and is_start(steps[0]):  # its earlier lines were rotated away
         return diagnose_restart(logs, [*filter(is_start, steps)], related)
     until_s = max([resumed_s, *(other.until_s for other in related if other.until_s < inf)])
-    clue, options = (
+    clue, candidates = (
         _diagnose_permanent_loss(logs, related)
         if resumed_s == inf
         else _diagnose_temporary_loss(logs, related, until_s)
     )
-    return make_fault([host], at_s, until_s, [*clues, clue], *options)
+    return make_fault([host], at_s, until_s, [*clues, clue], *candidates)
 
 
 def _diagnose_permanent_loss(
@@ -216,7 +220,7 @@ def _diagnose_permanent_loss(
 ) -> tuple[Clue, list[CandidateCause]]:
     host, programs = reports[0].subject, {report.program for report in reports} - {""}
     killed = CandidateCause("program killed", min(programs, default=""), POSSIBLE)
-    lost, hung = (
+    host_down, hung = (
         CandidateCause("host lost", "host", POSSIBLE),
         CandidateCause("program hung", "", POSSIBLE),
     )
@@ -224,9 +228,9 @@ def _diagnose_permanent_loss(
         return refusal, [killed._replace(score=LIKELY)]
     clue = Clue("no program on that host logged anything afterwards")
     if len(programs) > 1 or host in logs.find_hosts_running("patroni"):
-        hung = hung._replace(score=UNLIKELY, against="it never resumed")
-        return clue, [lost._replace(score=LIKELY), hung]
-    return clue, [lost, killed, hung]
+        hung = hung._replace(score=UNLIKELY, against="the host never resumed")
+        return clue, [host_down._replace(score=LIKELY), hung]
+    return clue, [host_down, killed, hung]
 
 
 def _diagnose_temporary_loss(
@@ -239,7 +243,7 @@ def _diagnose_temporary_loss(
     program = "host" if len(programs) > 1 else min(programs - {"patroni"}, default="")
     hung = CandidateCause("program hung", program, LIKELY)
     if pause := _find_pause(logs, host, at_s - SIMULTANEOUS_S, until_s + SIMULTANEOUS_S):
-        return Clue("it later logged that it had been paused", pause), [hung]
+        return Clue("a program on that host later logged a pause", pause), [hung]
     nearby_events = (event for event in logs.by_host[host] if abs(event.at_s - until_s) < LAG_S)
     if start := next((event for event in nearby_events if event.line.means == "starts"), None):
         killed = CandidateCause("program killed", identify_program(start), POSSIBLE)
@@ -251,33 +255,33 @@ def _diagnose_temporary_loss(
         logs.activity.find_adjacent_times(LogSource(host, name), at_s)[1] < inf for name in programs
     )
     if not resumed and all(report.until_s == inf for report in reports):
-        options = [
+        candidates = [
             hung._replace(score=POSSIBLE),
             CandidateCause("program killed", program, POSSIBLE),
         ]
-        return Clue("other programs on that host continued to log"), options
-    clue = Clue("it resumed later without a restart")
+        return Clue("other programs on that host continued to log"), candidates
+    clue = Clue("the host resumed logging later, without a restart")
     if host in reporters:
         return clue, [hung]
-    cut = CandidateCause(
+    partition = CandidateCause(
         "network cut", "network", UNLIKELY, "the host itself did not report an unreachable peer"
     )
     if len(reporters) > 1 and all(logs.clocks.are_comparable(host, other) for other in reporters):
-        return clue, [hung, cut]
-    return clue, [hung._replace(score=POSSIBLE), cut._replace(score=POSSIBLE)]
+        return clue, [hung, partition]
+    return clue, [hung._replace(score=POSSIBLE), partition._replace(score=POSSIBLE)]
 
 
 def _diagnose_without_log(report: Report) -> Fault:
     """Diagnose a host that has no log; its peers cannot distinguish crash, hang and partition."""
     clues = [*make_report_clues([report]), Clue(f"no log could be matched to {report.subject}")]
-    options = [
+    candidates = [
         CandidateCause("host lost", "host", POSSIBLE),
         CandidateCause("program killed", report.program, POSSIBLE),
         CandidateCause("program hung", "", POSSIBLE),
         CandidateCause("network cut", "network", POSSIBLE),
     ]
     until_s = min(report.until_s, report.at_s + 10 * SAME_FAULT_S)
-    return make_fault([report.subject], report.at_s, until_s, clues, *options)
+    return make_fault([report.subject], report.at_s, until_s, clues, *candidates)
 
 
 def _find_dcs_outages(logs: Logs, known_faults: Sequence[Fault]) -> Iterator[Fault]:
@@ -294,7 +298,7 @@ def _find_dcs_outages(logs: Logs, known_faults: Sequence[Fault]) -> Iterator[Fau
     for lines in series:
         hosts = sorted({format_host(event.host) for event in lines})
         clues = [Clue(f"Patroni on {join_words(hosts)} could not reach the DCS", lines[0])]
-        at_s, until_s, option = (
+        at_s, until_s, candidate = (
             lines[0].at_s,
             lines[-1].at_s,
             CandidateCause("unknown", "dcs", LIKELY),
@@ -307,7 +311,7 @@ def _find_dcs_outages(logs: Logs, known_faults: Sequence[Fault]) -> Iterator[Fau
             clues.append(
                 Clue("etcd reported late heartbeats, probably due to a slow disk", heartbeat)
             )
-            option = CandidateCause(
+            candidate = CandidateCause(
                 "slow storage", "etcd", LIKELY, "an overloaded CPU has the same effect"
             )
-        yield make_fault((), at_s, until_s, clues, option)
+        yield make_fault((), at_s, until_s, clues, candidate)

@@ -97,21 +97,21 @@ class CandidateCause(NamedTuple):
 
 
 def make_fault(
-    where: Iterable[str],
+    affected_hosts: Iterable[str],
     at_s: float,
     until_s: float,
     clues: Sequence[Clue],
-    *options: CandidateCause,
+    *candidates: CandidateCause,
 ) -> Fault:
     """Build a fault from candidate causes, best first, that share the same supporting evidence."""
-    hosts, lasted_s = tuple(sorted(where)), until_s - at_s if until_s < inf else None
+    hosts, lasted_s = tuple(sorted(affected_hosts)), until_s - at_s if until_s < inf else None
     hypotheses = [
         Hypothesis(
             Cause(kind, hosts, at_s, program, lasted_s, score),
             clues,
             [Clue(against)] * bool(against),
         )
-        for kind, program, score, against in options
+        for kind, program, score, against in candidates
     ]
     return Fault(at_s, until_s, hypotheses)
 
@@ -122,8 +122,8 @@ def merge_hosts(faults: Iterable[Fault]) -> list[Fault]:
     for fault in sorted(faults, key=lambda fault: fault.at_s):
         last, cause = merged[-1] if merged else None, fault.cause
         within_s = SAME_FAULT_S if cause.kind == "slow storage" else SIMULTANEOUS_S
-        is_alike = last and (last.cause.kind, last.cause.program) == (cause.kind, cause.program)
-        if last is None or not is_alike or fault.at_s - last.at_s > within_s:
+        is_same_kind = last and (last.cause.kind, last.cause.program) == (cause.kind, cause.program)
+        if last is None or not is_same_kind or fault.at_s - last.at_s > within_s:
             merged.append(fault)
             continue
         combined = last.with_hosts({*last.cause.where, *cause.where})

@@ -38,8 +38,8 @@ class FaultHypothesis(NamedTuple):
         where: the affected hosts, by their names in the design.
         program: the affected program, or ``host``.
         orders: arguments of `sengu inject --fault`, with ``{lasts}`` for the duration.
-        stories: the processes that fail to start or wait for a disk, which changes their log.
-        rare: 1 minus the cause's heuristic score.
+        stories: log variants, for processes that fail to start or that wait for a disk.
+        rare: how unlikely the cause is: 1 minus its heuristic score.
         earlier: the ``--fault`` arguments for the incident's other faults.
     """
 
@@ -53,12 +53,12 @@ class FaultHypothesis(NamedTuple):
 
     def script(self, lasts: str) -> list[str]:
         """Return all ``--fault`` arguments, given the duration of the main fault."""
-        return [*self.earlier, *(order.format(lasts=lasts) for order in self.orders)]
+        return [*self.earlier, *(command.format(lasts=lasts) for command in self.orders)]
 
     @property
     def lasts(self) -> bool:
         """Whether the fault lasts until a repair."""
-        return any("{lasts}" in order for order in self.orders)
+        return any("{lasts}" in command for command in self.orders)
 
 
 def build_fault_hypotheses(
@@ -70,9 +70,9 @@ def build_fault_hypotheses(
         return []
     when = f"at {at_s:.1f}s"
     return [
-        FaultHypothesis(cause.kind, hosts, cause.program, orders, rare=1 - cause.sure)
+        FaultHypothesis(cause.kind, hosts, cause.program, commands, rare=1 - cause.sure)
         for variant in _list_fault_variants(cause, design, hosts)
-        if (orders := tuple(order.replace("{when}", when) for order in variant))
+        if (commands := tuple(command.replace("{when}", when) for command in variant))
     ]
 
 
@@ -96,6 +96,6 @@ def _list_fault_variants(
         for program in programs
         if program.host in hosts and program.system.log and program.system.log.name == cause.program
     ]
-    if order := _PROCESS_FAULTS.get(cause.kind):
-        variants.append([order.replace("{process}", process) for process in processes])
+    if command := _PROCESS_FAULTS.get(cause.kind):
+        variants.append([command.replace("{process}", process) for process in processes])
     return variants

@@ -37,7 +37,7 @@ class SimulatedOutcome:
     """The simulated consequences of a hypothesis; times are seconds since the fault.
 
     Attributes:
-        suspect, lasts_s: the simulated fault, and its duration.
+        suspect, lasts_s: the simulated hypothesis, and the duration of its fault.
         signs: the time of the first occurrence of each log event, and its pattern.
         silent: the periods in which a host or program logs nothing.
         down: the periods in which writes failed.
@@ -99,10 +99,10 @@ class HypothesisRunner:
         )
 
     def run(self, hypothesis: FaultHypothesis, lasts_s: float) -> SimulatedOutcome:
-        """Simulate a fault of this duration; raises ValueError if the design cannot have it."""
+        """Simulate a fault of this duration; raise ValueError if it does not fit the design."""
         lasts = format_duration(from_seconds(max(lasts_s, 0.1)))
         names = self._trial_runner.names
-        script = tuple(parse_fault(order, names) for order in hypothesis.script(lasts))
+        script = tuple(parse_fault(command, names) for command in hypothesis.script(lasts))
         end_of_trial_s = FAULT_START_S + (lasts_s if hypothesis.lasts else 0.0) + COOL_DOWN_S
         trial = self._trial_runner.run(script, from_seconds(end_of_trial_s))
         fault_ns = (

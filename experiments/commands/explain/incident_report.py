@@ -101,10 +101,10 @@ class IncidentReport:
     def inferences(self) -> Iterator[tuple[str, list[str]]]:
         """Yield each inference as a sentence, with its evidence."""
         yield from list_inferences(self.incident, self._clock)
-        if (usual := self.usual) is not None and max(usual.down_s) >= MIN_OUTAGE_S:
-            length = f"of {format_range(*usual.range_s, format_elapsed)}"
-            length = "that lasts until an operator acts" if usual.endless else length
-            faults = "these faults cause" if len(self.incident.faults) > 1 else "this causes"
+        if (typical := self.usual) is not None and max(typical.down_s) >= MIN_OUTAGE_S:
+            length = f"of {format_range(*typical.range_s, format_elapsed)}"
+            length = "that lasts until an operator acts" if typical.endless else length
+            faults = "these faults cause" if len(self.incident.faults) > 1 else "this fault causes"
             yield f"Simulated with your settings, {faults} an outage {length}.", []
         yield from ((sentence, []) for sentence in self.sentences())
 
@@ -122,15 +122,15 @@ class IncidentReport:
 
     def row(self) -> dict[str, Any]:
         """Return the report as `sengu explain --json` prints it; times are UTC."""
-        incident, usual = self.incident, self.usual
-        second = incident.others[0][0] if incident.others else None
+        incident, typical = self.incident, self.usual
+        runner_up = incident.others[0][0] if incident.others else None
         return {
             "from": _format_iso(incident.start_s),
             "until": None if incident.goes_on else _format_iso(incident.end_s),
             "down_s": round(incident.down_s, 3),
             "length": "at least" if incident.down_s >= MIN_OUTAGE_S else "unknown",
             **_serialise_cause(incident.cause),
-            "second": second and _serialise_cause(second),
+            "second": runner_up and _serialise_cause(runner_up),
             "before": [*map(_serialise_fault, incident.before)],
             "then": [*map(_serialise_fault, incident.then)],
             "stages": {step: _format_iso(at_s) for step, at_s in incident.moments.items()},
@@ -140,16 +140,16 @@ class IncidentReport:
             "interruptions": [[*map(_format_iso, span)] for span in incident.interruptions],
             "masters": [
                 {
-                    "host": reign.host,
-                    "from": _format_iso(reign.start_s),
-                    "until": _format_iso(reign.end_s),
-                    "demoted": reign.gave_up,
+                    "host": tenure.host,
+                    "from": _format_iso(tenure.start_s),
+                    "until": _format_iso(tenure.end_s),
+                    "demoted": tenure.gave_up,
                 }
-                for reign in incident.reigns
+                for tenure in incident.reigns
             ],
             "two_masters": [[*map(_format_iso, span)] for span in incident.two_masters],
-            "usual_s": usual and [round(seconds, 1) for seconds in usual.range_s],
-            "simulated": usual and usual.order,
+            "usual_s": typical and [round(seconds, 1) for seconds in typical.range_s],
+            "simulated": typical and typical.order,
             "observed": self.observations(),
             "timeline": [row._asdict() for row in self.timeline_rows()],
             "inferred": [" ".join([text, *details]) for text, details in self.inferences()],
@@ -165,7 +165,7 @@ def format_rows(rows: Sequence[TimelineRow]) -> Iterator[str]:
     ]
     if len(lines) > _FIRST_ROWS + _LAST_ROWS + 1:
         hidden = len(lines) - _FIRST_ROWS - _LAST_ROWS
-        lines[_FIRST_ROWS:-_LAST_ROWS] = [f"  ... {hidden} more lines, in --out and --json"]
+        lines[_FIRST_ROWS:-_LAST_ROWS] = [f"  ... {hidden} more lines; see --out or --json"]
     yield from map(Verbatim, lines)
 
 

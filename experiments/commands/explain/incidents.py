@@ -90,7 +90,7 @@ class Incident:
         faults: all faults in order, with their hypotheses.
         main: the fault that best explains the outage.
         affects_writes: False if the fault affected no server that writes depend on.
-        stood: the design at that time; None without configuration.
+        stood: the design as it was at the time of the incident; None without configuration.
         fit: the simulation of the best hypothesis, if it reproduces the logs.
         rejected: the hypotheses whose simulation contradicts the logs.
         unseen: the suspected hosts that have no log.
@@ -191,7 +191,7 @@ class Incident:
         counts = Counter[str]()
         for run in (run for period in self.errors for run in period.runs):
             counts[run.kind.words] += run.errors
-        return [words for words, _ in counts.most_common()]
+        return [message for message, _ in counts.most_common()]
 
     @property
     def said(self) -> set[str]:
@@ -305,7 +305,7 @@ class IncidentFinder:
         return fault.with_hosts([primary] if primary != PRIMARY else [])
 
     def _is_start_up(self, period: ErrorPeriod) -> bool:
-        """Return whether errors began while a new cluster started, and ended before any fault."""
+        """Return whether the errors began as a new cluster started, and ended before any fault."""
         if not self.tenures or (formed_s := self.tenures[0].start_s) == -inf:
             return False
         if any(start_s < period.end_s + _SETTLING_S for start_s, _ in self._symptoms):
@@ -338,11 +338,14 @@ class IncidentFinder:
         gap_s = _SKEWED_INCIDENT_GAP_S if self.logs.clocks.uncertain else _INCIDENT_GAP_S
         windows = merge_spans([*self._symptoms, *errors], gap_s)
         # A single client error without any symptom on a server is not an incident.
-        signs = [*self._symptoms, *(span for span in errors if span[1] - span[0] >= MIN_OUTAGE_S)]
+        symptoms = [
+            *self._symptoms,
+            *(span for span in errors if span[1] - span[0] >= MIN_OUTAGE_S),
+        ]
         return [
             self._build_incident((start_s, end_s))
             for start_s, end_s in windows
-            if any(start_s <= at_s <= end_s for at_s, _ in signs)
+            if any(start_s <= at_s <= end_s for at_s, _ in symptoms)
         ]
 
     def _build_incident(self, window: Span) -> Incident:
@@ -391,28 +394,30 @@ class IncidentFinder:
         """Select the main fault, preferring a critical one that overlaps the longest outage."""
         spans, steps = incident.interruptions, [*incident.moments.values()]
         longest = sorted(spans, key=lambda span: span[0] - span[1])[:1]
-        signs = [start_s for start_s, end_s in longest if end_s - start_s >= MIN_OUTAGE_S]
-        signs = signs or steps or [start_s for start_s, _ in spans]
-        impact_s = min(signs, default=incident.window[1])
+        symptoms_s = [start_s for start_s, end_s in longest if end_s - start_s >= MIN_OUTAGE_S]
+        symptoms_s = symptoms_s or steps or [start_s for start_s, _ in spans]
+        impact_s = min(symptoms_s, default=incident.window[1])
         faults = [*incident.faults]
         earlier = [fault for fault in faults if fault.at_s <= impact_s + _DETECTION_S]
         critical = [fault for fault in earlier if self._is_critical(fault, impact_s)]
         if not earlier:
             return incident
-        if not signs:
+        if not symptoms_s:
             main = (critical or earlier)[0]
         elif recent := [fault for fault in critical if fault.until_s >= impact_s - _DETECTION_S]:
             ongoing = [fault for fault in recent if fault.until_s >= impact_s - 5.0] or recent
             primary = find_primary_at(self.tenures, impact_s - 1.0)
             main = next((fault for fault in ongoing if primary in fault.cause.where), ongoing[0])
         elif len(faults) == 1:
-            reason = "nothing links it to the outage, so another fault may be the cause"
+            reason = "nothing links this fault to the outage, so the cause may be another one"
             main = faults[0] = faults[0].with_counterevidence(reason)
         else:
             main = min(earlier, key=lambda fault: abs(fault.at_s - impact_s))
         unseen = [host for host in main.cause.where if host not in self.logs.by_host]
         # Faults of several replicas can break a quorum, or leave too few replicas for a commit.
-        affects_writes = bool(signs or critical) or len({fault.cause.where for fault in faults}) > 1
+        affects_writes = (
+            bool(symptoms_s or critical) or len({fault.cause.where for fault in faults}) > 1
+        )
         return replace(
             incident, faults=faults, main=main, affects_writes=affects_writes, unseen=unseen
         )

@@ -30,7 +30,7 @@ def _describe_fault(fault: Fault) -> str:
     candidates = [
         hypothesis.cause for hypothesis in fault.hypotheses if hypothesis.cause.sure >= POSSIBLE
     ] or [best]
-    return f"cannot tell; possibly {', or '.join(map(describe_cause, candidates))}"
+    return f"undetermined; possibly {', or '.join(map(describe_cause, candidates))}"
 
 
 def list_inferences(incident: Incident, clock: LocalTime) -> Iterator[tuple[str, list[str]]]:
@@ -60,7 +60,7 @@ def list_inferences(incident: Incident, clock: LocalTime) -> Iterator[tuple[str,
         yield "If clients still reached the old primary, writes that it accepted may be lost.", []
     if incident.unseen:
         yield (
-            f"No log could be matched to {join_words(incident.unseen)}; that log may show more.",
+            f"No log could be matched to {join_words(incident.unseen)}; evidence may be missing.",
             [],
         )
 

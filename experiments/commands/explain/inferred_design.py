@@ -26,7 +26,7 @@ class InferredDesign:
 
     Attributes:
         design: the design before the incident.
-        called: the name in the logs of each of its hosts.
+        called: the name that the logs use for each host of the design.
         leader: the primary, by its name in the logs; None if unknown, or if all nodes take writes.
     """
 
@@ -94,8 +94,10 @@ def find_missing_managers(design: Design, logs: Logs) -> list[str]:
     in_design = {
         program.system.log.name for program in design.spec.programs() if program.system.log
     }
-    acted = {event.program for event in logs.events if event.line.means == "elected"} - in_design
-    return [system.singular for system in SYSTEMS if system.name in acted]
+    active_managers = {
+        event.program for event in logs.events if event.line.means == "elected"
+    } - in_design
+    return [system.singular for system in SYSTEMS if system.name in active_managers]
 
 
 def _map_hosts_to_log_names(design: DesignSpec, logs: Logs, peers: Peers) -> dict[str, str]:

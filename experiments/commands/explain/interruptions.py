@@ -16,13 +16,13 @@ from sengu.models.haproxy.rules import READER_BACKEND
 _GALERA_RESOLUTION_S: Final = 1.0
 """The resolution of MariaDB's timestamps; two lines may be this much closer than they appear."""
 
-_GROUP_AGREES_S: Final = 3.0
+_GROUP_AGREEMENT_S: Final = 3.0
 """Heuristic: members of a group suspect a lost member within this time of each other."""
 
 _STARTING_S: Final = 5.0
 """Heuristic: a restarting host logs a start within this time of its first line."""
 
-_SIGNS_OF_LOSS: Final = ("noticed", "agreed", "elected")
+_LOSS_SYMPTOMS: Final = ("noticed", "agreed", "elected")
 
 
 class Interruption(NamedTuple):
@@ -90,18 +90,18 @@ def _find_proof_of_loss(
             for event in losses
             if logs.clocks.are_comparable(tenure.host, event.host) or tenure.ended
         )
-        first = next((event for event in losses if event.at_s > last_s + _GROUP_AGREES_S), None)
+        first = next((event for event in losses if event.at_s > last_s + _GROUP_AGREEMENT_S), None)
         return min(filter(None, (first, tenure.ended)), key=lambda line: line.at_s, default=None)
     if tenure.ended is None:
         return None
-    missed = (
+    unreachable = (
         report.event
         for report in reports
         if report.subject == tenure.host and tenure.end_s < report.at_s < tenure.ended.at_s
         if report.program in (*STORES, "etcd")  # a failover manager can hang on its own
         if _is_silent_until_restart(logs, report)
     )
-    return next(missed, tenure.ended)
+    return next(unreachable, tenure.ended)
 
 
 def _is_silent_until_restart(logs: Logs, report: Report) -> bool:
@@ -192,12 +192,12 @@ def _indicates_new_primary(event: Event, old: str, peers: Peers) -> bool:
 
 def _find_symptom_on_same_host(logs: Logs, began: Event, ended: Event) -> Event | None:
     """Return the first symptom on the host of ``ended``, so that both times come from one clock."""
-    signs = (
+    symptoms = (
         event
         for event in logs.by_host.get(ended.host, ())
-        if event.line.means in _SIGNS_OF_LOSS or event.line.event == "lost-master"
+        if event.line.means in _LOSS_SYMPTOMS or event.line.event == "lost-master"
     )
-    return next((event for event in signs if began.at_s <= event.at_s <= ended.at_s), None)
+    return next((event for event in symptoms if began.at_s <= event.at_s <= ended.at_s), None)
 
 
 def _find_synchronous_replica_stalls(
@@ -243,13 +243,13 @@ def _find_group_replication_stalls(
     A commit needs a majority, so this holds even if the primary was running.
     """
     members = logs.find_hosts_running("mysql")
-    missed = [report for report in reports if report.event.line.event == "unreachable"]
-    for report in missed:
+    unreachable = [report for report in reports if report.event.line.event == "unreachable"]
+    for report in unreachable:
         if report.subject != find_primary_at(tenures, report.at_s):
             continue
-        concurrent = [other for other in missed if other.subject == report.subject]
+        concurrent = [other for other in unreachable if other.subject == report.subject]
         concurrent = [
-            other for other in concurrent if 0 <= report.at_s - other.at_s < _GROUP_AGREES_S
+            other for other in concurrent if 0 <= report.at_s - other.at_s < _GROUP_AGREEMENT_S
         ]
         reporters = {other.event.host for other in concurrent}
         ends = (

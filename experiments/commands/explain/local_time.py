@@ -12,7 +12,7 @@ from sengu.experiments.api.arguments import ArgumentError
 class LocalTime(NamedTuple):
     """A formatter for times in a time zone; None means the local zone.
 
-    ``named`` is false if the logs have no zone, and times are printed as written.
+    ``named`` is false if the logs have no zone. Times are then printed as written.
     """
 
     zone: tzinfo | None = None

@@ -12,7 +12,10 @@ from typing import Final
 from sengu.experiments.commands.explain.log_events import LogSource, Span
 
 SAMPLE_S: Final = 10.0
-"""The scanner records the first and last line of each such period; longer gaps are exact."""
+"""The sampling period: the scanner records only the first and last line of each period.
+
+Gaps that are longer than this are therefore measured exactly.
+"""
 
 _START_UP_GAP_S: Final = 5.0
 """Heuristic: the longest gap between the lines of a program that is starting up."""

@@ -59,8 +59,8 @@ class Logs:
         return {source.host for source in self.activity if source.program in programs}
 
 
-def read_logs(paths: Sequence[Path], reading: Callable[[Path], object] = lambda _: None) -> Logs:
-    """Read log files in any order, skipping unreadable ones; ``reading`` is called for each.
+def read_logs(paths: Sequence[Path], on_read: Callable[[Path], object] = lambda _: None) -> Logs:
+    """Read log files in any order, skipping unreadable ones; ``on_read`` is called for each file.
 
     Raises OSError for a file that cannot be opened.
     """
@@ -68,7 +68,7 @@ def read_logs(paths: Sequence[Path], reading: Callable[[Path], object] = lambda 
     hosts = infer_hosts_from_paths(paths)
     root = os.path.commonpath([path.absolute().parent for path in paths]) if paths else ""
     for path in paths:
-        reading(path)
+        on_read(path)
         label = path.absolute().relative_to(root).as_posix()
         try:
             file = scan_file(path, label, hosts[path], path.stat().st_mtime)

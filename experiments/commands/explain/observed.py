@@ -53,7 +53,7 @@ _LONG_ID: Final = re.compile(r"\b([0-9a-f]{8})[0-9a-f]{8,}\b")
 _SAFE_TEXT: Final = ("address", "unit", "reason", "members", "standbys")
 """Multi-word fields that are safe to quote. Others may contain SQL or passwords."""
 
-_INITIALS: Final = {
+_FULL_WORDS: Final = {
     word[1:]: word
     for word in ("connection", "broken", "can't", "cannot", "could", "unable", "failed")
 }
@@ -120,11 +120,11 @@ def list_observations(incident: Incident, logs: Logs, clock: LocalTime) -> Itera
 def _describe_primaries(incident: Incident, logs: Logs, clock: LocalTime) -> Iterator[str]:
     if not incident.reigns or logs.find_hosts_running("galera"):
         return
-    if any(reign.host in logs.clocks.uncertain for reign in incident.reigns):
-        hosts = join_words(sorted({format_host(reign.host) for reign in incident.reigns}))
+    if any(tenure.host in logs.clocks.uncertain for tenure in incident.reigns):
+        hosts = join_words(sorted({format_host(tenure.host) for tenure in incident.reigns}))
         yield f"Primary during the incident: {hosts}. Clock skew makes the times uncertain."
         return
-    tenures = [_describe_tenure(reign, clock) for reign in incident.reigns]
+    tenures = [_describe_tenure(tenure, clock) for tenure in incident.reigns]
     if len(tenures) == 1 and not incident.reigns[0].ended:
         tenures.append("no later change is logged")
     yield f"Primary: {'; '.join(tenures)}."
@@ -166,18 +166,18 @@ def _describe_client_errors(incident: Incident, clock: LocalTime) -> Iterator[st
         yield f"Clients also logged errors in {pluralise(hidden, 'shorter period')}."
 
 
-def _quote_driver_error(words: str) -> str:
-    first, space, rest = words.strip().partition(" ")
-    return f'"{_INITIALS.get(first, first)}{space}{rest}{" ..." * words.endswith(" ")}"'
+def _quote_driver_error(driver_error: str) -> str:
+    first, space, rest = driver_error.strip().partition(" ")
+    return f'"{_FULL_WORDS.get(first, first)}{space}{rest}{" ..." * driver_error.endswith(" ")}"'
 
 
 def _describe_tenure(tenure: PrimaryTenure, clock: LocalTime) -> str:
-    words = [format_host(tenure.host)]
+    parts = [format_host(tenure.host)]
     if tenure.began and tenure.began.at_s == tenure.start_s:
-        words.append(f"from {clock.time(tenure.start_s)}")
+        parts.append(f"from {clock.time(tenure.start_s)}")
     if tenure.gave_up and tenure.ended and tenure.ended.at_s == tenure.end_s:
-        words.append(f"until {clock.time(tenure.end_s)}")
-    return " ".join(words if len(words) > 1 else [*words, "at first"])
+        parts.append(f"until {clock.time(tenure.end_s)}")
+    return " ".join(parts if len(parts) > 1 else [*parts, "at first"])
 
 
 def _describe_silences(incident: Incident, logs: Logs, clock: LocalTime) -> Iterator[str]:

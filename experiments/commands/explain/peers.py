@@ -49,7 +49,7 @@ _REACHABLE_EVENTS: Final = {
 }
 """Events that report a peer as reachable again, in the same form."""
 
-_NAMES_PRIMARY: Final = {
+_PRIMARY_FIELDS: Final = {
     ("sentinel", "+monitor"): "address",
     ("sentinel", "+sdown"): "address",
     ("sentinel", "+switch-master"): "old",
@@ -62,9 +62,9 @@ _NAMES_PRIMARY: Final = {
     ("orchestrator", "DeadMaster"): "source",
 }
 
-_OWN_ID: Final = {"sentinel": ("own",), "etcd": ("id", "voter"), "galera": ("self",)}
+_OWN_ID_FIELDS: Final = {"sentinel": ("own",), "etcd": ("id", "voter"), "galera": ("self",)}
 _ID: Final = re.compile(r"[0-9a-f]{8}")
-_NEVER_SELF: Final = (
+_PEER_ONLY_EVENTS: Final = (
     "misses",
     "nonlive",
     "unreachable",
@@ -124,12 +124,12 @@ class Peers:
 
     def find_named_primary(self, event: Event) -> str:
         """Return the host that a line names as the current primary; empty if it names none."""
-        name = event.fields.get(_NAMES_PRIMARY.get((event.program, event.line.event), ""))
+        name = event.fields.get(_PRIMARY_FIELDS.get((event.program, event.line.event), ""))
         return self.resolve(name) if name else ""
 
     def _learn_own_names(self) -> None:
         for event in self._events:
-            fields = _OWN_ID.get(event.program, ())
+            fields = _OWN_ID_FIELDS.get(event.program, ())
             if event.program == "patroni" and event.line.event in (
                 "leads",
                 "follows",
@@ -153,7 +153,7 @@ class Peers:
                     _make_lookup_key(address), self._hosts[_make_lookup_key(member)]
                 )
             name = address or member or fields.get("source") or fields.get("primary")
-            if name and event.line.event in _NEVER_SELF:
+            if name and event.line.event in _PEER_ONLY_EVENTS:
                 reporters[event.program, _make_lookup_key(name)].add(event.host)
         for (program, name), hosts in reporters.items():
             if len(hosts) > 1 and len(rest := self._logs.find_hosts_running(program) - hosts) == 1:
@@ -186,9 +186,9 @@ class Peers:
         )
         early = [event for event in events if event.at_s < first_s]
         leaders = {event.host for event in early if event.line.means == "leads"}
-        named = (event for event in events if (event.program, event.line.event) in _NAMES_PRIMARY)
+        named = (event for event in events if (event.program, event.line.event) in _PRIMARY_FIELDS)
         if len(leaders) == 1 and (first := next(named, None)) and first.program == "sentinel":
-            yield first.fields[_NAMES_PRIMARY[first.program, first.line.event]], min(leaders)
+            yield first.fields[_PRIMARY_FIELDS[first.program, first.line.event]], min(leaders)
 
     def find_reports(self) -> list[Report]:
         """Return the reports of unreachable peers in order, without the brief ones.

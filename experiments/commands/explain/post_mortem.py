@@ -1,4 +1,4 @@
-"""Write the draft of a post-mortem in Markdown."""
+"""Render the draft of a post-mortem in Markdown."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from sengu.experiments.api.markdown import escape_markdown, table
 if TYPE_CHECKING:
     from sengu.experiments.commands.explain.incident_report import IncidentReport
 
-_TO_FILL_IN: Final = """## What went well, what did not
+_BLANK_SECTIONS: Final = """## What went well, what did not
 
 -
 
@@ -21,7 +21,7 @@ _TO_FILL_IN: Final = """## What went well, what did not
 |  |  |  |"""
 
 
-def write_post_mortem(report: IncidentReport, day: str, notes: Sequence[str]) -> str:
+def render_post_mortem(report: IncidentReport, date: str, notes: Sequence[str]) -> str:
     """Return the post-mortem of an incident; ``notes`` are remarks on the logs."""
     rows = [[*map(escape_markdown, row)] for row in report.timeline_rows()]
     inferences = (
@@ -30,7 +30,7 @@ def write_post_mortem(report: IncidentReport, day: str, notes: Sequence[str]) ->
         for sentence, details in report.inferences()
     )
     parts = [
-        f"# Post-mortem: {day}",
+        f"# Post-mortem: {date}",
         escape_markdown(report.headline()),
         "## Observed",
         _format_bullets(report.observations()),
@@ -38,7 +38,7 @@ def write_post_mortem(report: IncidentReport, day: str, notes: Sequence[str]) ->
         "## Inferred\n\nThese are hypotheses from heuristics. Check them before you quote them.",
         "\n".join(inferences),
         f"## About the logs\n\n{_format_bullets(notes)}" if notes else "",
-        _TO_FILL_IN,
+        _BLANK_SECTIONS,
     ]
     return "\n\n".join(filter(None, parts)) + "\n"
 

@@ -18,7 +18,7 @@ _ELECTION_S: Final = 60.0
 
 _RESTARTS: Final = ("starts", "boots", "crashed")
 _ENDS: Final = ("follows", "steps down", "ordered", "killed")
-_NAME_OLD_PRIMARY: Final = ("+switch-master", "primary-left")
+_EVENTS_NAMING_OLD_PRIMARY: Final = ("+switch-master", "primary-left")
 _PATRONI_ROLES: Final = ("leads", "elected", "follows", "steps down")
 _ROLES: Final = ("leads", "promoted", "elected", *_ENDS, *_RESTARTS)
 
@@ -29,8 +29,9 @@ class PrimaryTenure(NamedTuple):
     Attributes:
         start_s: the time of its promotion; minus infinity if that precedes the logs.
         end_s: its demotion if ``gave_up``; otherwise its last sign of life, or infinite.
-        gave_up: whether a line marks the end: a demotion, a stop or a kill.
-        began, ended: the line of the promotion; that of the demotion or of the next start.
+        gave_up: whether the end of the tenure is logged, as a demotion, a stop or a kill.
+        began: the line of the promotion.
+        ended: the line of the demotion, or of the next start.
     """
 
     host: str
@@ -66,8 +67,8 @@ def find_tenures(logs: Logs, peers: Peers) -> list[PrimaryTenure]:
             # MySQL is ready for connections only after its role is assigned.
             is_ready = event.line.event == "ready" and event.program != "redis"
             if event.at_s - tenure.start_s > _SAME_START_S and not is_ready:
-                seen_s = max(tenure.start_s, _find_last_seen_s(logs, host, event.at_s))
-                tenures.append(current.pop(host)._replace(end_s=seen_s, ended=event))
+                last_seen_s = max(tenure.start_s, _find_last_seen_s(logs, host, event.at_s))
+                tenures.append(current.pop(host)._replace(end_s=last_seen_s, ended=event))
     promotions = (event.at_s for event in events if event.line.means in ("promoted", "elected"))
     latest_s = max(promotions, default=-inf)
     for host, tenure in current.items():
@@ -132,9 +133,11 @@ def _find_initial_primaries(logs: Logs, peers: Peers, events: Sequence[Event]) -
             starts = (line.at_s for line in logs.by_host[event.host] if line.line.means == "starts")
             is_first_start = any(abs(at_s - event.at_s) < _SAME_START_S for at_s in starts)
             return set() if is_first_start else {event.host}
-        names_old = event.at_s <= promoted_s or event.line.event in _NAME_OLD_PRIMARY
+        names_old_primary = (
+            event.at_s <= promoted_s or event.line.event in _EVENTS_NAMING_OLD_PRIMARY
+        )
         is_reliable = event.host not in logs.clocks.uncertain
-        if names_old and is_reliable and (host := peers.find_named_primary(event)):
+        if names_old_primary and is_reliable and (host := peers.find_named_primary(event)):
             return {host} if is_earlier or host != promoted else set()
     # Only a primary recovers from a crash and then accepts writes without a promotion.
     host_events = logs.by_host.get(promoted, ()) if promoted is not None else ()

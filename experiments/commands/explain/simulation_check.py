@@ -87,7 +87,7 @@ class Fit(NamedTuple):
         return self._replace(began_s=min(self.began_s, at_s - delay_s))
 
     def cause(self, stood: InferredDesign, sure: float) -> Cause:
-        """Return the simulated cause, with hosts as the logs name them."""
+        """Return the simulated cause with score ``sure``, and the log names of design ``stood``."""
         hypothesis = self.played.suspect
         hosts = tuple(sorted(map(stood.name, hypothesis.where)))
         return Cause(
@@ -105,7 +105,9 @@ def check_by_simulation(incident: Incident, design: InferredDesign, seed: int) -
     for hypothesis in main.hypotheses:
         fit = _find_best_fit(incident, hypothesis.cause, runners)
         if fit is None or not (contradiction := _describe_contradiction(incident, fit)):
-            clues = [Clue("its simulation is consistent with the logs")] * (fit is not None)
+            clues = [Clue("a simulation of this fault is consistent with the logs")] * (
+                fit is not None
+            )
             accepted.append((hypothesis._replace(support=[*hypothesis.support, *clues]), fit))
         elif hypothesis.cause.sure == LOGGED:  # it happened, but does not explain everything
             accepted.append((hypothesis._replace(against=[Clue(contradiction)]), None))
@@ -137,13 +139,13 @@ def _find_best_fit(incident: Incident, cause: Cause, runners: list[HypothesisRun
     assert incident.main is not None
     main, design = incident.main, runners[0].design
     others = tuple(
-        order
+        command
         for fault in incident.faults
         if fault is not main and fault.at_s - main.at_s < _LONGEST_S
         for script in build_fault_hypotheses(
             fault.cause, design, max(FAULT_START_S + fault.at_s - main.at_s, 1)
         )[:1]
-        for order in script.script(f"{_estimate_duration_s(incident, fault):.1f}s")
+        for command in script.script(f"{_estimate_duration_s(incident, fault):.1f}s")
     )
     fits = []
     for runner in runners:
@@ -183,7 +185,7 @@ def _simulate(incident: Incident, runner: HypothesisRunner, script: FaultHypothe
 def _describe_contradiction(incident: Incident, fit: Fit) -> str:
     if fit.points["failover"] < 0:
         article = "no" if "promoted" in incident.moments else "a"
-        return f"its simulation has {article} failover, unlike the logs"
+        return f"the simulation has {article} failover, unlike the logs"
     if min(fit.points.values()) < 0:
-        return "its simulated outage is much shorter than the observed one"
+        return "the simulated outage is much shorter than the observed one"
     return ""

@@ -25,7 +25,7 @@ from sengu.experiments.commands.explain.log_events import Event, identify_progra
 from sengu.experiments.commands.explain.log_merge import Logs
 from sengu.models.base.log_lines import Meaning
 
-_STATED: Final[dict[Meaning, Kind]] = {
+_KIND_BY_MEANING: Final[dict[Meaning, Kind]] = {
     "shuts down": "planned work",
     "ordered": "planned work",
     "killed": "program killed",
@@ -76,13 +76,15 @@ def _build_explicit_fault(
         if kind == "planned work" and len({identify_program(event) for event in lines}) > 1:
             program = "host"
         until_s = _find_next_start_s(logs, lines[-1], program)
-    option = CandidateCause(kind, program, LOGGED)
+    candidate = CandidateCause(kind, program, LOGGED)
     if kind == "slow storage":
-        option = CandidateCause(kind, program, LIKELY, "a paused process logs the same message")
+        candidate = CandidateCause(kind, program, LIKELY, "a paused process logs the same message")
     elif all(event.line.means == "steps down" for event in lines):
-        option = CandidateCause(kind, program, POSSIBLE, "a failover manager may have stopped it")
-    clues = [Clue("it is logged explicitly", first)]
-    return make_fault([first.host], first.at_s, until_s, clues, option)
+        candidate = CandidateCause(
+            kind, program, POSSIBLE, "a failover manager may have sent the stop"
+        )
+    clues = [Clue("the fault is logged explicitly", first)]
+    return make_fault([first.host], first.at_s, until_s, clues, candidate)
 
 
 def _classify_explicit_fault(event: Event, host_events: Sequence[Event]) -> Kind | None:
@@ -100,4 +102,4 @@ def _classify_explicit_fault(event: Event, host_events: Sequence[Event]) -> Kind
         return next(
             ("bad change" for reload in reloads if 0 <= event.at_s - reload.at_s < LAG_S), None
         )
-    return _STATED.get(event.line.means) if identify_program(event) else None
+    return _KIND_BY_MEANING.get(event.line.means) if identify_program(event) else None

@@ -68,8 +68,8 @@ def _infer_zone_from_problems(file: ScanResult, problem_times: Sequence[float]) 
 
 def _infer_zone_from_last_line(file: ScanResult, files: Sequence[ScanResult]) -> float:
     """Choose UTC or the other files' zone, assuming that all logs end at about the same time."""
-    named = {other.zone_s for other in files if other.zone_s and other.known_zone}
-    if len(named) != 1:
+    explicit_zones = {other.zone_s for other in files if other.zone_s and other.known_zone}
+    if len(explicit_zones) != 1:
         return 0.0
     later_s = file.last_s - max(other.last_s for other in files if other.known_zone)
-    return min(0.0, *named, key=lambda zone_s: abs(later_s - zone_s))
+    return min(0.0, *explicit_zones, key=lambda zone_s: abs(later_s - zone_s))

@@ -50,9 +50,9 @@ def build_timeline(incident: Incident) -> Timeline:
     is_redis = any(event.program == "redis" for event in incident.events)
     kind, role = ("process", "master") if is_redis else ("postgresql", "primary")
     bars: list[_Bar] = [
-        (reign.host, kind, role, max(reign.start_s, start_s), min(reign.end_s, end_s))
-        for reign in incident.reigns
-        if reign.end_s > start_s and reign.start_s < end_s
+        (tenure.host, kind, role, max(tenure.start_s, start_s), min(tenure.end_s, end_s))
+        for tenure in incident.reigns
+        if tenure.end_s > start_s and tenure.start_s < end_s
     ]
     # An empty bar gives a lane to a host that has only marks.
     others = {host for host, *_ in marks} - {host for host, *_ in bars}

@@ -38,8 +38,8 @@ class Incidents(Rows):
         table = Table(box=None, pad_edge=False, header_style="bold")
         # The id gets its own line so that it can be copied; the cause goes below it.
         table.add_column("id and cause", overflow="fold")
-        for head in ("down", "split brain", "writes lost", "failovers, false"):
-            table.add_column(head, justify="right", no_wrap=True)
+        for heading in ("down", "split brain", "writes lost", "failovers, false"):
+            table.add_column(heading, justify="right", no_wrap=True)
         for row in self._frame.to_dict("records"):
             table.add_row(
                 Text(f"{row['id']}\n  {row['cause']} {row['target']}".rstrip()),

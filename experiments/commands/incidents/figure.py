@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 from sengu.experiments.commands.incidents.listing import IncidentError
 from sengu.experiments.commands.incidents.stored_run import (
     NotReproduced,
-    load_run_order,
+    load_run_config,
     resimulate,
 )
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
@@ -36,32 +36,32 @@ COLUMNS: Final = (
 )
 
 
-def plot_incident_timeline(study: StoredStudy, place: PlotTarget) -> Axes:
+def plot_incident_timeline(study: StoredStudy, target: PlotTarget) -> Axes:
     """Plot all lanes of the chosen incident, or of the one with the most downtime."""
-    return _plot_stored(study, place, None)
+    return _plot_stored(study, target, None)
 
 
-def plot_names_timeline(study: StoredStudy, place: PlotTarget) -> Axes:
+def plot_names_timeline(study: StoredStudy, target: PlotTarget) -> Axes:
     """Plot the published names during the chosen incident, and the effect on users."""
-    return _plot_stored(study, place, NAME_KINDS)
+    return _plot_stored(study, target, NAME_KINDS)
 
 
-def _plot_stored(study: StoredStudy, place: PlotTarget, kinds: tuple[str, ...] | None) -> Axes:
+def _plot_stored(study: StoredStudy, target: PlotTarget, kinds: tuple[str, ...] | None) -> Axes:
     stored = select_incident(study)
     try:
-        replay = resimulate(load_run_order(study.directory, stored), stored, MARGIN_SHARE)
+        replay = resimulate(load_run_config(study.directory, stored), stored, MARGIN_SHARE)
     except (IncidentError, NotReproduced) as error:
         raise NotDrawable(str(error)) from None
     origin_ns = replay.run.recorder.incidents[replay.number].start_ns
     timeline = build_timeline(replay.collector, replay.start_ns, replay.end_ns, origin_ns)
     differs, rows = bool(replay.difference), study.choice.rows
-    return draw_incident(replay.incident, timeline, place, kinds=kinds, differs=differs, rows=rows)
+    return draw_incident(replay.incident, timeline, target, kinds=kinds, differs=differs, rows=rows)
 
 
 def draw_incident(
     incident: dict[str, Any],
     timeline: Timeline,
-    place: PlotTarget,
+    target: PlotTarget,
     *,
     kinds: tuple[str, ...] | None = None,
     differs: bool = False,
@@ -81,7 +81,7 @@ def draw_incident(
     lanes = Timeline(intervals, marks, timeline.origin_s)
     subtitle = f"Incident {incident['id']}{', replayed with a different result' * differs}"
     title = format_incident_title(incident)
-    return draw_timeline(lanes, place, title=title, subtitle=subtitle, rows=rows or MAX_ROWS)
+    return draw_timeline(lanes, target, title=title, subtitle=subtitle, rows=rows or MAX_ROWS)
 
 
 def drop_always_down_lanes(intervals: pd.DataFrame) -> pd.DataFrame:
@@ -90,8 +90,10 @@ def drop_always_down_lanes(intervals: pd.DataFrame) -> pd.DataFrame:
     The figure starts before the first fault, so everything that the incident affects is up at
     first.
     """
-    dead = intervals.groupby("lane", sort=False)["state"].agg(lambda states: set(states) == {DOWN})
-    return intervals[~intervals["lane"].map(dead)]
+    always_down = intervals.groupby("lane", sort=False)["state"].agg(
+        lambda states: set(states) == {DOWN}
+    )
+    return intervals[~intervals["lane"].map(always_down)]
 
 
 def select_incident(study: StoredStudy) -> dict[str, Any]:
@@ -100,11 +102,11 @@ def select_incident(study: StoredStudy) -> dict[str, Any]:
     Raises NotDrawable if there is none.
     """
     table = study.table("incidents", COLUMNS)
-    identity = study.choice.incident
-    if identity is not None:
-        table = table[table["id"] == identity]
+    incident_id = study.choice.incident
+    if incident_id is not None:
+        table = table[table["id"] == incident_id]
         if table.empty:
-            raise NotDrawable(f"{study.directory}: no incident '{identity[:100]}'")
+            raise NotDrawable(f"{study.directory}: no incident '{incident_id[:100]}'")
     if table.empty:
         raise NotDrawable(f"{study.directory}: the study has no incidents")
     return _find_worst_incident(table)
@@ -112,8 +114,8 @@ def select_incident(study: StoredStudy) -> dict[str, Any]:
 
 def _find_worst_incident(table: pd.DataFrame) -> dict[str, Any]:
     filled = table.assign(unserved_s=table["unserved_s"].fillna(table["downtime_s"]))
-    order = filled.sort_values(["unserved_s", "split_brain_s"], ascending=False, kind="stable")
-    (row,) = table.loc[order.index[:1]].to_dict("records")
+    ranked = filled.sort_values(["unserved_s", "split_brain_s"], ascending=False, kind="stable")
+    (row,) = table.loc[ranked.index[:1]].to_dict("records")
     return {str(key): value for key, value in row.items()}
 
 

@@ -112,7 +112,7 @@ def resolve_sort_column(by: str) -> str:
     return SORTS[by]
 
 
-def find_incident(directory: Path | str, identity: str) -> dict[str, Any]:
+def find_incident(directory: Path | str, incident_id: str) -> dict[str, Any]:
     """Return the row of an incident, by its id or a unique prefix of it.
 
     Raises IncidentError, with suggestions, if there is no match or more than one.
@@ -121,25 +121,25 @@ def find_incident(directory: Path | str, identity: str) -> dict[str, Any]:
     scored: list[tuple[float, str]] = []
     for batch in _read_batches(Path(directory), COLUMNS):
         ids = batch["id"].to_pylist()
-        if identity in ids:
-            return _row_as_dict(batch, ids.index(identity))
+        if incident_id in ids:
+            return _row_as_dict(batch, ids.index(incident_id))
         prefix_matches += [
-            candidate for candidate in ids if identity and candidate.startswith(identity)
+            candidate for candidate in ids if incident_id and candidate.startswith(incident_id)
         ]
         # Keep only the closest ids of each batch, since there may be a million.
-        similar = difflib.get_close_matches(identity[:200], ids, n=_MAX_SUGGESTIONS, cutoff=0.8)
+        similar = difflib.get_close_matches(incident_id[:200], ids, n=_MAX_SUGGESTIONS, cutoff=0.8)
         scored += [
-            (difflib.SequenceMatcher(None, identity, candidate).ratio(), candidate)
+            (difflib.SequenceMatcher(None, incident_id, candidate).ratio(), candidate)
             for candidate in similar
         ]
     if len(prefix_matches) == 1:
         return find_incident(directory, prefix_matches[0])
     if prefix_matches:
         examples = join_first(prefix_matches, _MAX_SUGGESTIONS)
-        raise IncidentError(f"{directory}: '{identity[:200]}' matches several ids: {examples}")
+        raise IncidentError(f"{directory}: '{incident_id[:200]}' matches several ids: {examples}")
     nearest = [candidate for _, candidate in sorted(scored, key=lambda pair: -pair[0])[:3]]
     hint = f"; did you mean {' or '.join(nearest)}?" if nearest else "; see `sengu incidents`"
-    raise IncidentError(f"{directory}: no incident '{identity[:200]}'{hint}")
+    raise IncidentError(f"{directory}: no incident '{incident_id[:200]}'{hint}")
 
 
 def _read_column(rows: Any, column: str) -> Any:
@@ -168,8 +168,8 @@ def _select_worst_rows(
         passed = batch.filter(filters.build_mask(batch))
         indices = pc.indices_nonzero(filters.build_mask(batch)).to_pylist()
         values = _read_column(passed, column).to_pylist()
-        order = heapq.nsmallest(limit, range(len(values)), key=lambda n: (sign * values[n], n))
-        worst += [(sign * values[n], first + indices[n], _row_as_dict(passed, n)) for n in order]
+        top = heapq.nsmallest(limit, range(len(values)), key=lambda n: (sign * values[n], n))
+        worst += [(sign * values[n], first + indices[n], _row_as_dict(passed, n)) for n in top]
         worst = heapq.nsmallest(limit, worst, key=lambda entry: entry[:2])
         first += batch.num_rows
     for name, names in filters.names.items():
@@ -186,8 +186,8 @@ def _require_known(
             raise IncidentError(f"{directory}: no incident with {column} '{name[:60]}'{hint}")
 
 
-def _suggest_name(word: str, known: Sequence[str]) -> str:
-    closest = difflib.get_close_matches(word[:60], known, n=1)
+def _suggest_name(name: str, known: Sequence[str]) -> str:
+    closest = difflib.get_close_matches(name[:60], known, n=1)
     return f"; did you mean {closest[0]}?" if closest else f"; choose from {', '.join(known)}"
 
 
@@ -197,7 +197,7 @@ def _read_batches(directory: Path, columns: Sequence[str]) -> Iterator[Any]:
 
     if not (directory / "incidents.parquet").is_file():
         unfinished = (directory / "spec.json").is_file()
-        reason = "its study is not finished" if unfinished else "it is not a results directory"
+        reason = "the study is not finished" if unfinished else "this is not a results directory"
         raise IncidentError(f"{directory}: no incidents.parquet: {reason}")
     try:
         yield from iter_batches(directory, "incidents", columns)

@@ -38,7 +38,7 @@ def post_mortem(
     difference: str = "",
     code: str = "",
 ) -> str:
-    """Write the post-mortem; times are h:mm:ss since the first fault.
+    """Return the post-mortem; times are h:mm:ss since the first fault.
 
     Args:
         incident: its row of the table ``incidents``.
@@ -69,14 +69,14 @@ def _format_heading(row: Mapping[str, Any]) -> str:
         f"Incident {format_code(row['id'])}: design {escape_markdown(row['design'])} under "
         f"{escape_markdown(row['profile'])}. {opening} and was over after "
         f"{format_elapsed(row['duration_s'])}.{others} "
-        "Times below are hours:minutes:seconds since then."
+        "Times below are hours:minutes:seconds since the incident began."
     )
 
 
 def describe_start(row: Mapping[str, Any], trigger: str) -> tuple[str, str]:
     """Return a sentence on the start of the incident, and one on any further faults."""
-    day, more = int(row["start_s"] // 86_400) + 1, int(row["faults"]) - 1
-    others = "" if more < 1 else f" {pluralise(more, 'more fault')} began meanwhile."
+    day, extra = int(row["start_s"] // 86_400) + 1, int(row["faults"]) - 1
+    others = "" if extra < 1 else f" {pluralise(extra, 'more fault')} began meanwhile."
     year = int(row["replication"])
     return f"It began on day {day} of simulated year {year} with {trigger}", others
 
@@ -178,20 +178,20 @@ def _format_beliefs(timeline: Timeline) -> str:
             for state, start_s in lane_bars[["state", "start_s"]].itertuples(index=False)
         ]
         omitted = len(states) - MAX_STATES
-        more = f", and {omitted} more" if omitted > 0 else ""
+        extra = f", and {omitted} more" if omitted > 0 else ""
         rows.append(
-            (OBSERVERS[kind], escape_markdown(str(lane)), ", ".join(states[:MAX_STATES]) + more)
+            (OBSERVERS[kind], escape_markdown(str(lane)), ", ".join(states[:MAX_STATES]) + extra)
         )
     if not rows:
         return ""
-    heads = ("kind", "observer", "belief (since)")
-    return f"## Who believed what\n\n{table(heads, rows)}"
+    headings = ("kind", "observer", "belief (since)")
+    return f"## Who believed what\n\n{table(headings, rows)}"
 
 
-def _format_commands(name: str, code: str) -> str:
+def _format_commands(name: str, script_options: str) -> str:
     name = quote(name)
     return (
         "## Reproduce it\n\n```sh\n"
-        f"sengu replay DIR {name}{code} --timeline incident.png   # draw the timeline\n"
-        f"sengu shrink DIR {name}{code}   # the fewest faults that still cause it\n```"
+        f"sengu replay DIR {name}{script_options} --timeline incident.png   # draw the timeline\n"
+        f"sengu shrink DIR {name}{script_options}   # the fewest faults that still cause it\n```"
     )

@@ -12,7 +12,7 @@ from sengu.experiments.api.display import Verbatim
 from sengu.experiments.commands.incidents.listing import find_incident
 from sengu.experiments.commands.incidents.stored_run import (
     extract_faults,
-    load_run_order,
+    load_run_config,
     resimulate,
 )
 from sengu.experiments.simulation.recording.driven_world import RunOrder
@@ -46,7 +46,7 @@ class Replay(Answer):
 
     Attributes:
         incident: its row of the table ``incidents``, as simulated by this version.
-        order: the run that it belongs to.
+        order: the configuration of the run that it belongs to.
         stages: its downtime in seconds, by stage.
         faults: the faults that were active at any time during it, in order of their start.
         records: the trace from shortly before until shortly after it.
@@ -84,15 +84,15 @@ class Replay(Answer):
         from sengu.experiments.commands.incidents.figure import draw_incident, format_incident_title
         from sengu.experiments.figures.picture import make_target, to_picture
 
-        place, differs = make_target(ax, size), bool(self.difference)
-        drawn = draw_incident(self.incident, self.timeline, place, differs=differs)
-        return to_picture(drawn, f"{format_incident_title(self.incident)} ({self.incident['id']})")
+        target, differs = make_target(ax, size), bool(self.difference)
+        axes = draw_incident(self.incident, self.timeline, target, differs=differs)
+        return to_picture(axes, f"{format_incident_title(self.incident)} ({self.incident['id']})")
 
     def parts(self) -> Iterable[str]:
         """Return the first `MAX_LINES` events of the trace."""
         lines, omitted = self.trace().splitlines(), len(self.records) - MAX_LINES
-        more = f"... {omitted} more lines; --all prints them, --trace FILE saves them"
-        return [Verbatim("\n".join([*lines[: MAX_LINES + 1], *[more][: max(0, omitted)]]))]
+        footer = f"... {omitted} more lines; --all prints them, --trace FILE saves them"
+        return [Verbatim("\n".join([*lines[: MAX_LINES + 1], *[footer][: max(0, omitted)]]))]
 
     def whole(self) -> Iterable[str]:
         """Return the whole trace."""
@@ -132,22 +132,22 @@ class Replay(Answer):
         )
 
 
-def replay_incident(directory: Path | str, identity: str) -> Replay:
+def replay_incident(directory: Path | str, incident_id: str) -> Replay:
     """Simulate the run of an incident again, until shortly after the incident's end.
 
     Raises the errors of :func:`~sengu.experiments.commands.incidents.question.replay`.
     """
     path = Path(directory)
-    stored = find_incident(path, identity)
-    order = load_run_order(path, stored)
-    rerun = resimulate(order, stored, MARGIN_SHARE)
+    stored = find_incident(path, incident_id)
+    config = load_run_config(path, stored)
+    rerun = resimulate(config, stored, MARGIN_SHARE)
     recorder, records = rerun.run.recorder, rerun.run.world.trace.records
     incident = recorder.incidents[rerun.number]
-    point = Point(order.design_name, order.profile_name, order.replication)
+    point = Point(config.design_name, config.profile_name, config.replication)
     start_ns, end_ns = rerun.start_ns, rerun.end_ns
     return Replay(
         incident=rerun.incident,
-        order=order,
+        order=config,
         stages=StageSeconds(
             (row["stage"], row["downtime_s"])
             for row in stage_rows(point, recorder)

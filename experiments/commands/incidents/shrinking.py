@@ -33,7 +33,7 @@ T = TypeVar("T")
 
 _CLASSES: Final = {"downtime": "down", "split-brain": "split-brain"}
 
-_LABELS: Final = {"downtime": "down", "split-brain": "of split brain", "writes-lost": "lost"}
+_LABELS: Final = {"downtime": "of downtime", "split-brain": "of split brain", "writes-lost": "lost"}
 
 
 @dataclass(frozen=True)
@@ -42,8 +42,8 @@ class Shrunk(Answer):
 
     Attributes:
         incident: its row of the table ``incidents``.
-        keep: the impact that was preserved, a key of `HARM_COLUMNS`.
-        least_share: the fraction of it that had to be preserved.
+        keep: the kind of impact that was preserved, a key of `HARM_COLUMNS`.
+        least_share: the minimum fraction of that impact that had to remain.
         faults: the minimal set that was found, in order of their start.
         kept_share: their impact during the incident, as a fraction of the original. It may
             exceed 1, because a removed fault may have cut the impact short.
@@ -75,7 +75,7 @@ class Shrunk(Answer):
         cause = "1 fault still causes" if count == 1 else f"{count} faults still cause"
         lines = [
             f"{self.incident['id']}: of {self.considered} faults, {cause} "
-            f"{100 * self.kept_share:.0f} % of its {amount} {_LABELS[self.keep]} ({self.runs} runs)"
+            f"{100 * self.kept_share:.0f} % of the {amount} {_LABELS[self.keep]} ({self.runs} runs)"
         ]
         for fault in self.faults:
             began = format_clock(to_seconds(fault.start_ns - self.start_ns))
@@ -108,7 +108,7 @@ class Shrunk(Answer):
 
 
 def shrink_incident(
-    directory: Path | str, identity: str, *, keep: str | None, least_share: float
+    directory: Path | str, incident_id: str, *, keep: str | None, least_share: float
 ) -> Shrunk:
     """Find a minimal set of faults that still causes an incident of a study.
 
@@ -116,26 +116,26 @@ def shrink_incident(
     """
     if not 0 < least_share <= 1:
         raise IncidentError(f"the fraction must be above 0 and at most 1, not {least_share}")
-    original = replay_incident(directory, identity)
+    original = replay_incident(directory, incident_id)
     keep = _choose_impact(original, keep)
     faults = _list_faults_before_end(original)
-    trial = _SubsetRunner(original, keep, least_share)
-    if not trial.reproduces(faults):
+    runner = _SubsetRunner(original, keep, least_share)
+    if not runner.reproduces(faults):
         raise NotReproduced(
-            f"{original.incident['id']}: replaying its faults causes only {trial.impact:g} of "
-            f"{trial.total:g} ({keep})"
+            f"{original.incident['id']}: replaying its faults causes only {runner.impact:g} of "
+            f"{runner.total:g} ({keep})"
         )
     concurrent = [fault for fault in faults if fault in original.faults]
-    candidates = concurrent if trial.reproduces(concurrent) else faults
-    minimal = tuple(ddmin(candidates, trial.reproduces))
+    candidates = concurrent if runner.reproduces(concurrent) else faults
+    minimal = tuple(ddmin(candidates, runner.reproduces))
     return Shrunk(
         incident=original.incident,
         keep=keep,
         least_share=least_share,
         faults=minimal,
-        kept_share=trial.measure_impact(minimal) / trial.total,
+        kept_share=runner.measure_impact(minimal) / runner.total,
         considered=len(faults),
-        runs=trial.runs,
+        runs=runner.runs,
         start_ns=original.start_ns,
         difference=original.difference,
     )
@@ -143,7 +143,7 @@ def shrink_incident(
 
 def _choose_impact(original: Replay, keep: str | None) -> str:
     incident = original.incident
-    present = [word for word, column in HARM_COLUMNS.items() if incident[column] > 0]
+    present = [name for name, column in HARM_COLUMNS.items() if incident[column] > 0]
     if not present:
         suffix = f"; {original.difference}" if original.difference else ""
         raise IncidentError(
@@ -199,8 +199,8 @@ class _SubsetRunner:
         lost_before = rerun.recorder.writes_lost
         total_ns = [0]
 
-        def add(second: str, since_ns: int, until_ns: int) -> None:
-            if second == _CLASSES.get(self.keep):
+        def add(service_class: str, since_ns: int, until_ns: int) -> None:
+            if service_class == _CLASSES.get(self.keep):
                 total_ns[0] += max(0, until_ns - max(since_ns, start_ns))
 
         rerun.recorder.classes.listen(add)

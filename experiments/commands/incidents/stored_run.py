@@ -26,7 +26,7 @@ from sengu.sim.trace import Record
 MIN_MARGIN_NS: Final = 15 * NS_PER_S
 
 _ID_COLUMNS: Final = ("incident", "id")
-"""The columns that number an incident; they change if an earlier incident appears or vanishes."""
+"""The columns that identify an incident; they change if an earlier incident appears or vanishes."""
 _MAX_REPORTED_COLUMNS: Final = 3
 
 _STEP_NS: Final = 86_400 * NS_PER_S
@@ -38,7 +38,7 @@ class NotReproduced(SenguError):
     exit_code = 1
 
 
-def load_run_order(directory: Path, incident: Mapping[str, Any]) -> RunOrder:
+def load_run_config(directory: Path, incident: Mapping[str, Any]) -> RunOrder:
     """Return the parameters of the run that the incident belongs to.
 
     Raises IncidentError if the directory contains no study, or an unreadable one: from a later
@@ -83,32 +83,32 @@ class IncidentRun:
         return later[0].start_ns if later else self.run.kernel.now
 
 
-def resimulate(order: RunOrder, stored: Mapping[str, Any], margin_share: float) -> IncidentRun:
+def resimulate(config: RunOrder, stored: Mapping[str, Any], margin_share: float) -> IncidentRun:
     """Simulate a run again, with a trace, until an incident is over.
 
     Args:
-        order: the run.
+        config: the configuration of the run.
         stored: the row of the incident, or some of its columns.
         margin_share: the margin to report, as a fraction of its length; at least 15 s.
 
     Raises NotReproduced if no incident occurs at its time.
     """
-    run = build_run(order, traced=True)
+    run = build_run(config, traced=True)
     collector = Collector(run.world)
-    _, end_ns = _compute_report_window(stored, margin_share, order)
+    _, end_ns = _compute_report_window(stored, margin_share, config)
     run.kernel.run_until(end_ns)
-    stored_end_ns = order.start_ns + from_seconds(stored["end_s"])
+    stored_end_ns = config.start_ns + from_seconds(stored["end_s"])
     # If the incident lasts longer than the stored one, follow it to its end.
     while run.recorder.open is not None and run.recorder.open.start_ns < stored_end_ns:
-        if end_ns == order.end_ns:
+        if end_ns == config.end_ns:
             break
-        end_ns = min(2 * end_ns - run.recorder.open.start_ns, order.end_ns)
+        end_ns = min(2 * end_ns - run.recorder.open.start_ns, config.end_ns)
         run.kernel.run_until(end_ns)
-    _run_until_next_incident(run, order.end_ns)
+    _run_until_next_incident(run, config.end_ns)
     run.recorder.close()
     collector.close()
     rows = incident_rows(
-        Point(order.design_name, order.profile_name, order.replication), run.recorder
+        Point(config.design_name, config.profile_name, config.replication), run.recorder
     )
     match = _find_matching(stored, rows)
     if match is None:
@@ -118,7 +118,7 @@ def resimulate(order: RunOrder, stored: Mapping[str, Any], margin_share: float) 
             f"{stored['cause']} {stored['target']}".rstrip()
         )
     incident = {**match, **{name: stored[name] for name in _ID_COLUMNS}}
-    start_ns, last_ns = _compute_report_window(match, margin_share, order)
+    start_ns, last_ns = _compute_report_window(match, margin_share, config)
     difference = _describe_difference(stored, incident)
     return IncidentRun(
         incident, int(match["incident"]), difference, run, collector, start_ns, min(last_ns, end_ns)
@@ -135,14 +135,14 @@ def _run_until_next_incident(run: DrivenWorld, end_ns: int) -> None:
 
 
 def _compute_report_window(
-    incident: Mapping[str, Any], share: float, order: RunOrder
+    incident: Mapping[str, Any], share: float, config: RunOrder
 ) -> tuple[int, int]:
     """Return the period in which an incident is reported."""
     start_ns, end_ns = (
-        order.start_ns + from_seconds(incident[key]) for key in ("start_s", "end_s")
+        config.start_ns + from_seconds(incident[key]) for key in ("start_s", "end_s")
     )
     margin_ns = max(MIN_MARGIN_NS, round(share * (end_ns - start_ns)))
-    return max(order.start_ns, start_ns - margin_ns), min(end_ns + margin_ns, order.end_ns)
+    return max(config.start_ns, start_ns - margin_ns), min(end_ns + margin_ns, config.end_ns)
 
 
 def _find_matching(

@@ -64,7 +64,7 @@ AFTER_NS = 300 * NS_PER_S
 
 
 def plan_trials(
-    into: DesignLike,
+    source: DesignLike,
     faults: str | Sequence[str],
     *,
     trials: int = 1,
@@ -76,9 +76,9 @@ def plan_trials(
     """Return the design and its planned trials. Arguments and errors are those of `inject`."""
     for_design, for_profile = split_overrides(settings)
     if for_profile and profile is None:
-        raise ArgumentError("profile", "is required to override a profile setting")
-    design = Design.of(into, for_design)
-    people = None if profile is None else Profile.of(profile, for_profile).spec.people
+        raise ArgumentError("profile", "required to override a profile setting")
+    design = Design.of(source, for_design)
+    operators = None if profile is None else Profile.of(profile, for_profile).spec.people
     try:
         script = parse_script(design.spec, tuple(str(fault) for fault in as_list(faults)))
     except ValueError as error:
@@ -95,11 +95,11 @@ def plan_trials(
             raise ArgumentError("until", f"must be after the fault at {format_duration(last_ns)}")
     count = read_integer("trials", trials, 1, MAX_TRIALS)
     base_seed = read_integer("seed", seed)
-    config = TrialConfig(design.spec, script, until_ns, base_seed, people=people)
+    config = TrialConfig(design.spec, script, until_ns, base_seed, people=operators)
     return design, [replace(config, replication=replication) for replication in range(count)]
 
 
-def read_form(text: str) -> Form:
+def read_log_format(text: str) -> Form:
     """Parse the name of a log format; raises ArgumentError for an unknown one."""
     return read_choice("form", text, FORMS)
 
@@ -130,7 +130,8 @@ class Trials(Answer):
         silent: bool = False,
         form: Form = "syslog",
     ) -> None:
-        self.design, self._form = chosen, form
+        """Run the trials of design ``chosen``; ``orders`` are their configurations."""
+        self.design, self._log_format = chosen, form
         self._configs = configs = tuple(orders)
         self._prints_events = len(configs) == 1 and is_command_line()
         if self._prints_events:
@@ -210,7 +211,7 @@ class Trials(Answer):
 
         config = self._get_config(trial)
         return generate_directory(
-            "directory", Path(directory), lambda folder: write_drill(config, folder, self._form)
+            "directory", Path(directory), lambda path: write_drill(config, path, self._log_format)
         )
 
     def _get_config(self, trial: int) -> TrialConfig:
@@ -235,7 +236,9 @@ class Trials(Answer):
     def details(self) -> Iterable[Table | str]:
         """Return the output of ``--all``: every event of one trial, or every column of several."""
         if len(self.rows) > 1:
-            title = f"{self._title}; times in seconds, milestones since the first fault"
+            title = (
+                f"{self._title}; times are in seconds, and milestones count from the first fault"
+            )
             return [describe_user_impact(self.rows), build_full_table(self.rows, title)]
         return self._describe_trial(complete=True)
 

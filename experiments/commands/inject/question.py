@@ -79,9 +79,9 @@ def inject(
     Raises SpecError for an invalid design or profile, and ValueError for any other argument.
     """
     from sengu.experiments.api.arguments import read_workers
-    from sengu.experiments.commands.inject.answer import Trials, plan_trials, read_form
+    from sengu.experiments.commands.inject.answer import Trials, plan_trials, read_log_format
 
-    ordered = plan_trials(
+    planned = plan_trials(
         into,
         faults,
         trials=trials,
@@ -90,4 +90,4 @@ def inject(
         settings=settings,
         profile=profile,
     )
-    return Trials(*ordered, workers=read_workers(workers), form=read_form(form))
+    return Trials(*planned, workers=read_workers(workers), form=read_log_format(form))

@@ -48,7 +48,7 @@ def list_remarks(trial: Trial) -> Iterator[str]:
     for manager in trial.world.managers.values():
         store, procedure = manager.store, "(pg_rewind, or pg_basebackup)"
         if isinstance(manager, PatroniCluster):
-            procedure = "(patronictl reinit); with use-pg-rewind Patroni does this itself"
+            procedure = "(patronictl reinit); with use-pg-rewind, Patroni does this automatically"
         for address in store.diverged_servers if isinstance(store, PostgresqlStore) else ():
             yield (
                 f"{address} no longer replicates: its WAL has diverged from the new primary's. "
@@ -74,14 +74,14 @@ def _describe_outlook(trial: Trial) -> str:
     if not describe_failures(later):
         return f"To see more: --until {format_duration(longer_ns)}"
     targets = sorted({fault.target for fault in later.board.faults})
-    outlook = f"this lasts until {join_words(targets)} {'are' if targets[1:] else 'is'} back"
+    outlook = f"the outage lasts until {join_words(targets)} {'are' if targets[1:] else 'is'} back"
     if trial.config.people is not None:
         return (
             f"Operators cannot help: {outlook}"
             if targets
             else "The profile's operators cannot fix this"
         )
-    outlook = outlook if targets else "this lasts until an operator acts"
+    outlook = outlook if targets else "the outage lasts until an operator acts"
     return f"No operator is on call: {outlook}. To add one: --profile evidence-2026"
 
 
@@ -92,9 +92,9 @@ def _explain_no_effect(trial: Trial, fault: FaultCommand) -> str:
         if has_same_target and earlier.lasts_ns is None and earlier.at_ns < fault.at_ns:
             before = f"{earlier.kind} {earlier.target} at {format_duration(earlier.at_ns)}"
             lasts = format_duration(fault.at_ns - earlier.at_ns)
-            return f"{before} never ends. To end it at this time: {before} for {lasts}"
+            return f"{before} never ends. To end that fault at this time: {before} for {lasts}"
     if fault.kind in _LINK_FAULTS and _affects_no_link(trial, fault):
-        return "no programs of the design communicate across it"
+        return "no programs of the design communicate across this link"
     return "to try other timer phases: --repeat 100"
 
 

@@ -26,13 +26,13 @@ _MAIN_MILESTONES: Final = {
     "odown_first": "the quorum agrees (+odown)",
     "elected": "a Sentinel is elected",
     "new_master_first_write": "the new Redis master accepts writes",
-    "switch_first": "Sentinel announces it (+switch-master)",
+    "switch_first": "Sentinel announces the new master (+switch-master)",
     "old_demoted": "the old Redis master is demoted",
     "db_suspected": "mysqlfailover suspects the master",
     "db_confirmed": "mysqlfailover confirms the failure",
     "db_promoted": "a database replica is promoted",
     "db_first_write": "first write on the new database master",
-    "db_name_back": "its name is registered in Consul",
+    "db_name_back": "the database's name is registered in Consul",
 }
 """The columns of the default table, with their labels."""
 

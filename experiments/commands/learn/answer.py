@@ -25,7 +25,13 @@ from sengu.experiments.api.display import Verbatim
 from sengu.experiments.api.progress import show_progress
 from sengu.experiments.commands.learn.causes import NO_FAULT
 from sengu.experiments.commands.learn.columns import ROLES
-from sengu.experiments.commands.learn.dates import ORDERS, UNITS, Cell, detect_date_order, read_date
+from sengu.experiments.commands.learn.dates import (
+    DATE_ORDERS,
+    UNITS,
+    Cell,
+    detect_date_order,
+    read_date,
+)
 from sengu.experiments.commands.learn.fault_effects import TrialSettings, measure_effects
 from sengu.experiments.commands.learn.outage import Span
 from sengu.experiments.commands.learn.outage_tables import ParseOptions
@@ -97,13 +103,13 @@ def learn_profile(
                 loaded_design.spec,
                 read_integer("seed", seed),
                 read_workers(workers),
-                lambda more: progress.make_counter(progress.done + more),
+                lambda added: progress.make_counter(progress.done + added),
             )
             context = replace(
                 context,
                 design=loaded_design.name,
                 effects=partial(measure_effects, settings),
-                in_years=partial(count_in_years, settings),
+                count_in_years=partial(count_in_years, settings),
             )
         text = resolved_yaml(estimate_profile(records, context), brief=True)
     return LearnedProfile(Document("learned", "learned", text, None, kind="profile"))
@@ -112,7 +118,7 @@ def learn_profile(
 def read_parse_options(dates: str | None, unit: str | None, column: Pairs) -> ParseOptions:
     """Parse the options that resolve ambiguous dates, units and columns."""
     return ParseOptions(
-        read_choice("dates", dates, ORDERS) if dates is not None else None,
+        read_choice("dates", dates, DATE_ORDERS) if dates is not None else None,
         read_choice("unit", unit, UNITS) if unit is not None else "",
         {
             read_choice("column", role, ROLES): name

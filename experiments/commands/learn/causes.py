@@ -58,19 +58,19 @@ _KEYWORDS: Final[tuple[tuple[str, str], ...]] = (
 class CauseClassifier:
     """A keyword classifier that maps the text of a record to a cause of the profile.
 
-    ``user_causes`` is the user's own mapping from keywords to causes. ``others`` supplies the
-    faults in `_KEYWORDS` that this profile lacks.
+    ``user_causes`` is the user's own mapping from keywords to causes. ``fallback_faults``
+    supplies the faults in `_KEYWORDS` that this profile lacks.
     """
 
     def __init__(
         self,
         faults: Mapping[str, FaultSpec],
         user_causes: Mapping[str, str],
-        others: Mapping[str, FaultSpec],
+        fallback_faults: Mapping[str, FaultSpec],
     ) -> None:
         self.faults = dict(faults)
-        self._others = others
-        self._user_causes = {words.lower(): cause for words, cause in user_causes.items()}
+        self._fallback_faults = fallback_faults
+        self._user_causes = {keywords.lower(): cause for keywords, cause in user_causes.items()}
 
     def classify(self, description: str) -> str | None:
         """Return the cause, `NO_FAULT`, or None if no keyword matches.
@@ -78,8 +78,8 @@ class CauseClassifier:
         Raises ValueError for a reboot that may have been planned.
         """
         text = " ".join(re.findall(r"[\w/-]+", description.lower()))
-        for words, cause in self._user_causes.items():
-            if words in description.lower():
+        for keywords, cause in self._user_causes.items():
+            if keywords in description.lower():
                 return cause if cause == NO_FAULT else self._find_or_add(cause)
         if description == REBOOT:
             raise ValueError(
@@ -94,7 +94,7 @@ class CauseClassifier:
     def _find_or_add(self, cause: str) -> str:
         """Return the profile's name for a cause, adding the fault if the profile lacks it."""
         if cause not in self.faults:
-            fault = self._others[cause]
+            fault = self._fallback_faults[cause]
             equivalents = (
                 name
                 for name, candidate in self.faults.items()
@@ -108,6 +108,6 @@ class CauseClassifier:
         return cause
 
 
-def quote_examples(texts: list[str], most: int = 3) -> str:
+def quote_examples(texts: list[str], limit: int = 3) -> str:
     """Quote the first few texts for a note: ``'a', 'b' and 4 more``."""
-    return join_first([format_value(text, 40) for text in dict.fromkeys(texts)], most)
+    return join_first([format_value(text, 40) for text in dict.fromkeys(texts)], limit)

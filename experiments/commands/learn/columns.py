@@ -91,11 +91,11 @@ def detect_roles(headers: Sequence[str], user_columns: Mapping[Role, str]) -> di
     if one of these does not exist, or if the start or the duration is ambiguous. Any other
     ambiguous role is ignored.
     """
-    names = [normalise_name(head) for head in headers]
+    names = [normalise_name(header) for header in headers]
     roles: dict[Role, int] = {}
     for role, column in user_columns.items():
         if normalise_name(column) not in names:
-            available = [format_value(head.strip(), 30) for head in headers if head.strip()]
+            available = [format_value(header.strip(), 30) for header in headers if header.strip()]
             raise AmbiguousColumnError(
                 f"there is no column {format_value(column)}; "
                 f"the columns are {', '.join(available[:12])}"
@@ -132,8 +132,8 @@ def _match_column(
         if name and index not in taken.values() and not _EXCLUDED_WORDS & {*name.split()}
     ]
     for matcher in _MATCHERS:
-        for word in known_names:
-            matches = [index for index in free if matcher(names[index], word)]
+        for known in known_names:
+            matches = [index for index in free if matcher(names[index], known)]
             if len(matches) > 1:
                 first, other = (headers[index].strip() for index in matches[:2])
                 raise AmbiguousColumnError(

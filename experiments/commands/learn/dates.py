@@ -16,8 +16,8 @@ from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.quantities import format_value
 from sengu.sim.clock import parse_duration, to_seconds
 
-Order = Literal["day-first", "month-first"]
-ORDERS: Final[tuple[Order, ...]] = ("day-first", "month-first")
+DateOrder = Literal["day-first", "month-first"]
+DATE_ORDERS: Final[tuple[DateOrder, ...]] = ("day-first", "month-first")
 
 UNITS: Final = ("s", "min", "h", "d", "ms")
 """The units that the user can give for bare numbers."""
@@ -61,10 +61,10 @@ class Cell(NamedTuple):
         return SpecError(self.file, self.line, 1, message)
 
 
-def detect_date_order(cells: Iterable[Cell], user_order: Order | None) -> Order:
+def detect_date_order(cells: Iterable[Cell], user_order: DateOrder | None) -> DateOrder:
     """Detect whether a file's dates have the day or the month first; raise SpecError if unclear."""
     ambiguous: tuple[Cell, int, int] | None = None
-    evidence: dict[Order, Cell] = {}
+    evidence: dict[DateOrder, Cell] = {}
     for cell in cells:
         match = _NUMERIC.match(cell.text.strip())
         if match is None or match[2] == ".":
@@ -79,7 +79,7 @@ def detect_date_order(cells: Iterable[Cell], user_order: Order | None) -> Order:
     if user_order is not None:
         return user_order
     if len(evidence) == 2:
-        day, month = (evidence[order] for order in ORDERS)
+        day, month = (evidence[order] for order in DATE_ORDERS)
         raise month.error(
             f"{format_value(month.text)} has the month first, "
             f"but {format_value(day.text)} on line {day.line} "
@@ -101,7 +101,7 @@ def is_time(text: str) -> bool:
     return _TIME.fullmatch(text.strip()) is not None
 
 
-def read_date(text: str, order: Order = "day-first") -> datetime:
+def read_date(text: str, order: DateOrder = "day-first") -> datetime:
     """Parse a date and time, converted to UTC if it has a zone; raise ValueError if invalid."""
     text = " ".join(text.split())
     if _NUMBER.fullmatch(text):

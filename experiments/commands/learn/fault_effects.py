@@ -51,10 +51,10 @@ class FaultEffect:
     by_duration: Mapping[float, Sequence[Consequences]]
     by_place: Mapping[str, Sequence[Consequences]] = field(default_factory=dict)
 
-    def expected_outages(self, lasts: Distribution | None, least_s: float) -> float:
-        """Return the expected outages of at least ``least_s`` if each target is hit once."""
+    def expected_outages(self, lasts: Distribution | None, min_outage_s: float) -> float:
+        """Return the expected outages of at least ``min_outage_s`` if each target is hit once."""
         shares = {
-            length_s: sum(trial.down_s >= least_s for trial in trials) / len(trials)
+            length_s: sum(trial.down_s >= min_outage_s for trial in trials) / len(trials)
             for length_s, trials in self.by_duration.items()
         }
         if lasts is None:
@@ -122,8 +122,8 @@ def measure_effects(
                 for length in _choose_durations_s(fault)
             }
             # A recorded power failure may have taken the whole site, not the profile's share of it.
-            whole = fault.model_copy(update={"share": None})
-            worst[cause] = list(_list_injections(whole, design, max(by_duration[cause])))
+            site_wide = fault.model_copy(update={"share": None})
+            worst[cause] = list(_list_injections(site_wide, design, max(by_duration[cause])))
     by_name = {
         injection.name: injection
         for cause, lengths in by_duration.items()
@@ -134,7 +134,7 @@ def measure_effects(
         name for name, injection in by_name.items() if injection.script[0].options.share is not None
     }
     groups = ((TRIALS, by_name.keys() - random_names), (TRIALS_WITH_SHARE, random_names))
-    finished = settings.make_counter(sum(trials * len(names) for trials, names in groups))
+    on_finished = settings.make_counter(sum(trials * len(names) for trials, names in groups))
     outcomes: dict[str, tuple[Consequences, ...]] = {}
     for trials, names in groups:
         batch = [by_name[name] for name in sorted(names)]
@@ -144,7 +144,7 @@ def measure_effects(
             trials=trials,
             seed=settings.seed,
             workers=settings.workers,
-            on_progress=finished,
+            on_progress=on_finished,
         )
         outcomes |= {result.fault: result.trials for result in results}
     return {

@@ -27,13 +27,13 @@ REBOOT: Final = "reboot"
 
 CRASH: Final = "host crash"
 
-_BEGINS: Final = re.compile(r"^\S+ begins (.+)$", re.MULTILINE)
+_WTMP_START: Final = re.compile(r"^\S+ begins (.+)$", re.MULTILINE)
 _BOOT: Final = re.compile(r"^(reboot|shutdown|runlevel)\s+(?:system |\(to lvl)", re.MULTILINE)
 _STAMP: Final = re.compile(
     r"\d{4}-\d\d-\d\dT[\d:+-]+|(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun) [A-Z][a-z]{2} [ \d]\d [\d:]{5}"
     r"(?::\d\d \d{4})?"
 )
-_LISTED: Final = re.compile(r"^\s*-?\d+\s+[0-9a-f]{32}\s+(.+)$", re.MULTILINE)
+_BOOT_LIST_ROW: Final = re.compile(r"^\s*-?\d+\s+[0-9a-f]{32}\s+(.+)$", re.MULTILINE)
 _ENTRY: Final = re.compile(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(?: [A-Z]{3,4})?")
 
 _MIN_HOSTS_FOR_BLIND_SPOT: Final = 3
@@ -44,18 +44,18 @@ isolated.
 
 def is_last_output(text: str) -> bool:
     """Return whether the text is the output of ``last``."""
-    return _BEGINS.search(text) is not None and _BOOT.search(text) is not None
+    return _WTMP_START.search(text) is not None and _BOOT.search(text) is not None
 
 
 def is_boot_list(text: str) -> bool:
     """Return whether the text is the output of ``journalctl --list-boots``."""
-    return _LISTED.search(text) is not None
+    return _BOOT_LIST_ROW.search(text) is not None
 
 
-def read_last(text: str, file: str, machine: str) -> Records:
+def read_last(text: str, file: str, hostname: str) -> Records:
     """Read the crashes of a host from ``last -x``, in any of its time formats."""
-    begins = _BEGINS.search(text)
-    since = before = read_date(begins[1]) if begins else datetime.min
+    begins = _WTMP_START.search(text)
+    since = previous = read_date(begins[1]) if begins else datetime.min
     lines = [
         (number, line) for number, line in enumerate(text.splitlines(), 1) if _BOOT.match(line)
     ]
@@ -64,8 +64,8 @@ def read_last(text: str, file: str, machine: str) -> Records:
         stamp = _STAMP.search(line)
         if stamp is None:
             raise SpecError(file, number, 1, "cannot read the date; run LC_ALL=C last -x -F")
-        before = _parse_stamp(stamp[0], before)
-        events.append((line.split()[0], before, number))
+        previous = _parse_stamp(stamp[0], previous)
+        events.append((line.split()[0], previous, number))
     # Only -x lists shutdowns; without them, every boot would look like a crash.
     extended = any(kind != "reboot" for kind, _, _ in events)
     description = CRASH if extended else REBOOT
@@ -73,23 +73,23 @@ def read_last(text: str, file: str, machine: str) -> Records:
     for kind, time, number in events:
         if kind == "reboot":
             if not stopped:
-                crashes.append(Outage(time, None, description, machine, f"{file}:{number}"))
+                crashes.append(Outage(time, None, description, hostname, f"{file}:{number}"))
             stopped = False
         elif kind == "shutdown":
             stopped = True
     running = any("still running" in line for _, line in lines)
-    return Records(tuple(crashes), {machine: Span(since, None if running else before)})
+    return Records(tuple(crashes), {hostname: Span(since, None if running else previous)})
 
 
-def _parse_stamp(stamp: str, before: datetime) -> datetime:
+def _parse_stamp(stamp: str, previous: datetime) -> datetime:
     """Parse the time of a line; the short format's year is inferred from the line before."""
     if stamp[:4].isdigit() or stamp[-4:].isdigit():
         return read_date(stamp)
-    for year in range(before.year, before.year + 8):
+    for year in range(previous.year, previous.year + 8):
         parsed = read_date(f"{stamp[4:]} {year}") if _matches_weekday(stamp, year) else datetime.min
-        if parsed >= before.replace(second=0):
+        if parsed >= previous.replace(second=0):
             return parsed
-    return before
+    return previous
 
 
 def _matches_weekday(stamp: str, year: int) -> bool:
@@ -100,14 +100,14 @@ def _matches_weekday(stamp: str, year: int) -> bool:
         return False  # 29 February of another year.
 
 
-def read_boots(text: str, file: str, machine: str) -> Records:
+def read_boots(text: str, file: str, hostname: str) -> Records:
     """Read a host's downtimes from the table of ``journalctl --list-boots``."""
     spans = []
-    for line in _LISTED.findall(text):
+    for line in _BOOT_LIST_ROW.findall(text):
         entries = [read_date(entry) for entry in _ENTRY.findall(line)]
         if len(entries) == 2:
             spans.append((entries[0], entries[1]))
-    return _find_gaps(spans, file, machine)
+    return _find_gaps(spans, file, hostname)
 
 
 def is_boot_list_json(items: Sequence[Mapping[str, Any]]) -> bool:
@@ -115,24 +115,24 @@ def is_boot_list_json(items: Sequence[Mapping[str, Any]]) -> bool:
     return all({"boot_id", "first_entry", "last_entry"} <= item.keys() for item in items)
 
 
-def read_boots_json(items: Sequence[Mapping[str, Any]], file: str, machine: str) -> Records:
+def read_boots_json(items: Sequence[Mapping[str, Any]], file: str, hostname: str) -> Records:
     """Read a host's downtimes from ``journalctl --list-boots -o json``.
 
     Its times are Unix times in microseconds.
     """
     ends = ("first_entry", "last_entry")
     spans = [tuple(_from_unix_time(float(item[end]) / 1e6) for end in ends) for item in items]
-    return _find_gaps([(first, last) for first, last in spans], file, machine)
+    return _find_gaps([(first, last) for first, last in spans], file, hostname)
 
 
-def _find_gaps(spans: Sequence[tuple[datetime, datetime]], file: str, machine: str) -> Records:
+def _find_gaps(spans: Sequence[tuple[datetime, datetime]], file: str, hostname: str) -> Records:
     """Return the gaps from the last entry of each boot to the first of the next."""
     spans = sorted(spans)
     gaps = tuple(
-        Outage(last, max(first, last), REBOOT, machine, file)
+        Outage(last, max(first, last), REBOOT, hostname, file)
         for (_, last), (first, _) in pairwise(spans)
     )
-    return Records(gaps, {machine: Span(spans[0][0], spans[-1][1])} if spans else {})
+    return Records(gaps, {hostname: Span(spans[0][0], spans[-1][1])} if spans else {})
 
 
 def read_prometheus(response: Mapping[str, Any], file: str) -> Records:
@@ -144,23 +144,23 @@ def read_prometheus(response: Mapping[str, Any], file: str) -> Records:
         )
         raise SpecError(file, 0, 0, message)
     if any("alertname" in series.get("metric", {}) for series in data["result"]):
-        raise SpecError(file, 0, 0, "contains alerts; query Prometheus for up instead")
+        raise SpecError(file, 0, 0, "the response contains alerts; query Prometheus for up instead")
     hosts = _group_samples(data["result"])
     if not hosts:
         raise SpecError(file, 0, 0, "the response contains no hosts; query Prometheus for up")
-    blind = _find_total_scrape_failures(hosts.values())
+    blind_spots_s = _find_total_scrape_failures(hosts.values())
     outages = [
         outage
         for host in sorted(hosts)
-        for outage in _find_downtimes(host, hosts[host], blind, file)
+        for outage in _find_downtimes(host, hosts[host], blind_spots_s, file)
     ]
     spans = {
         host: Span(_from_unix_time(samples.times_s[0]), _from_unix_time(samples.times_s[-1]))
         for host, samples in hosts.items()
     }
     notes: tuple[str, ...] = ()
-    if blind.size:
-        first = _from_unix_time(blind[0])
+    if blind_spots_s.size:
+        first = _from_unix_time(blind_spots_s[0])
         notes = (f"at {first:%Y-%m-%d %H:%M} Prometheus reached no host; not counted as crashes",)
     return Records(tuple(outages), spans, notes)
 
@@ -192,16 +192,20 @@ def _group_samples(result: Sequence[Mapping[str, Any]]) -> dict[str, _Samples]:
 def _find_total_scrape_failures(hosts: Collection[_Samples]) -> Floats:
     """Return the times at which several hosts were scraped and none answered."""
     down = np.concatenate([samples.times_s[~samples.up] for samples in hosts])
-    times_s, silent = np.unique(down, return_counts=True)
+    times_s, down_counts = np.unique(down, return_counts=True)
     scraped = np.zeros(times_s.size, dtype=np.int64)
     for samples in hosts:
         scraped += np.isin(times_s, samples.times_s)
-    blind: Floats = times_s[(silent == scraped) & (scraped >= _MIN_HOSTS_FOR_BLIND_SPOT)]
-    return blind
+    blind_spots_s: Floats = times_s[
+        (down_counts == scraped) & (scraped >= _MIN_HOSTS_FOR_BLIND_SPOT)
+    ]
+    return blind_spots_s
 
 
-def _find_downtimes(host: str, samples: _Samples, blind: Floats, file: str) -> Iterator[Outage]:
-    is_valid = ~np.isin(samples.times_s, blind)
+def _find_downtimes(
+    host: str, samples: _Samples, blind_spots_s: Floats, file: str
+) -> Iterator[Outage]:
+    is_valid = ~np.isin(samples.times_s, blind_spots_s)
     times_s, up = samples.times_s[is_valid], samples.up[is_valid]
     up_indices = np.flatnonzero(up)
     for index in np.flatnonzero(~up & np.concatenate(([True], up[:-1]))):

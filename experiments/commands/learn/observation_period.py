@@ -32,9 +32,9 @@ class ObservationPeriod(NamedTuple):
         return f"{self.since:%Y-%m-%d} to {self.until:%Y-%m-%d}"
 
 
-def infer_period(starts: Sequence[datetime], stated: Span, now: datetime) -> ObservationPeriod:
+def infer_period(starts: Sequence[datetime], given: Span, now: datetime) -> ObservationPeriod:
     """Return the period in which outages were recorded; raise ValueError if it is unknown."""
-    if stated.since is None and len(starts) < 2:
+    if given.since is None and len(starts) < 2:
         subject = "one outage" if starts else "a list without outages"
         raise ValueError(
             f"cannot infer the observation period from {subject}; add --since 2024-01-01"
@@ -42,7 +42,7 @@ def infer_period(starts: Sequence[datetime], stated: Span, now: datetime) -> Obs
     starts = sorted(starts)
     gaps = [later - earlier for earlier, later in pairwise(starts)] or [timedelta()]
     mean_gap, longest = sum(gaps, timedelta()) / len(gaps), max(gaps)
-    since, until = stated.since, stated.until
+    since, until = given.since, given.until
     if since is None:
         since = datetime(starts[0].year, 1, 1)
         if starts[0] - since > longest:
@@ -51,13 +51,13 @@ def infer_period(starts: Sequence[datetime], stated: Span, now: datetime) -> Obs
         until = now
         if starts:
             until = min(now, datetime(starts[-1].year + 1, 1, 1))
-            if stated.since is None and until - starts[-1] > longest:
+            if given.since is None and until - starts[-1] > longest:
                 until = min(until, starts[-1] + mean_gap)
-        if stated.since is not None and stated.since >= until:
+        if given.since is not None and given.since >= until:
             until = now
     if until <= since:
         raise ValueError(f"the observation period ends ({until:%Y-%m-%d}) before it begins")
-    return ObservationPeriod(since, until, None in (stated.since, stated.until))
+    return ObservationPeriod(since, until, None in (given.since, given.until))
 
 
 def merge_spans(spans: Sequence[Span]) -> list[Span]:

@@ -23,7 +23,7 @@ from sengu.experiments.commands.learn.columns import (
 )
 from sengu.experiments.commands.learn.dates import (
     Cell,
-    Order,
+    DateOrder,
     detect_date_order,
     is_time,
     read_date,
@@ -69,7 +69,7 @@ _EMPTY_VALUES: Final = frozenset(
 class ParseOptions:
     """The user's choices for files that are ambiguous."""
 
-    dates: Order | None = None
+    dates: DateOrder | None = None
     unit: str = ""
     columns: Mapping[Role, str] = field(default_factory=dict)
 
@@ -98,7 +98,7 @@ def read_rows(items: Sequence[Mapping[str, Any]], file: str, options: ParseOptio
     headers = list(dict.fromkeys(key for item in items for key in item))
     rows = [_Row(0, headers)]
     for item in items:
-        values = (item.get(head) for head in headers)
+        values = (item.get(header) for header in headers)
         rows.append(
             _Row(
                 0, [str(value) if isinstance(value, (str, float, int)) else "" for value in values]
@@ -122,7 +122,7 @@ def _split_rows(text: str, separator: str, file: str) -> list[_Row]:
             if any(cell.strip(" -:") for cell in cells) and not cells[0].startswith("sep="):
                 rows.append(_Row(reader.line_num, cells))
     except csv.Error as error:
-        raise SpecError(file, reader.line_num, 1, f"is not valid CSV: {error}") from None
+        raise SpecError(file, reader.line_num, 1, f"not valid CSV: {error}") from None
     return rows
 
 
@@ -153,7 +153,7 @@ def _explain_missing_header(rows: Sequence[_Row], file: str) -> SpecError:
     widest = max(rows[:_MAX_TITLE_ROWS], key=lambda row: len(row.cells))
     names = ", ".join(format_value(cell.strip(), 30) for cell in widest.cells[:12] if cell.strip())
     if not names:
-        return SpecError(file, 0, 0, "contains no list of outages")
+        return SpecError(file, 0, 0, "the file contains no list of outages")
     message = f"no start column; the columns are {names}. Add --column start=NAME"
     return SpecError(file, widest.line, 1 if widest.line else 0, message)
 
@@ -163,11 +163,11 @@ def _read_table(rows: Sequence[_Row], file: str, options: ParseOptions) -> Recor
     rows = [row for row in table.rows if not _SUMS.match(next(filter(None, row.cells), "").strip())]
     rows, recoveries = _split_by_state(rows, table.headers)
     rows, without_impact = _filter_by_customer_impact(rows, table)
-    dated = [table.roles[role] for role in ("start", "date", "end") if role in table.roles]
+    date_columns = [table.roles[role] for role in ("start", "date", "end") if role in table.roles]
     cells = [
         Cell(row.cells[index], file, row.line)
         for row in (*rows, *recoveries)
-        for index in dated
+        for index in date_columns
         if index < len(row.cells)
     ]
     order = detect_date_order(cells, options.dates)
@@ -194,12 +194,12 @@ def _filter_by_customer_impact(rows: list[_Row], table: _Table) -> tuple[list[_R
 def _note_low_severity(outages: Sequence[Outage]) -> Iterator[str]:
     """Yield a note on low-severity outages, and how to exclude them."""
     marks = Counter(
-        word for outage in outages for word in re.findall(r"\[(\w+ \w+)\]$", outage.what)
+        mark for outage in outages for mark in re.findall(r"\[(\w+ \w+)\]$", outage.what)
     )
-    for word, number in marks.items():
+    for mark, number in marks.items():
         yield (
-            f"{number} of the outages have {word}; if users did not notice them, add"
-            f" --cause '{word}=none'"
+            f"{number} of the outages have {mark}; if users did not notice them, add"
+            f" --cause '{mark}=none'"
         )
 
 
@@ -210,24 +210,25 @@ def _reject_time_series(outages: Sequence[Outage], file: str) -> None:
     interval, count = gaps.most_common(1)[0] if gaps else (_DAY, 0)
     if count >= _MIN_REGULAR_GAPS and 2 * count > gaps.total() and interval < _DAY:
         message = (
-            f"has a row every {format_seconds(interval.total_seconds())}, so these are samples, not"
-            " outages. For Prometheus, use the response of /api/v1/query_range?query=up"
+            f"the file has a row every {format_seconds(interval.total_seconds())}, so these are "
+            "samples, not outages. For Prometheus, use the response of /api/v1/query_range?query=up"
         )
         raise SpecError(file, 0, 0, message)
 
 
-def _note_possible_end_column(table: _Table, order: Order) -> Iterator[str]:
+def _note_possible_end_column(table: _Table, order: DateOrder) -> Iterator[str]:
     """Yield a note if an unrecognised column may contain the end times of outages."""
     if {"end", "length"} & table.roles.keys() or not table.rows:
         return
     for index, cell in enumerate(table.rows[0].cells[: len(table.headers)]):
         name = table.headers[index].strip()
         if index not in table.roles.values() and name and _is_date(cell, order):
-            yield (f"no end column; if {format_value(name, 30)} is one, add --column 'end={name}'")
+            column = format_value(name, 30)
+            yield f"no end column; if {column} holds the end times, add --column 'end={name}'"
             return
 
 
-def _is_date(text: str, order: Order) -> bool:
+def _is_date(text: str, order: DateOrder) -> bool:
     try:
         return is_time(text) or bool(read_date(text, order))
     except ValueError:
@@ -277,7 +278,7 @@ class _RowReader(NamedTuple):
     table: _Table
     file: str
     options: ParseOptions
-    order: Order
+    order: DateOrder
 
     def outage(self, row: _Row) -> Outage:
         """Read the outage of a row; raise SpecError, with its line, for an invalid value."""
@@ -294,8 +295,8 @@ class _RowReader(NamedTuple):
 
     def _mark_minor(self, row: _Row) -> str:
         """Return a mark for a low-severity record, so that `--cause` can exclude it."""
-        for head, cell in zip(self.table.headers, row.cells, strict=False):
-            if (name := _MINOR.search(head)) and cell.strip().lower() in _LOW:
+        for header, cell in zip(self.table.headers, row.cells, strict=False):
+            if (name := _MINOR.search(header)) and cell.strip().lower() in _LOW:
                 return f" [{cell.strip().lower()} {name[0].lower()}]"
         return ""
 

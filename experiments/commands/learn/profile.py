@@ -45,7 +45,7 @@ _FAILED_FAILOVER_FACTOR: Final = 2.0
 """A failover is taken to have failed if an outage exceeds this multiple of its time by a minute."""
 
 Effects = Callable[[Mapping[str, FaultSpec]], Mapping[str, FaultEffect]]
-InYears = Callable[[ProfileSpec, float], Mapping[str, FaultCount]]
+YearlyCounter = Callable[[ProfileSpec, float], Mapping[str, FaultCount]]
 
 
 @dataclass(frozen=True)
@@ -55,27 +55,27 @@ class LearningContext:
     Attributes:
         base: the name of the profile that supplies the values for which there are no records.
         profile: that profile.
-        others: faults for the common causes that it lacks.
+        fallback_faults: faults for the common causes that it lacks.
         span: the ends of the observation period that the user gave.
         now: the latest possible time of a record.
         user_causes: the user's mapping from keywords to causes.
         counts: the number of hosts, sites and so on, by target group.
         design: the name of the design, if there is one.
         effects: measures the effect of faults on the design in its initial state.
-        in_years: simulates whole years under a profile, and counts by cause the faults and the
-            outages of at least the given length.
+        count_in_years: simulates whole years under a profile. For each cause, it counts the faults,
+            and the outages of at least the given length.
     """
 
     base: str
     profile: ProfileSpec
-    others: Mapping[str, FaultSpec]
+    fallback_faults: Mapping[str, FaultSpec]
     span: Span
     now: datetime
     user_causes: Mapping[str, str] = field(default_factory=dict)
     counts: Mapping[str, int] = field(default_factory=dict)
     design: str = ""
     effects: Effects | None = None
-    in_years: InYears = lambda profile, least_s: {}
+    count_in_years: YearlyCounter = lambda profile, min_outage_s: {}
 
 
 @dataclass
@@ -110,7 +110,7 @@ class _ClassifiedOutages:
 
 def estimate_profile(records: Sequence[Records], context: LearningContext) -> ProfileSpec:
     """Estimate the profile from records; raise SpecError if they are ambiguous."""
-    causes = CauseClassifier(context.profile.faults, context.user_causes, context.others)
+    causes = CauseClassifier(context.profile.faults, context.user_causes, context.fallback_faults)
     service_records = [file for file in records if not file.machines]
     summary = list[str]()
     estimates = dict[str, FaultSpec]()
@@ -251,12 +251,12 @@ def _calibrate_to_design(
     """Choose fault rates with which the design has as many outages as were recorded."""
     assert context.effects is not None
     lengths_s = (outage.lasted_s for outage in recorded.fault_outages if outage.lasted_s)
-    least_s = min(_MIN_OUTAGE_S, min(lengths_s, default=2 * _MIN_OUTAGE_S) / 2)
+    min_outage_s = min(_MIN_OUTAGE_S, min(lengths_s, default=2 * _MIN_OUTAGE_S) / 2)
     effects = context.effects(causes.faults)
     expected = {
         cause: rate * period.years
         for cause, effect in effects.items()
-        if (rate := _compute_outage_rate(causes.faults[cause], effect, least_s)) > 0
+        if (rate := _compute_outage_rate(causes.faults[cause], effect, min_outage_s)) > 0
     }
     base_rate = sum(expected.values()) / period.years
     summary = [
@@ -265,14 +265,14 @@ def _calibrate_to_design(
     observed = {cause: len(group) for cause, group in recorded.known.items()}
     summary += _describe_unexplained(recorded, expected, context.design)
     summary += _describe_missed_failovers(recorded, effects, context.design)
-    share = apportion_unclassified(observed, expected, len(recorded.unclassified))
+    factors = apportion_unclassified(observed, expected, len(recorded.unclassified))
     lasts = {
         cause: estimate_duration(causes.faults[cause], outages, effects.get(cause))
         for cause, outages in recorded.known.items()
     }
     initial = {
         cause: effects[cause].expected_outages(
-            lasts.get(cause) or causes.faults[cause].lasts, least_s
+            lasts.get(cause) or causes.faults[cause].lasts, min_outage_s
         )
         for cause in {**observed, **expected}
         if cause in effects
@@ -287,21 +287,24 @@ def _calibrate_to_design(
             )
             if cause in observed:
                 count = observed[cause]
-                yield cause, estimate_observed(fault, count, exposure, lasts[cause], share.known)
+                yield (
+                    cause,
+                    estimate_observed(fault, count, exposure, lasts[cause], factors.observed),
+                )
             else:
-                factor = share.never * initial[cause] / outages_per_round[cause]
+                factor = factors.unobserved * initial[cause] / outages_per_round[cause]
                 count = len(recorded.unclassified)
                 yield cause, estimate_unobserved(fault, exposure, factor, count, context.base)
 
     profile = context.profile.model_copy(
         update={"faults": causes.faults | dict(estimate_rates(initial))}
     )
-    in_years = {
+    yearly_outages = {
         cause: count.share * effects[cause].targets
-        for cause, count in context.in_years(profile, least_s).items()
+        for cause, count in context.count_in_years(profile, min_outage_s).items()
         if initial.get(cause) and count.differs_from(initial[cause] / effects[cause].targets)
     }
-    return summary, dict(estimate_rates(initial | in_years))
+    return summary, dict(estimate_rates(initial | yearly_outages))
 
 
 def _describe_missed_failovers(
@@ -326,7 +329,7 @@ def _describe_missed_failovers(
             yield (
                 f"{_format_count(len(longer), 'outage')} from {cause} lasted "
                 f"{format_seconds(median(longer))} (median), but {design} should recover in "
-                f"{format_seconds(expected_s)}: its failover did not work. Investigate that first."
+                f"{format_seconds(expected_s)}: the failover did not work. Investigate that first."
             )
 
 
@@ -342,9 +345,9 @@ def _compute_exposure(
     return Exposure(period.years, outages_per_round, f"{subject} causes an outage in {design}")
 
 
-def _compute_outage_rate(fault: FaultSpec, effect: FaultEffect, least_s: float) -> float:
+def _compute_outage_rate(fault: FaultSpec, effect: FaultEffect, min_outage_s: float) -> float:
     """Return the outages a year that the fault causes at the base profile's rate."""
-    return compute_rate_per_year(fault) * effect.expected_outages(fault.lasts, least_s)
+    return compute_rate_per_year(fault) * effect.expected_outages(fault.lasts, min_outage_s)
 
 
 def _estimate_without_design(
@@ -400,17 +403,17 @@ def _estimate_from_hosts(
     records: Sequence[Records], causes: CauseClassifier, context: LearningContext
 ) -> tuple[list[str], dict[str, FaultSpec]]:
     """Return a summary of the hosts' own records, and their crash rates."""
-    machines = sorted({name for file in records for name in file.machines})
+    hostnames = sorted({name for file in records for name in file.machines})
     since, until = context.span.since or datetime.min, context.span.until or datetime.max
     down = (
         outage
-        for name in machines
+        for name in hostnames
         for outage in merge_overlapping(_list_host_outages(name, records))
     )
     classified = _classify((outage for outage in down if since <= outage.start < until), causes)
     spans = [
         (max(span.since or context.now, since), min(span.until or context.now, until))
-        for name in machines
+        for name in hostnames
         for span in merge_spans([file.machines[name] for file in records if name in file.machines])
     ]
     years = sum(max(0.0, (end - start) / YEAR) for start, end in spans)
@@ -418,10 +421,10 @@ def _estimate_from_hosts(
         raise SpecError("records", 0, 0, "the host records cover no time")
     crash = causes.classify("host crash") or ""
     classified.known.setdefault(crash, [])
-    hosts = _format_count(len(machines), "host")
+    hosts = _format_count(len(hostnames), "host")
     crashes = _format_count(len(classified.known[crash]), "crash", "es")
     summary = [f"{crashes} in {years:.3g} years of {hosts}."]
-    exposure = Exposure(years, 1.0, f"of {hosts}{' together' * (len(machines) > 1)}")
+    exposure = Exposure(years, 1.0, f"of {hosts}{' together' * (len(hostnames) > 1)}")
     faults = {
         cause: estimate_observed(
             causes.faults[cause],
@@ -434,8 +437,8 @@ def _estimate_from_hosts(
     return summary, faults
 
 
-def _list_host_outages(machine: str, records: Sequence[Records]) -> Iterator[Outage]:
-    return (outage for file in records for outage in file.outages if outage.where == machine)
+def _list_host_outages(hostname: str, records: Sequence[Records]) -> Iterator[Outage]:
+    return (outage for file in records for outage in file.outages if outage.where == hostname)
 
 
 def _format_count(number: int, noun: str, suffix: str = "s") -> str:

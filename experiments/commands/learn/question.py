@@ -61,7 +61,7 @@ def learn(
         unit: the unit of durations that have none: ``s``, ``min``, ``h`` or ``d``.
         column: the column for a role, such as ``start=Began``. Roles: start, date, end, length,
             what, where.
-        cause: map words of a record to a fault of the profile, such as
+        cause: map keywords in a record to a fault of the profile, such as
             ``'core switch=zone-network'``; ``none`` excludes the outage.
         count: without a design, the size of your system, such as ``hosts=12`` or ``sites=3``.
         seed: the same seed gives the same numbers.

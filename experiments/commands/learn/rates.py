@@ -51,12 +51,12 @@ class Exposure(NamedTuple):
 class RateFactors(NamedTuple):
     """Rate corrections for outages without a cause, and for causes that were never observed.
 
-    ``known`` multiplies the event count of each observed cause, and ``never`` the base profile's
-    rate of the others.
+    ``observed`` multiplies the event count of each observed cause. ``unobserved`` multiplies the
+    base profile's rate of the other causes.
     """
 
-    known: float
-    never: float
+    observed: float
+    unobserved: float
 
 
 def apportion_unclassified(
@@ -81,7 +81,7 @@ def estimate_observed(
     lasts: Distribution | None,
     factor: float = 1.0,
 ) -> FaultSpec:
-    """Return the fault with its observed rate, multiplied by ``factor``, and its duration."""
+    """Return the fault with duration ``lasts``, and ``factor`` times its observed rate."""
     counted = Counted.from_event_count(
         _round_significant(outages * factor),
         _round_significant(exposure.years * exposure.outages_per_round, 3),
@@ -105,7 +105,7 @@ def estimate_unobserved(
     )
     evidence = _describe_evidence(0, exposure)
     if unclassified:
-        evidence = f"its share of {unclassified} outages without a cause; {exposure.description}"
+        evidence = f"a share of {unclassified} outages without a cause; {exposure.description}"
     source = f"your records: {evidence}; {factor:.2g} times the rate in {base}: {fault.source}"
     every = _scale_rate(fault.every, factor, max_per_year)
     return fault.model_copy(update={"every": every, "source": source})

@@ -37,7 +37,7 @@ def read_records(path: Path, options: ParseOptions) -> Records:
     file = str(path)
     data = read_bytes(path, _MAX_BYTES)
     if data.startswith(b"PK"):
-        raise SpecError(file, 0, 0, "is a spreadsheet; save the sheet with the outages as CSV")
+        raise SpecError(file, 0, 0, "this is a spreadsheet; save the sheet with the outages as CSV")
     try:
         text = decode_text(data)
     except UnicodeDecodeError:
@@ -47,23 +47,23 @@ def read_records(path: Path, options: ParseOptions) -> Records:
     text = _FENCE.sub("", text)
     if not text.strip():
         raise SpecError(file, 0, 0, "the file is empty")
-    machine = _TOOLS.sub("", path.stem) or path.stem
+    hostname = _TOOLS.sub("", path.stem) or path.stem
     if text.lstrip()[0] in "{[":
-        return _read_json(text, file, machine, options)
+        return _read_json(text, file, hostname, options)
     if is_last_output(text):
-        return read_last(text, file, machine)
+        return read_last(text, file, hostname)
     if is_boot_list(text):
-        return read_boots(text, file, machine)
+        return read_boots(text, file, hostname)
     return read_csv(text, file, options)
 
 
-def _read_json(text: str, file: str, machine: str, options: ParseOptions) -> Records:
+def _read_json(text: str, file: str, hostname: str, options: ParseOptions) -> Records:
     try:
         document = json.loads(text)
     except ValueError as error:
-        message = f"is not valid JSON: {error}"
+        message = f"not valid JSON: {error}"
         if '"__REALTIME_TIMESTAMP"' in text:
-            message = "is a journal; use the output of journalctl --list-boots -o json"
+            message = "this is a journal; use the output of journalctl --list-boots -o json"
         raise SpecError(file, 0, 0, message) from None
     if (
         isinstance(document, dict)
@@ -73,7 +73,7 @@ def _read_json(text: str, file: str, machine: str, options: ParseOptions) -> Rec
         return read_prometheus(document, file)
     items = _find_items(document)
     if items and is_boot_list_json(items):
-        return read_boots_json(items, file, machine)
+        return read_boots_json(items, file, hostname)
     if items and "friendly_name" in items[0]:
         items = _read_uptimerobot(items, file)
     return read_rows(items, file, options)
@@ -105,7 +105,7 @@ def _flatten(item: Mapping[str, Any]) -> Mapping[str, Any]:
 def _read_uptimerobot(monitors: list[Mapping[str, Any]], file: str) -> list[Mapping[str, Any]]:
     """Read the outages (``logs`` of type 1) from a response of UptimeRobot's ``getMonitors``."""
     if not any("logs" in monitor for monitor in monitors):
-        message = "lists monitors but no outages; call getMonitors with logs=1"
+        message = "the response lists monitors but no outages; call getMonitors with logs=1"
         raise SpecError(file, 0, 0, message)
     return [
         {

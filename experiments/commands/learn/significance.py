@@ -36,12 +36,16 @@ def describe_last_year(outages: Sequence[Outage], period: ObservationPeriod) -> 
     year = period.until.year
     if (period.until - max(period.since, datetime(year, 1, 1))) / YEAR < _MIN_YEAR_FRACTION:
         year -= 1
-    begins, ends = datetime(year, 1, 1), datetime(year + 1, 1, 1)
-    part = (min(period.until, ends) - max(period.since, begins)) / YEAR
-    if not outages or part < _MIN_YEAR_FRACTION or period.years < part + _MIN_YEAR_FRACTION:
+    start, end = datetime(year, 1, 1), datetime(year + 1, 1, 1)
+    year_fraction = (min(period.until, end) - max(period.since, start)) / YEAR
+    if (
+        not outages
+        or year_fraction < _MIN_YEAR_FRACTION
+        or period.years < year_fraction + _MIN_YEAR_FRACTION
+    ):
         return ""
-    in_year = [outage for outage in outages if begins <= outage.start < ends]
-    expected = len(outages) / period.years * part
+    in_year = [outage for outage in outages if start <= outage.start < end]
+    expected = len(outages) / period.years * year_fraction
     p_value = compute_poisson_tail(len(in_year), expected)
     if len(in_year) < expected:
         p_value = 1 - compute_poisson_tail(len(in_year) + 1, expected)
@@ -63,15 +67,15 @@ def describe_trend(cause: str, outages: Sequence[Outage], period: ObservationPer
     year = period.until.year
     if (period.until - max(period.since, datetime(year, 1, 1))) / YEAR < _MIN_YEAR_FRACTION:
         year -= 1
-    begins = max(period.since, datetime(year, 1, 1))
-    part = (min(period.until, datetime(year + 1, 1, 1)) - begins) / YEAR
-    before = (begins - period.since) / YEAR
+    start = max(period.since, datetime(year, 1, 1))
+    year_fraction = (min(period.until, datetime(year + 1, 1, 1)) - start) / YEAR
+    before = (start - period.since) / YEAR
     in_year = [outage for outage in outages if outage.start.year == year]
-    others = sum(outage.start < begins for outage in outages)
-    if before < _MIN_YEAR_FRACTION or part < _MIN_YEAR_FRACTION:
+    others = sum(outage.start < start for outage in outages)
+    if before < _MIN_YEAR_FRACTION or year_fraction < _MIN_YEAR_FRACTION:
         return ""
     # Without a trend, the outages would be split between the periods by their lengths.
-    p_value = compute_binomial_tail(len(in_year), others, part / (part + before))
+    p_value = compute_binomial_tail(len(in_year), others, year_fraction / (year_fraction + before))
     if p_value > _TREND_P_VALUE:
         return ""
     per_year = others / before

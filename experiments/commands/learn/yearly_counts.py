@@ -45,27 +45,29 @@ class FaultCount(NamedTuple):
 
 
 def count_in_years(
-    settings: TrialSettings, profile: ProfileSpec, least_s: float
+    settings: TrialSettings, profile: ProfileSpec, min_outage_s: float
 ) -> Mapping[str, FaultCount]:
-    """Simulate years; count by cause the faults, and the outages of at least ``least_s``."""
-    finished = settings.make_counter(YEARS)
+    """Simulate years, and count each cause's faults and outages of at least ``min_outage_s``."""
+    on_finished = settings.make_counter(YEARS)
     all_faults, all_outages = Counter[str](), Counter[str]()
-    orders = (
+    configs = (
         RunOrder("", settings.design, "", profile, settings.seed, number) for number in range(YEARS)
     )
     with worker_map(settings.workers) as map_over:
-        for faults, outages in map_over(partial(_count_in_year, least_s), orders):
+        for faults, outages in map_over(partial(_count_in_year, min_outage_s), configs):
             all_faults += faults
             all_outages += outages
-            finished(1)
+            on_finished(1)
     return {cause: FaultCount(number, all_outages[cause]) for cause, number in all_faults.items()}
 
 
-def _count_in_year(least_s: float, order: RunOrder) -> tuple[Counter[str], Counter[str]]:
+def _count_in_year(min_outage_s: float, config: RunOrder) -> tuple[Counter[str], Counter[str]]:
     """Simulate one year, and count its faults and outages by cause."""
-    incidents = simulate(order).rows["incidents"]
+    incidents = simulate(config).rows["incidents"]
     collect_after_run()
     return (
         Counter(incident["cause"] for incident in incidents),
-        Counter(incident["cause"] for incident in incidents if incident["unserved_s"] >= least_s),
+        Counter(
+            incident["cause"] for incident in incidents if incident["unserved_s"] >= min_outage_s
+        ),
     )

@@ -105,8 +105,12 @@ class Plan(Rows):
     ) -> None:
         """Build the plan.
 
-        ``found`` maps each host to its critical second failures, and ``names`` rewrites the
-        commands.
+        Args:
+            chosen: the design.
+            careless, best: the naive rollout and the recommended one.
+            found: the critical second failures of each host.
+            names: adapts the commands to the user's files.
+            beside: the notes that the runbook shows in addition to its steps.
         """
         names, beside = names or CommandRewriter(chosen, None), beside or PlanNotes(chosen.name)
         self.design, self.best, self.careless, self.beside = chosen, best, careless, beside
@@ -114,9 +118,9 @@ class Plan(Rows):
         self.steps: tuple[RunbookStep, ...] = build_runbook(best, names)
         self.healthy_again = tuple(list_health_checks(chosen.spec, names, beside.assumed_hosts))
         self._hosts_under_maintenance = {
-            line.what.split()[-1].rpartition("@")[2] for line in self.steps
+            step.what.split()[-1].rpartition("@")[2] for step in self.steps
         }
-        self._prerequisites = [*names.needs]
+        self._prerequisites = [*names.prerequisites]
         self.writes_stop_s = round(compute_longest_wait_s(best.middle.writes), 1)
         self.careless_s = round(compute_longest_wait_s(careless.middle.writes), 1)
         self.two_masters_s = round(compute_longest_wait_s(best.middle.two_masters), 1)
@@ -177,8 +181,8 @@ class Plan(Rows):
             items.append(f"Fix the errors that `sengu check` reports: {errors}.")
         if any(
             re.search("='?(USER|PASSWORD)", command)
-            for line in self.steps
-            for command in line.commands
+            for step in self.steps
+            for command in step.commands
         ):
             items.append("Replace USER and PASSWORD with those of the replication account.")
         # A failover since the files were written would make this runbook begin with the master.
@@ -192,7 +196,7 @@ class Plan(Rows):
                 and {*address.hosts} <= self._hosts_under_maintenance
                 and not self.masters
             ):
-                swap = "If it is on the other host, work on that host last"
+                swap = "If the other host has it, work on that host last"
                 items.append(f"Check that the virtual IP is on {host}. {swap}.")
         if host := self.beside.leader:
             replan = "If not, plan again with `--master consul=HOST`"
@@ -206,12 +210,12 @@ class Plan(Rows):
         lost = f", and lose {pluralise(round(rollout.middle.lost), 'write')}" * bool(
             self.writes_lost
         )
-        price = f" ({caveat})" if (caveat := change.price or change.note) else ""
-        sets = " ".join(f"--set {shlex.quote(setting)}" for setting in change.settings)
+        caveat_note = f" ({caveat})" if (caveat := change.price or change.note) else ""
+        set_options = " ".join(f"--set {shlex.quote(setting)}" for setting in change.settings)
         yield (
-            f"Recommended first: {change.text}{price}. Then users {self.impact_phrase} for "
+            f"Recommended first: {change.text}{caveat_note}. Then users {self.impact_phrase} for "
             f"{round(compute_longest_wait_s(rollout.middle.writes), 1):g} s{lost}. "
-            f"To plan with this change, add `{sets}`."
+            f"To plan with this change, add `{set_options}`."
         )
 
     @property
@@ -234,7 +238,7 @@ class Plan(Rows):
         missing = {
             program.host for program in programs if program.host in self.beside.assumed_hosts
         }
-        if missing and any("several servers" in doubt for doubt in self.beside.doubts):
+        if missing and any("several servers" in question for question in self.beside.doubts):
             limits.append(
                 f"This runbook is incomplete: {', '.join(sorted(missing))} represent additional "
                 "servers on your hosts. Switch their masters over in the same way before you stop "
@@ -249,7 +253,7 @@ class Plan(Rows):
                 "The system did not recover from the last step, so the runbook ends there."
             )
         elif self.best.cost[0]:
-            limits.append("Some clients still have no master at the end; restart them.")
+            limits.append("Some clients still have no master at the end. Restart those clients.")
         return limits
 
     def remarks(self) -> Iterable[str]:
@@ -290,7 +294,7 @@ class Plan(Rows):
         )
         return (
             f"Users{qualifier} {self.impact_phrase} for {self.writes_stop_s:g} s in total "
-            f"({_format_worst(self.best)}){lost}. It takes {took}, plus typing time."
+            f"({_format_worst(self.best)}){lost}. The rollout takes {took}, plus typing time."
         )
 
     @property
@@ -312,16 +316,19 @@ class Plan(Rows):
             yield "No other order or switchover has less impact than starting with the masters."
             return
         if not self.design.spec.stores:
-            careless = f"{self.careless_s:g} s ({_format_worst(self.careless)})"
-            yield f"A naive rollout costs {careless}: {_NAIVE_ORDER}"
+            naive = f"{self.careless_s:g} s ({_format_worst(self.careless)})"
+            yield f"A naive rollout costs {naive}: {_NAIVE_ORDER}"
             return
         yield (
             f"A naive rollout costs {self.careless_s:g} s ({_format_worst(self.careless)}) and "
             f"{pluralise(self.careless_lost, 'lost write')}: the master's host first, and each "
             "host as soon as the previous one answers."
         )
-        if two_s := round(compute_longest_wait_s(self.careless.middle.two_masters), 1):
-            yield f"It also lets two masters accept writes for {two_s:g} s{_SPLIT_BRAIN_LOSS}."
+        if split_brain_s := round(compute_longest_wait_s(self.careless.middle.two_masters), 1):
+            yield (
+                f"That rollout also lets two masters accept writes for {split_brain_s:g} s"
+                f"{_SPLIT_BRAIN_LOSS}."
+            )
 
     def _build_table(self) -> Table:
         from rich.table import Table
@@ -332,17 +339,17 @@ class Plan(Rows):
         stores = self.design.spec.stores
         for name in ("no writes", "no reads", "two masters") if stores else ("not served",):
             table.add_column(name, justify="right", no_wrap=True)
-        for line in self.steps:
-            stops = (line.writes_stop_s, line.reads_stop_s, line.two_masters_s)[
+        for step in self.steps:
+            stops = (step.writes_stop_s, step.reads_stop_s, step.two_masters_s)[
                 : 3 if stores else 1
             ]
             cells = (f"{stop_s:g} s" if stop_s else "-" for stop_s in stops)
-            table.add_row(str(line.step), line.what, *cells)
+            table.add_row(str(step.step), step.what, *cells)
         return table
 
     def _list_commands(self) -> Iterable[str]:
-        for line in self.steps:
-            yield from (f"{line.step:>2}  {command}" for command in line.commands)
+        for step in self.steps:
+            yield from (f"{step.step:>2}  {command}" for command in step.commands)
 
     def __repr__(self) -> str:
         return f"<plan of {len(self.steps)} steps for {self.design.name}>"

@@ -45,9 +45,9 @@ _REDIS_CLI: Final = re.compile(r"redis-cli (?:-h (\S+)( -p \S+)?|--cluster call 
 _PACKAGE_BIN_DIRS: Final = ("/usr/bin", "/usr/sbin", "/bin", "/sbin", ".")
 _PACKAGES: Final = {"etcd-server": "etcd"}
 _SYNC_STANDBY_WARNING: Final = (
-    "Commits block while no synchronous standby is running; this prediction omits that. For the "
+    "Commits block while no synchronous standby is running; the prediction omits this. For the "
     "maintenance, run on each host: `ALTER SYSTEM SET synchronous_standby_names = ''; "
-    "SELECT pg_reload_conf()`. Restore it afterwards."
+    "SELECT pg_reload_conf()`. Restore the setting afterwards."
 )
 _RPM_NAMES: Final = {
     "etcd-server": "etcd",
@@ -67,7 +67,7 @@ _POD_PREREQUISITES: Final = (
 class CommandRewriter:
     """A rewriter that adapts commands for a default Debian installation to the user's files.
 
-    ``needs`` collects the prerequisites of the commands that were rewritten so far.
+    ``prerequisites`` collects what the commands that were rewritten so far require.
     """
 
     def __init__(
@@ -79,14 +79,14 @@ class CommandRewriter:
         self.hosts = {
             word: name for name, host in design.spec.hosts.items() for word in (name, *host.also)
         }
-        self.needs: dict[str, None] = dict.fromkeys(_POD_PREREQUISITES if self.pods else ())
+        self.prerequisites: dict[str, None] = dict.fromkeys(_POD_PREREQUISITES if self.pods else ())
         self._logins = dict(self._find_logins())
 
     def _find_logins(self) -> Iterator[tuple[str, str]]:
         """Yield each host whose SSH address or real name differs from its name in the design."""
         files = (aliases for config in self.deployment.configs for aliases in own_aliases(config))
         words = {word for aliases in files for word in aliases.names}
-        for word in sorted(words | {folder.name for folder in self.deployment.copies}):
+        for word in sorted(words | {directory.name for directory in self.deployment.copies}):
             aliases, name = self.deployment.machines.words(word), as_name(word)
             if name in self.design.hosts and name not in (word, *aliases):
                 yield name, next(filter(is_address, aliases), mark_local_word(word))
@@ -133,20 +133,24 @@ class CommandRewriter:
 
     # Files by host ------------------------------------------------------------------------------
 
-    def host(self, *words: str) -> str:
+    def host(self, *names: str) -> str:
         """Return the host of the first known name or address, or "" if none is known."""
         aliases = (
-            alias for word in words for alias in (word, *self.deployment.machines.words(word))
+            alias
+            for name_or_address in names
+            for alias in (name_or_address, *self.deployment.machines.words(name_or_address))
         )
         return next((self.hosts[alias] for alias in aliases if alias in self.hosts), "")
 
-    def has_host(self, folder: PurePath) -> bool:
+    def has_host(self, directory: PurePath) -> bool:
         """Return whether a directory is a host of the design, by its name or by a file in it."""
         configs = (
-            config for config in self.deployment.configs if folder in PurePath(config.name).parents
+            config
+            for config in self.deployment.configs
+            if directory in PurePath(config.name).parents
         )
         return bool(
-            self.host(folder.name, as_name(folder.name))
+            self.host(directory.name, as_name(directory.name))
             or any(map(self._find_config_host, configs))
         )
 
@@ -154,12 +158,12 @@ class CommandRewriter:
         own_names = (
             word for aliases in own_aliases(config) for word in (*aliases.addresses, *aliases.names)
         )
-        words = (
+        names = (
             *self.deployment.host_in(config.name),
             *own_names,
             *reversed(PurePath(config.name).parts[:-1]),
         )
-        return self.host(*words)
+        return self.host(*names)
 
     def _find_own_configs(self, program: ConfiguredProgram, host: str) -> list[Config]:
         return [
@@ -199,9 +203,9 @@ class CommandRewriter:
             if program == "patroni":  # "Upgrading" in its manual
                 pip = "pip3" if str(file.parent) == "/usr/local/bin" else file.parent / "pip"
                 return f"ssh {host} {mark_remote_word(str(pip))} install --upgrade patroni"
-            self.needs[f"{file} is not packaged: replace INSTALL with your command."] = None
-            then = "" if program == "consul" else f" && systemctl restart {program}"
-            command = f"ssh {host} 'INSTALL{then}'"
+            self.prerequisites[f"{file} is not packaged: replace INSTALL with your command."] = None
+            restart = "" if program == "consul" else f" && systemctl restart {program}"
+            command = f"ssh {host} 'INSTALL{restart}'"
 
         def rename_unit(match: re.Match[str]) -> str:
             own_unit = self._find_unit(match[2], host)
@@ -223,24 +227,26 @@ class CommandRewriter:
                     f"--candidate {host} ", f"--candidate {mark_remote_word(member)} "
                 )
         if (scope := _read_option(files[0].root, "scope")) and "patronictl" in command:
-            order = rf"( (?:list|switchover|--wait) ){re.escape(as_name(scope))}(?!\S)"
-            command = re.sub(order, lambda match: match[1] + mark_remote_word(scope), command)
-        started = _parse_exec_start(unit) if unit else ["patroni"]
-        named = [word for word in started[1:] if word.startswith("/") and "%" not in word]
-        file = next(iter(named), self._map_to_host_path(files[0].name))
+            pattern = rf"( (?:list|switchover|--wait) ){re.escape(as_name(scope))}(?!\S)"
+            command = re.sub(pattern, lambda match: match[1] + mark_remote_word(scope), command)
+        exec_start = _parse_exec_start(unit) if unit else ["patroni"]
+        config_paths = [word for word in exec_start[1:] if word.startswith("/") and "%" not in word]
+        file = next(iter(config_paths), self._map_to_host_path(files[0].name))
         if not file:
             file = CONFIG_FILE
-            self.needs[f"Check that Patroni's configuration file is {file} on all hosts."] = None
-        if re.fullmatch(r"/etc/patroni/\d+-.+\.yml", file) and not named:
+            self.prerequisites[
+                f"Check that Patroni's configuration file is {file} on all hosts."
+            ] = None
+        if re.fullmatch(r"/etc/patroni/\d+-.+\.yml", file) and not config_paths:
             instance_unit = mark_remote_word(f"patroni@{PurePath(file).stem}")
             command = re.sub(
                 r"(systemctl \w+ )patroni\b", lambda match: match[1] + instance_unit, command
             )
-        folder = PurePath(started[0]).parent
+        directory = PurePath(exec_start[0]).parent
         tool = (
             "patronictl"
-            if str(folder) in (*_PACKAGE_BIN_DIRS, "/usr/local/bin")
-            else folder / "patronictl"
+            if str(directory) in (*_PACKAGE_BIN_DIRS, "/usr/local/bin")
+            else directory / "patronictl"
         )
         return command.replace(
             PATRONICTL, f"{mark_remote_word(str(tool))} -c {mark_remote_word(file)}"
@@ -258,7 +264,7 @@ class CommandRewriter:
             _read_option(root, "synchronous_standby_names")
             for root in self._list_roots(POSTGRESQL_FILES)
         ):
-            self.needs[_SYNC_STANDBY_WARNING] = None
+            self.prerequisites[_SYNC_STANDBY_WARNING] = None
         if (port := current_conninfo.get("port", "")).isdecimal() and port != "5432":
             command = command.replace("postgres psql", f"postgres -- psql -p {port}")
         if "pg_promote" in command:
@@ -299,9 +305,9 @@ class CommandRewriter:
         if "apt-get" not in command:
             return command
         caveat = "These commands are for dnf; only those for apt were tested on real servers."
-        self.needs[f"{caveat} `rpm -q --scripts PACKAGE` shows whether it restarts by itself."] = (
-            None
-        )
+        self.prerequisites[
+            f"{caveat} `rpm -q --scripts PACKAGE` shows whether an upgrade restarts the program."
+        ] = None
         if "--allow-downgrades" in command:
             return command.replace("apt-get install --allow-downgrades", "dnf downgrade").replace(
                 "=", "-"
@@ -315,8 +321,8 @@ class CommandRewriter:
             r"upgrade (etcd|haproxy|keepalived|redis|valkey)( \S+-sentinel)?'", command
         ):
             action = "reload" if match[1] == "haproxy" else "restart"
-            then = f"upgrade {match[1]} && systemctl {action} {match[1]}{match[2] or ''}'"
-            return command.replace(match[0], then)
+            replacement = f"upgrade {match[1]} && systemctl {action} {match[1]}{match[2] or ''}'"
+            return command.replace(match[0], replacement)
         return command
 
     def _rewrite_etcd(self, command: str, host: str) -> str:
@@ -333,8 +339,10 @@ class CommandRewriter:
             if root is None or not urls or any(map(_is_default_etcd_url, urls)):
                 return match[0]
             scheme, port = urls[0].partition(":")[0], urls[0].rpartition(":")[2].strip("/")
-            reached = (*root.values("advertise-client-urls"), *urls) if own else ()
-            url = next((candidate for candidate in reached if not is_placeholder(candidate)), "")
+            candidate_urls = (*root.values("advertise-client-urls"), *urls) if own else ()
+            url = next(
+                (candidate for candidate in candidate_urls if not is_placeholder(candidate)), ""
+            )
             words = ["--endpoints", url or f"{scheme}://{match[1]}:{port}"]
             keys = {"--cacert": "trusted-ca-file", "--cert": "cert-file", "--key": "key-file"}
             for option, key in keys.items() if scheme == "https" else ():
@@ -359,7 +367,7 @@ class CommandRewriter:
                 "consul info", f"consul info -http-addr={mark_remote_word(endpoint)}"
             )
         if any(is_enabled(root.at("acl", "enabled")) for root in roots):
-            self.needs["Consul needs a token: enter it with `read -rs TOKEN`."] = None
+            self.prerequisites["Consul needs a token: enter it with `read -rs TOKEN`."] = None
             command = command.replace("consul info", "consul info -token=$TOKEN")
         return command
 
@@ -394,7 +402,9 @@ class CommandRewriter:
         )
         if not socket:
             line = "stats socket /run/haproxy/admin.sock mode 660 level admin"
-            self.needs[f"HAProxy has no socket: add `{line}` to `global` and reload."] = None
+            self.prerequisites[f"HAProxy has no socket: add `{line}` to `global` and reload."] = (
+                None
+            )
             return command
         address = socket.rpartition("@")[2].replace("*:", ":")
         if not address.startswith("/"):
@@ -412,7 +422,7 @@ class CommandRewriter:
             return next((port for port in ports if port.isdecimal() and port != "3306"), "")
 
         def add_client_port(match: re.Match[str]) -> str:
-            self.needs["`mysql` needs an administrator's account in your ~/.my.cnf."] = None
+            self.prerequisites["`mysql` needs an administrator's account in your ~/.my.cnf."] = None
             return f"{match[0]} -P {port}" if (port := find_port(match[1])) else match[0]
 
         def add_source_port(match: re.Match[str]) -> str:
@@ -461,7 +471,7 @@ class CommandRewriter:
                     command = command.replace(f" {old.upper()} ", f" {mark_local_word(new)} ")
                 else:
                     problem = f"This runbook needs {old.upper()}, which rename-command disables."
-                    self.needs[f"{problem} Enable it first."] = None
+                    self.prerequisites[f"{problem} Enable that command first."] = None
         match = re.match(r"ssh (\S+) 'apt-get update.* redis-server", command)
         own = (
             PurePath(config.name).name
@@ -492,17 +502,17 @@ class CommandRewriter:
         port = _read_port(roots[0]) if is_sentinel and roots else ""
         port = port or ("" if is_sentinel else self._find_redis_ports(store).get(host, ""))
         if match[3]:
-            words = f"redis-cli --cluster call {host}:{port or default_port}"
+            cli = f"redis-cli --cluster call {host}:{port or default_port}"
         elif port and (port != default_port or match[2]):
-            words = f"redis-cli -h {host} -p {port}"
+            cli = f"redis-cli -h {host} -p {port}"
         else:
-            words = match[0]
+            cli = match[0]
         root = next(
             (candidate for candidate in roots if _read_port(candidate) == port),
             next(iter(roots), None),
         )
         if root is None:
-            return words
+            return cli
         if port and port == _read_option(root, "tls-port"):
             keys = {
                 "--cacert": "tls-ca-cert-file",
@@ -514,16 +524,18 @@ class CommandRewriter:
                 for name, key in keys.items()
                 if (file := _read_option(root, key))
             )
-            words = words.replace("redis-cli", f"redis-cli --tls{''.join(tls_options)}")
-            self.needs["redis-cli needs the TLS files: adjust their paths."] = None
+            cli = cli.replace("redis-cli", f"redis-cli --tls{''.join(tls_options)}")
+            self.prerequisites["redis-cli needs the TLS files: adjust their paths."] = None
         if root.last("requirepass") or any(
             word[0] in ">#" for user in root.each("user", "default") for word in user.words if word
         ):
             program = "Sentinel" if is_sentinel else "Redis"
             name = f"{program.upper()}_PASSWORD"
-            self.needs[f"{program} needs a password: enter it with `read -rs {name}`."] = None
-            return f'REDISCLI_AUTH="${name}" {words}'
-        return words
+            self.prerequisites[f"{program} needs a password: enter it with `read -rs {name}`."] = (
+                None
+            )
+            return f'REDISCLI_AUTH="${name}" {cli}'
+        return cli
 
     def _find_redis_ports(self, store: str) -> dict[str, str]:
         """Return a store's Redis port on each host, from its own or its peers' configuration."""

@@ -32,8 +32,12 @@ _MASTER_PATTERNS: Final = (
 
 def list_paths(files: Sequence[object]) -> list[Path]:
     """Return the arguments that are existing paths and not names of shipped designs."""
-    words = (str(file) for file in files if isinstance(file, (str, Path)))
-    return [Path(word) for word in words if word not in shipped("design") and os.path.exists(word)]
+    arguments = (str(file) for file in files if isinstance(file, (str, Path)))
+    return [
+        Path(argument)
+        for argument in arguments
+        if argument not in shipped("design") and os.path.exists(argument)
+    ]
 
 
 def find_host_directories(paths: Sequence[Path]) -> list[Path]:
@@ -43,7 +47,9 @@ def find_host_directories(paths: Sequence[Path]) -> list[Path]:
     has. A single directory is not treated as a host, since its name may be arbitrary.
     """
     paths = [path for path in paths if path.is_dir()]
-    etc_parents = {etc.parent for folder in paths for etc in folder.rglob("etc") if etc.parent.name}
+    etc_parents = {
+        etc.parent for directory in paths for etc in directory.rglob("etc") if etc.parent.name
+    }
     hosts = [root for root in etc_parents if not {*root.parents} & etc_parents]
     siblings = [*paths] if len(paths) > 1 else [child for top in paths for child in top.iterdir()]
     hosts = hosts or [
@@ -56,8 +62,8 @@ def find_host_directories(paths: Sequence[Path]) -> list[Path]:
     return sorted(hosts) if len(hosts) > 1 else []
 
 
-def _list_host_markers(folder: Path) -> Iterator[Path]:
-    return (folder / name for name in ("hosts", "hostname", "os-release", "redhat-release"))
+def _list_host_markers(directory: Path) -> Iterator[Path]:
+    return (directory / name for name in ("hosts", "hostname", "os-release", "redhat-release"))
 
 
 def is_red_hat(paths: Sequence[Path]) -> bool:
@@ -65,18 +71,18 @@ def is_red_hat(paths: Sequence[Path]) -> bool:
 
     Without that file, ``/etc/my.cnf`` indicates RPMs: Debian's packages use ``/etc/mysql``.
     """
-    files = [file for folder in paths for file in folder.rglob("*-release") if file.is_file()]
+    files = [file for directory in paths for file in directory.rglob("*-release") if file.is_file()]
     if not files:
-        return any(True for folder in paths for _ in folder.rglob("etc/my.cnf"))
+        return any(True for directory in paths for _ in directory.rglob("etc/my.cnf"))
     red_hat_id = re.compile(r"^ID(?:_LIKE)?=.*(?:rhel|fedora|centos)", re.MULTILINE)
     return any(
         file.name == "redhat-release" or red_hat_id.search(_read_text(file)) for file in files
     )
 
 
-def read_reported_masters(folder: Path) -> Iterator[tuple[str, tuple[str, ...], str]]:
+def read_reported_masters(directory: Path) -> Iterator[tuple[str, tuple[str, ...], str]]:
     """Yield the masters named in saved command output: program, host aliases and file."""
-    for file in list_input_files(folder):
+    for file in list_input_files(directory):
         text = _read_text(Path(file))
         for program, pattern in _MASTER_PATTERNS:
             yield from ((program, match.groups(), file) for match in pattern.finditer(text))

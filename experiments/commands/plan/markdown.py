@@ -21,7 +21,7 @@ _ROLLBACKS: Final = {
     "hand": "Repeat these commands with the two hosts swapped.",
     "pause": "{}",
     "resume": "None is needed.",
-    "upgrade": "{}, then restart it. Note its VERSION before this step.",
+    "upgrade": "{}, then restart the program. Note the installed VERSION before this step.",
 }
 """The rollback instructions, by the first word of the step."""
 
@@ -32,9 +32,9 @@ _CODE_SPAN: Final = re.compile(r"(?<!`)(`[^`\n]+`)(?!`)")
 
 def render_runbook(plan: Plan) -> str:
     """Render the prediction, the prerequisites, and each step with its rollback."""
-    steps = (part for line in plan.steps for part in _render_step(line, plan.impact_phrase))
-    doubts = [f"- {escape_markdown(doubt)}" for doubt in plan.beside.doubts]
-    last = ["## Open questions about your files\n", *doubts, ""] if doubts else []
+    steps = (part for step in plan.steps for part in _render_step(step, plan.impact_phrase))
+    questions = [f"- {escape_markdown(question)}" for question in plan.beside.doubts]
+    last = ["## Open questions about your files\n", *questions, ""] if questions else []
     return "\n".join([*_render_head(plan), *steps, *last])
 
 
@@ -73,8 +73,8 @@ def _render_check(check: str) -> str:
 def _render_step(step: RunbookStep, impact: str) -> Iterator[str]:
     yield f"## {step.step}. {capitalise_first(step.what)}\n"
     hours, minutes = divmod(int(step.at_s) // 60, 60)
-    stops = f"users {impact} for {step.writes_stop_s:g} s" if step.writes_stop_s else ""
-    yield f"At {hours}:{minutes:02}. Predicted: {stops or 'users notice nothing'}.\n"
+    prediction = f"users {impact} for {step.writes_stop_s:g} s" if step.writes_stop_s else ""
+    yield f"At {hours}:{minutes:02}. Predicted: {prediction or 'users notice nothing'}.\n"
     if step.what.startswith("hand") and len(step.commands) > 2:
         yield "Users wait while you type. Prepare all of these commands before you run the first.\n"
     yield from _render_checkboxes(step.commands)
@@ -82,8 +82,8 @@ def _render_step(step: RunbookStep, impact: str) -> Iterator[str]:
     worst_s = max(30, round(2 * step.at_worst_s))
     yield f"**Stop here if** users {impact} for more than {worst_s} s.\n"
     kind = step.what.partition(" ")[0]
-    back = _ROLLBACKS[kind] + _PARTIAL_SWITCHOVER * (kind == "hand" and bool(step.back))
-    yield f"**Rollback.** {back.format(format_code(step.back))}\n"
+    rollback = _ROLLBACKS[kind] + _PARTIAL_SWITCHOVER * (kind == "hand" and bool(step.back))
+    yield f"**Rollback.** {rollback.format(format_code(step.back))}\n"
 
 
 def _render_checkboxes(commands: Iterable[str]) -> Iterator[str]:

@@ -64,7 +64,9 @@ def build_plan(
     for host in named:
         if host in managed:
             raise ArgumentError("hosts", f"{host} is managed by its provider, {managed[host]}")
-    real = (unmanaged - assumed) | (unmanaged & {folder.name for folder in copies}) or unmanaged
+    real = (unmanaged - assumed) | (
+        unmanaged & {directory.name for directory in copies}
+    ) or unmanaged
     targets = named or sorted(real)
     if not targets:
         raise ArgumentError("", "all hosts of this design are managed by their providers")
@@ -73,7 +75,7 @@ def build_plan(
     trials, seed = read_integer("trials", trials, 1, 10_000), read_integer("seed", seed)
     with show_progress(0) as progress:
         counter = progress.make_counter(trials * (1 + len(CANDIDATE_POLICIES)))
-        naive, best = search_strategies(design, work, trials=trials, seed=seed, finished=counter)
+        naive, best = search_strategies(design, work, trials=trials, seed=seed, on_finished=counter)
     target_hosts = dict.fromkeys(target.partition("@")[2] or target for target in work.targets)
     plan_notes = PlanNotes(
         title=paths[0].resolve().name if len(paths) == 1 and paths[0].is_dir() else current.name,
@@ -84,7 +86,7 @@ def build_plan(
             if not named and host not in targets
         },
         unknown_hosts=tuple(
-            folder.name for folder in copies if not (named or rewriter.has_host(folder))
+            directory.name for directory in copies if not (named or rewriter.has_host(directory))
         ),
         assumed_hosts=frozenset(unmanaged - real - {*named}),
         note=_find_system(design, upgrade).upgrade_note if upgrade else "",
@@ -109,15 +111,15 @@ def _place_current_masters(
     """
     leader, notes = "", {}
     for program, aliases, file in (
-        report for folder in paths for report in read_reported_masters(folder)
+        report for directory in paths for report in read_reported_masters(directory)
     ):
         with suppress(ArgumentError):
             host = rewriter.host(*aliases)
             leader = host if program else leader
             design = design if program else Design.of(design, place_master(design.spec, host))
             notes[file] = f"{file} reports {host or aliases[0]} as the leader"
-    for word in masters:
-        store, _, host = word.rpartition("=")
+    for argument in masters:
+        store, _, host = argument.rpartition("=")
         host = read_choice("masters", rewriter.host(host) or host, [*design.spec.hosts])
         if store == "consul" or not design.spec.stores:
             leader = read_choice("masters", host, _list_consul_servers(design.spec))
@@ -197,13 +199,13 @@ def _define_work(design: DesignSpec, upgrade: str, hosts: Sequence[str]) -> Work
     if not upgrade:
         return build_maintenance(tuple(hosts), None)
     system = _find_system(design, upgrade)
-    everything = {f"{program.process}@{program.host}" for program in design.programs()}
+    all_processes = {f"{program.process}@{program.host}" for program in design.programs()}
     processes: dict[str, None] = {}
     for process in design.processes_of(system):
         host = process.partition("@")[2]
-        together = f"{system.upgraded_with}@{host}"
+        companion = f"{system.upgraded_with}@{host}"
         if host in hosts:
-            processes[together if together in everything else process] = None
+            processes[companion if companion in all_processes else process] = None
     if not processes:
         raise ArgumentError("hosts", f"none of these hosts runs {upgrade}")
     if pods := [process for process in processes if design.hosts[process.partition("@")[2]].pod]:

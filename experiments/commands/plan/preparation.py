@@ -23,7 +23,7 @@ class Saving(NamedTuple):
     """A configuration change, and the rollout after it."""
 
     change: ProposedChange
-    then: RolloutStrategy
+    rollout: RolloutStrategy
 
 
 def find_best_saving(
@@ -42,8 +42,10 @@ def find_best_saving(
     if threshold[1] < 0:
         return None
     # A change may make a switchover worthwhile that was not before.
-    plain = best.manner.hands_over == "no" and not (best.manner.own or best.manner.paused)
-    policies = (best.manner, CAREFUL) if plain else (best.manner,)
+    has_no_switchover = best.manner.hands_over == "no" and not (
+        best.manner.own or best.manner.paused
+    )
+    policies = (best.manner, CAREFUL) if has_no_switchover else (best.manner,)
     screened = [
         (simulate_strategy(changed, work, policy, trials=1, seed=seed), change, changed)
         for change in _propose_changes(design.spec)
@@ -69,15 +71,20 @@ def _propose_changes(design: DesignSpec) -> Iterator[ProposedChange]:
         if 0 < len(group.replicas) <= group.min_replicas_to_write:
             fewer = len(group.replicas) - 1
             text = f"Set min-replicas-to-write {fewer} in Redis {name} during the maintenance"
-            price = "in its files too; a crash may then lose writes, so restore it afterwards"
+            caveat = (
+                "also change it in redis.conf; a crash may then lose writes, "
+                "so revert the setting afterwards"
+            )
             yield ProposedChange(
-                text, (f"redis.{name}.min-replicas-to-write={fewer}",), price=price
+                text, (f"redis.{name}.min-replicas-to-write={fewer}",), price=caveat
             )
     for name, patroni in design.patroni.items():
         if patroni.synchronous_mode_strict:
             text = "Turn off Patroni's synchronous_mode_strict during the maintenance"
-            price = "a crash may then lose writes, so turn it on again afterwards"
-            yield ProposedChange(text, (f"patroni.{name}.synchronous-mode-strict=no",), price=price)
+            caveat = "a crash may then lose writes, so revert the setting afterwards"
+            yield ProposedChange(
+                text, (f"patroni.{name}.synchronous-mode-strict=no",), price=caveat
+            )
     for name, address in design.keepalived.items():
         if not address.nopreempt and not any(
             script.weight for script in address.track_script.values()
@@ -88,5 +95,5 @@ def _propose_changes(design: DesignSpec) -> Iterator[ProposedChange]:
         for listen, section in proxy.listen.items():
             if section.inter > NS_PER_S and section.of in design.stores:
                 path = f"haproxy.{name}.listen.{listen}.inter=1s"
-                price = "a stalled server is also removed sooner"
-                yield ProposedChange(f"Set inter 1s in HAProxy {listen}", (path,), price=price)
+                caveat = "a stalled server is also removed sooner"
+                yield ProposedChange(f"Set inter 1s in HAProxy {listen}", (path,), price=caveat)

@@ -91,9 +91,9 @@ def simulate_rollout(
         for number in count(replication, _REDRAW_STRIDE)
     )
     trial = next(
-        drawn
-        for drawn in map(build_idle_trial, configs)
-        if work.leader in ("", consul_leader_host(drawn.world))
+        candidate
+        for candidate in map(build_idle_trial, configs)
+        if work.leader in ("", consul_leader_host(candidate.world))
     )
     world, begin_ns = trial.world, trial.start_ns + _START_DELAY_NS
     writes, reads = (
@@ -104,13 +104,13 @@ def simulate_rollout(
         name: meter.record_intervals() for name, meter in trial.recorder.two_masters.items()
     }
     world.kernel.run_until(begin_ns)
-    planned = Round(world, work, policy)
-    planned.begin()
-    while not planned.over and world.kernel.now < begin_ns + _MAX_DURATION_NS:
+    rollout = Round(world, work, policy)
+    rollout.begin()
+    while not rollout.over and world.kernel.now < begin_ns + _MAX_DURATION_NS:
         world.kernel.run_until(world.kernel.now + _POLL_INTERVAL_NS)
     until_ns = world.kernel.now + _RECOVERY_NS - trial.start_ns
-    ended = inject_faults(replace(trial, config=replace(trial.config, until_ns=until_ns)))
-    lost = ended.writes_lost
+    finished_trial = inject_faults(replace(trial, config=replace(trial.config, until_ns=until_ns)))
+    lost = finished_trial.writes_lost
 
     def to_gaps(by_name: Mapping[str, Intervals]) -> tuple[Gap, ...]:
         return tuple(
@@ -121,15 +121,15 @@ def simulate_rollout(
         )
 
     return RolloutResult(
-        tuple(planned.steps),
-        tuple(to_seconds(step.at_ns - begin_ns) for step in planned.steps),
-        to_seconds(planned.ended_ns - begin_ns),
-        planned.given_up,
+        tuple(rollout.steps),
+        tuple(to_seconds(step.at_ns - begin_ns) for step in rollout.steps),
+        to_seconds(rollout.ended_ns - begin_ns),
+        rollout.given_up,
         all(writes.served_share(name) for name in world.applications),
         to_gaps(writes.collect_unserved_shares()),
         to_gaps(reads.collect_unserved_shares()),
         lost,
-        lost / _sum_write_rates(ended),
+        lost / _sum_write_rates(finished_trial),
         to_gaps(split_brain),
     )
 

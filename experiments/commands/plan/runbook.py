@@ -35,9 +35,9 @@ class RunbookStep(NamedTuple):
 
 
 def build_runbook(
-    best: RolloutStrategy, names: Callable[[str, str], str]
+    best: RolloutStrategy, rewrite: Callable[[str, str], str]
 ) -> tuple[RunbookStep, ...]:
-    """Return the steps of the median trial; ``names`` rewrites a command for a data store."""
+    """Return the steps of the median trial; ``rewrite`` adapts a command for a data store."""
     trial_result = best.middle
     resumes = {step.target: step.typed[0] for step in trial_result.steps if step.kind == "resume"}
     ends_s = (*trial_result.starts_s[1:], float("inf"))
@@ -46,12 +46,14 @@ def build_runbook(
             number,
             round(start_s, 1),
             _describe_step(step),
-            tuple(names(command, step.target) for command in step.typed),
+            tuple(rewrite(command, step.target) for command in step.typed),
             round(compute_longest_wait_s(trial_result.writes, start_s, end_s), 1),
             round(compute_longest_wait_s(trial_result.reads, start_s, end_s), 1),
             round(compute_longest_wait_s(trial_result.two_masters, start_s, end_s), 1),
             round(max(_measure_write_stop_s(trial, step) for trial in best.courses), 1),
-            names(resumes.get(step.target, "") if step.kind == "pause" else step.back, step.target),
+            rewrite(
+                resumes.get(step.target, "") if step.kind == "pause" else step.back, step.target
+            ),
         )
         for number, (step, start_s, end_s) in enumerate(
             zip(trial_result.steps, trial_result.starts_s, ends_s, strict=True), 1
@@ -73,8 +75,10 @@ def _describe_step(step: Step) -> str:
     if step.kind == "switchover":
         old, new = (server.partition("@")[2] for server in (step.old, step.to))
         # A Sentinel chooses the new master itself.
-        chosen = any(new in command.split() or f"'{new}'" in command for command in step.typed)
-        return f"hand {step.target} over from {old}" + (f" to {new}" if chosen else "")
+        names_target = any(
+            new in command.split() or f"'{new}'" in command for command in step.typed
+        )
+        return f"hand {step.target} over from {old}" + (f" to {new}" if names_target else "")
     if step.kind == "pause":
         return f"pause {step.target}: no failover meanwhile"
     if step.kind == "resume":
@@ -84,17 +88,17 @@ def _describe_step(step: Step) -> str:
 
 def find_initial_masters(design: DesignSpec, hosts: Iterable[str]) -> dict[str, str]:
     """Return the replication source of each data store that has a server on the given hosts."""
-    copies = [program for program in design.programs() if program.copies]
+    replicas = [program for program in design.programs() if program.copies]
     return {
         replica.group: replica.copies
-        for replica in copies
+        for replica in replicas
         if {replica.host, replica.copies} & {*hosts}
     }
 
 
 def list_health_checks(
     design: DesignSpec,
-    names: Callable[[str, str], str] = lambda command, store: command,
+    rewrite: Callable[[str, str], str] = lambda command, store: command,
     assumed_hosts: Collection[str] = (),
 ) -> Iterator[str]:
     """Yield the health check commands, by program and data store.
@@ -124,4 +128,4 @@ def list_health_checks(
                 template = system.in_words(system.shows_health, versions.get((name, store), ""))
                 command = template.replace("<store>", store)
                 command = command.replace("<hosts>", " ".join(unique)).replace("<host>", unique[0])
-                yield names(command, store)
+                yield rewrite(command, store)

@@ -26,7 +26,12 @@ _MIN_SAVING_S: Final = 0.5
 
 
 class RolloutStrategy(NamedTuple):
-    """A rollout strategy with its simulated trials, sorted by cost."""
+    """A rollout strategy with its simulated trials.
+
+    Attributes:
+        manner: the rollout policy.
+        courses: the result of each trial, sorted by cost.
+    """
 
     manner: RolloutPolicy
     courses: tuple[RolloutResult, ...]
@@ -74,14 +79,14 @@ def simulate_strategy(
     *,
     trials: int,
     seed: int,
-    finished: Callable[[int], object] = lambda number: None,
+    on_finished: Callable[[int], object] = lambda number: None,
 ) -> RolloutStrategy:
     """Simulate a strategy ``trials`` times, each with different timer phases."""
     results = []
     for number in range(trials):
         results.append(simulate_rollout(design, work, policy, seed=seed, replication=number))
         collect_after_trial()
-        finished(1)
+        on_finished(1)
     return RolloutStrategy(policy, tuple(sorted(results, key=compute_cost)))
 
 
@@ -91,7 +96,7 @@ def search_strategies(
     *,
     trials: int,
     seed: int,
-    finished: Callable[[int], object] = lambda number: None,
+    on_finished: Callable[[int], object] = lambda number: None,
 ) -> tuple[RolloutStrategy, RolloutStrategy]:
     """Return the naive rollout and the best one found."""
 
@@ -99,7 +104,7 @@ def search_strategies(
         return simulate_strategy(design, part, policy, trials=trials, seed=seed)
 
     naive, *candidates = [
-        simulate_strategy(design, work, policy, trials=trials, seed=seed, finished=finished)
+        simulate_strategy(design, work, policy, trials=trials, seed=seed, on_finished=on_finished)
         for policy in (CARELESS, *CANDIDATE_POLICIES)
     ]
     if any(design.hosts[target.rpartition("@")[2]].hands_over for target in work.targets):
@@ -107,7 +112,7 @@ def search_strategies(
         candidates = [strategy for strategy in candidates if strategy.manner.hands_over != "no"]
     parts = _split_by_store(design, work)
     if len(parts) > 1:
-        own = tuple(
+        store_policies = tuple(
             (
                 store,
                 choose_cheapest(
@@ -116,8 +121,8 @@ def search_strategies(
             )
             for store, part in parts.items()
         )
-        if len({strategy for _, strategy in own}) > 1:
-            candidates.append(simulate(_IN_PLACE._replace(own=own)))
+        if len({strategy for _, strategy in store_policies}) > 1:
+            candidates.append(simulate(_IN_PLACE._replace(own=store_policies)))
     if all(target.startswith("patroni@") for target in work.targets):
         candidates.append(simulate(_IN_PLACE._replace(paused=True)))
     best = choose_cheapest(candidates)

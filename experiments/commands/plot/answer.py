@@ -29,25 +29,25 @@ class PlotResult(Answer):
 
 
 def plot_study(
-    kind: str, directory: Path, choice: PlotOptions, size: str, out: Sequence[Path]
+    kind: str, directory: Path, options: PlotOptions, size: str, out: Sequence[Path]
 ) -> PlotResult:
     """Draw a figure of a finished study, and save it to each path in ``out``."""
     if kind not in KINDS:
         hint = did_you_mean(kind, list(KINDS)) or f"; choose from {', '.join(KINDS)}"
         raise NotDrawable(f"unknown figure '{kind[:60]}'{hint}")
     for option, value, kinds in (
-        ("ID", choice.incident, ("timeline", "names")),
-        ("--rows", choice.rows, ("timeline", "names")),
-        ("--by", choice.by, ("waterfall", "curve")),
-        ("--metric", choice.metric, tuple(METRICS)),
+        ("ID", options.incident, ("timeline", "names")),
+        ("--rows", options.rows, ("timeline", "names")),
+        ("--by", options.by, ("waterfall", "curve")),
+        ("--metric", options.metric, tuple(METRICS)),
     ):
         if value is not None and kind not in kinds:
             raise NotDrawable(f"{option} applies only to {join_words(kinds)}, not to {kind}")
     try:
-        place = make_target(None, size)
+        target = make_target(None, size)
     except ValueError as error:
         raise ArgumentError("size", str(error)) from None
-    figure = draw_figure(kind, directory, choice, place)
+    figure = draw_figure(kind, directory, options, target)
     for path in out:
         with report_write_errors("out", path):
             save(figure, path)

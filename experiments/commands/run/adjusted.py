@@ -28,31 +28,31 @@ class Adjusted(Rows):
     def __init__(self, directory: Path) -> None:
         require_complete(directory)
         self._directory = directory
-        self.found = adjusted_means(directory)
+        self.means = adjusted_means(directory)
 
     @property
     def rows(self) -> list[dict[str, Any]]:
         """The rows of earlier releases (downtime without split brain), then the total downtime."""
-        released = (CLASS_DOWN._replace(label=DOWNTIME.label), *ADJUSTED[1:])
-        headline = (mean for mean in self.found if mean.metric == DOWNTIME)
+        released_metrics = (CLASS_DOWN._replace(label=DOWNTIME.label), *ADJUSTED[1:])
+        headline = (mean for mean in self.means if mean.metric == DOWNTIME)
         return [
-            *map(build_adjusted_row, adjusted_means(self._directory, released)),
+            *map(build_adjusted_row, adjusted_means(self._directory, released_metrics)),
             *(build_adjusted_row(mean) | {"metric": "unserved, min/year"} for mean in headline),
         ]
 
     def parts(self) -> Iterable[Table | str]:
-        if not self.found:
+        if not self.means:
             yield "no events occurred in this study, so there is no mean to adjust"
             return
-        for _, group in groupby(self.found, lambda mean: (mean.profile, mean.design, mean.against)):
+        for _, group in groupby(self.means, lambda mean: (mean.profile, mean.design, mean.against)):
             yield build_adjusted_table(list(group))
         yield ADJUSTED_CAPTION
 
 
 ADJUSTED_CAPTION: Final = (
     "In brackets: 95 % CI. Adjusted: corrected for chance variation in the number and length of\n"
-    "faults and repairs (control variates). Worth: how many times more years the same precision\n"
-    "would otherwise need; 1 means no gain. "
+    "faults and repairs (control variates). Gain: how many times more years the same precision\n"
+    "would need without the adjustment; 1 means no gain. "
     f"{ROUGH_NOTE}"
 )
 
@@ -63,7 +63,7 @@ def build_adjusted_table(adjusted: Sequence[AdjustedMean]) -> Table:
     title = first.design if not first.against else f"{first.design} minus {first.against}"
     table = number_table(
         f"{title}, under {first.profile}, {first.plain.n:,} years",
-        ("as simulated", "adjusted", "worth"),
+        ("as simulated", "adjusted", "gain"),
     )
     for mean in adjusted:
         means = (

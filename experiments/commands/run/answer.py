@@ -103,6 +103,7 @@ class Results(Answer):
         asked: SloRequest | None = None,
         lost: Sequence[str] = (),
     ) -> None:
+        """Wrap a study; ``asked`` is the requested SLO, and ``lost`` warns of site losses."""
         self._stored, self._slo, self._site_losses = stored, asked, tuple(lost)
         self.notes = tuple(notes)
         self.directory = stored.directory
@@ -368,13 +369,13 @@ class Results(Answer):
         from sengu.experiments.figures.stored_study import PlotOptions
 
         read_choice("kind", kind, list(KINDS))
-        identity = None if incident is None else self._resolve_incident_id(incident)
+        incident_id = None if incident is None else self._resolve_incident_id(incident)
         threshold_s = self._stored.long_split_brain_s
         rows = None if rows is None else read_integer("rows", rows, 1, 1000)
-        selection = tuple(as_list(designs)), profile, by, metric, identity, threshold_s, rows
-        choice = PlotOptions(*selection, title, xlabel, tuple(as_list(ylabel)))
-        place = make_target(ax, size)
-        return Picture(draw_figure(kind, self.directory, choice, place), KINDS[kind].line)
+        selection = tuple(as_list(designs)), profile, by, metric, incident_id, threshold_s, rows
+        options = PlotOptions(*selection, title, xlabel, tuple(as_list(ylabel)))
+        target = make_target(ax, size)
+        return Picture(draw_figure(kind, self.directory, options, target), KINDS[kind].description)
 
     def __repr__(self) -> str:
         summaries = self._stored.summaries()
@@ -465,7 +466,7 @@ def resume_results(
         stored.long_split_brain_s = long_split_brain_s
         results = Results(stored, asked=slo)
         # The stopping outcome was reported when the study finished.
-        message = f"{directory}: is already complete{ignored}"
+        message = f"{directory}: the study is already complete{ignored}"
         results.ending = ExitStatus(derive_slo_exit_code(results.promised), (message,))
         return results
     stored = end_study(directory) if as_is else continue_study(directory, execution)
@@ -503,8 +504,8 @@ class Summary(Renderable):
             if summary.design == design and profile in (None, summary.profile):
                 return summary
         names = ", ".join(dict.fromkeys(summary.design for summary in self.designs))
-        under = "" if profile is None else f" under '{str(profile)[:60]}'"
-        raise ValueError(f"no design '{str(design)[:60]}'{under}; choose from {names}")
+        profile_note = "" if profile is None else f" under '{str(profile)[:60]}'"
+        raise ValueError(f"no design '{str(design)[:60]}'{profile_note}; choose from {names}")
 
     def parts(self) -> Iterable[Table | str]:
         return [render_summary(self.designs), *format_notes(self.notes)]

@@ -46,26 +46,26 @@ METRICS: Final[Mapping[str, Mapping[str, str]]] = {
 """The accepted values of ``metric`` for each figure, and the column or metric behind each."""
 
 
-class Kind(NamedTuple):
+class FigureKind(NamedTuple):
     """A kind of figure: its one-line description, and the function that draws it."""
 
-    line: str
+    description: str
     draw: Callable[[StoredStudy, PlotTarget], Axes]
 
 
 def draw_figure(
     kind: str,
     directory: Path | str,
-    choice: PlotOptions | None = None,
-    place: PlotTarget | None = None,
+    options: PlotOptions | None = None,
+    target: PlotTarget | None = None,
 ) -> Figure:
     """Draw a figure of a study.
 
     Args:
         kind: a key of `KINDS`.
         directory: the directory of a complete study.
-        choice: the selection to draw; by default everything.
-        place: the target; by default a new slide.
+        options: the selection to draw; by default everything.
+        target: where to draw; by default a new slide.
 
     Raises:
         KeyError: for an unknown kind.
@@ -73,26 +73,26 @@ def draw_figure(
     """
     from sengu.experiments.figures.labels import relabel
 
-    choice = choice or PlotOptions()
-    if kind == "nines" and (choice.x_label or choice.y_labels):
+    options = options or PlotOptions()
+    if kind == "nines" and (options.x_label or options.y_labels):
         raise NotDrawable("nines is a table, and has no axes to label")
-    ax = KINDS[kind].draw(StoredStudy(Path(directory), choice), place or PlotTarget())
+    ax = KINDS[kind].draw(StoredStudy(Path(directory), options), target or PlotTarget())
     panels = [ax, *find_added_panels(ax)]
-    if len(choice.y_labels) > len(panels):
+    if len(options.y_labels) > len(panels):
         raise NotDrawable(f"more y labels than panels; this figure has {len(panels)}")
-    if choice.title or choice.x_label or choice.y_labels:
-        relabel(panels, choice.title, choice.x_label, choice.y_labels)
+    if options.title or options.x_label or options.y_labels:
+        relabel(panels, options.title, options.x_label, options.y_labels)
     return cast("Figure", ax.get_figure(root=True))
 
 
 def _resolve_metric(study: StoredStudy, kind: str) -> str:
     known = METRICS[kind]
-    word = canonical_spelling(study.choice.metric or "downtime", known)
-    return known[read_choice("metric", word, [*known])]
+    name = canonical_spelling(study.choice.metric or "downtime", known)
+    return known[read_choice("metric", name, [*known])]
 
 
 def _describe_leaders(study: StoredStudy, metrics: Sequence[Metric]) -> str:
-    """Describe the best designs by their paired years; empty for one design or several profiles."""
+    """Describe the best designs of a paired comparison; "" for one design or several profiles."""
     from sengu.experiments.study.analysis.recommendation import describe_leaders, recommend_by_years
 
     summaries = study.finished_summaries
@@ -102,34 +102,36 @@ def _describe_leaders(study: StoredStudy, metrics: Sequence[Metric]) -> str:
     return describe_leaders(advice, summaries, metrics)
 
 
-def _draw_nines(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_nines(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.nines import plot_nines
 
     summaries, title = study.finished_summaries, _describe_leaders(study, HARM)
     return plot_nines(
-        summaries, place.axes(), title=title, seed=study.seed, grow=place.is_resizable
+        summaries, target.axes(), title=title, seed=study.seed, grow=target.is_resizable
     )
 
 
-def _draw_ccdf(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_ccdf(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.ccdf import plot_downtime_distribution
 
     return plot_downtime_distribution(
-        study.runs("unserved_s"), place.axes(), seed=study.seed, grow=place.is_resizable
+        study.runs("unserved_s"), target.axes(), seed=study.seed, grow=target.is_resizable
     )
 
 
-def _draw_waterfall(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.stored_study import read_downtime_parts
     from sengu.experiments.figures.waterfall import plot_waterfall
 
     if study.choice.by is not None:
         read_choice("by", study.choice.by, ("stage", "cause"))
     by, parts = read_downtime_parts(study)
-    return plot_waterfall(parts, place.axes(), by=by, sample=study.sample, grow=place.is_resizable)
+    return plot_waterfall(
+        parts, target.axes(), by=by, sample=study.sample, grow=target.is_resizable
+    )
 
 
-def _draw_curve(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.curve import plot_curve
     from sengu.experiments.figures.stored_study import expand_parameter_path
     from sengu.experiments.study.analysis.sweep import swept_values
@@ -142,32 +144,34 @@ def _draw_curve(study: StoredStudy, place: PlotTarget) -> Axes:
     is_single = len({point.design for point in study.summaries}) < 2
     if is_single or len(varied) != 1 or not (names := varied.pop()):
         raise NotDrawable("a curve needs a sweep: sengu sweep DESIGN --vary PATH=V1,V2 --out DIR")
-    along = read_choice("by", study.choice.by or names[0], names)
+    x_parameter = read_choice("by", study.choice.by or names[0], names)
     numbers = {name for point in summaries for name in point.numbers}
-    words = dict.fromkeys(word.strip() for word in (study.choice.metric or "downtime").split(","))
-    if len(words) > 2:
+    metric_names = dict.fromkeys(
+        metric_name.strip() for metric_name in (study.choice.metric or "downtime").split(",")
+    )
+    if len(metric_names) > 2:
         raise NotDrawable("a curve has one metric, or two for a trade-off")
-    metrics = [_find_swept_metric(word, numbers) for word in words]
+    metrics = [_find_swept_metric(metric_name, numbers) for metric_name in metric_names]
     runs = study.runs(*(metric.column for metric in metrics if metric.column))
     title, label = (
-        format_conclusion_title(runs, summaries, metrics, [along]),
-        expand_parameter_path(study.document, along),
+        format_conclusion_title(runs, summaries, metrics, [x_parameter]),
+        expand_parameter_path(study.document, x_parameter),
     )
     return plot_curve(
-        summaries, place.axes(), metrics, along, title=title, x_label=label, seed=study.seed
+        summaries, target.axes(), metrics, x_parameter, title=title, x_label=label, seed=study.seed
     )
 
 
-def _find_swept_metric(word: str, numbers: Collection[str]) -> Metric:
-    """Look up a metric by its command-line word, or by its name in JSON and summaries."""
+def _find_swept_metric(metric_name: str, numbers: Collection[str]) -> Metric:
+    """Look up a metric by its name on the command line, or in JSON and summaries."""
     known = {metric.word: metric for metric in SWEPT}
-    if word in numbers:
-        other = Metric("", word, number=word, word=word, name=word)
-        return next((metric for metric in SWEPT if metric.number == word), other)
-    return known[read_choice("metric", canonical_spelling(word, known), [*known])]
+    if metric_name in numbers:
+        other = Metric("", metric_name, number=metric_name, word=metric_name, name=metric_name)
+        return next((metric for metric in SWEPT if metric.number == metric_name), other)
+    return known[read_choice("metric", canonical_spelling(metric_name, known), [*known])]
 
 
-def _draw_heat(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.heat import plot_heat
     from sengu.experiments.study.analysis.sweep_conclusion import format_conclusion_title
 
@@ -175,10 +179,10 @@ def _draw_heat(study: StoredStudy, place: PlotTarget) -> Axes:
     metric = _find_swept_metric(number, [number])
     runs = study.runs(*filter(None, [metric.column]))
     title = format_conclusion_title(runs, summaries, [metric])
-    return plot_heat(summaries, place.axes(), title=title, metric=number, seed=study.seed)
+    return plot_heat(summaries, target.axes(), title=title, metric=number, seed=study.seed)
 
 
-def _draw_pareto(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.pareto import plot_pareto
     from sengu.experiments.figures.stored_study import count_hosts
     from sengu.experiments.study.analysis.pareto import TRADED, dominated_designs
@@ -189,10 +193,10 @@ def _draw_pareto(study: StoredStudy, place: PlotTarget) -> Axes:
     dominated, title = dominated_designs(runs, summaries, hosts), _describe_leaders(study, TRADED)
     if len({summary.profile for summary in summaries}) > 1:
         title = "Downtime and split brain by design and profile"
-    return plot_pareto(summaries, hosts, place.axes(), dominated, title=title, seed=study.seed)
+    return plot_pareto(summaries, hosts, target.axes(), dominated, title=title, seed=study.seed)
 
 
-def _draw_paired(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_paired(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.paired import plot_paired
     from sengu.experiments.study.analysis.comparison_table import confidence_levels
     from sengu.experiments.study.analysis.paired_comparison import rank_by_metric
@@ -209,10 +213,10 @@ def _draw_paired(study: StoredStudy, place: PlotTarget) -> Axes:
     if ranking is None:
         raise NotDrawable(f"{' and '.join(names)} have no completed year in common")
     (verdict,) = verdicts(ranking)
-    return plot_paired(runs, place.axes(), verdict, first=names[0], seed=study.seed)
+    return plot_paired(runs, target.axes(), verdict, first=names[0], seed=study.seed)
 
 
-def _draw_convergence(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_convergence(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.convergence import convergence_table, plot_convergence
     from sengu.experiments.results.sample import NEEDED
 
@@ -225,13 +229,13 @@ def _draw_convergence(study: StoredStudy, place: PlotTarget) -> Axes:
     steps = convergence_table(runs, incidents, metric)
     return plot_convergence(
         steps,
-        place.axes(),
+        target.axes(),
         needed=_estimate_years_needed(study, metric),
         stopped_at=stopping.looks[-1].years if stopping and stopping.is_goal_reached else None,
         error_share=goal.error_share if isinstance(goal, Precision) else None,
         period=_get_period(study),
         seed=study.seed,
-        grow=place.is_resizable,
+        grow=target.is_resizable,
     )
 
 
@@ -240,35 +244,35 @@ def _get_period(study: StoredStudy) -> str:
     return "run" if any(point.period == "run" for point in study.finished_summaries) else "year"
 
 
-def _estimate_years_needed(study: StoredStudy, word: str) -> dict[tuple[str, str], int]:
+def _estimate_years_needed(study: StoredStudy, metric_name: str) -> dict[tuple[str, str], int]:
     """Return the years required by each design and profile whose sample is too small."""
     number = {"availability": "availability"} | {metric.word: metric.number for metric in HARM}
     means = {
-        (point.design, point.profile): point.estimate(number.get(word, ""))
+        (point.design, point.profile): point.estimate(number.get(metric_name, ""))
         for point in study.finished_summaries
     }
     return {point: mean.needed for point, mean in means.items() if mean and mean.needed}
 
 
-def _draw_names(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_names(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.dns_names import plot_name_states
 
     if study.choice.incident is not None:
-        return plot_names_timeline(study, place)
+        return plot_names_timeline(study, target)
     return plot_name_states(
-        study.finished_summaries, place.axes(), seed=study.seed, grow=place.is_resizable
+        study.finished_summaries, target.axes(), seed=study.seed, grow=target.is_resizable
     )
 
 
-def _draw_load(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_load(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.load import plot_loads
 
     columns = ["replication", "application", "backend", "requests", "share", "overloaded_s"]
     loads = study.table("loads", columns)
-    return plot_loads(loads, place.axes(), seed=study.seed, period=_get_period(study))
+    return plot_loads(loads, target.axes(), seed=study.seed, period=_get_period(study))
 
 
-def _draw_tornado(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_tornado(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.tornado import plot_tornado
     from sengu.experiments.results.schema import ResultsError
     from sengu.experiments.study.analysis.one_at_a_time import effects_to_frame, load_effects
@@ -277,23 +281,25 @@ def _draw_tornado(study: StoredStudy, place: PlotTarget) -> Axes:
         table = effects_to_frame(load_effects(study.directory))
     except ResultsError as error:
         raise NotDrawable(str(error)) from None
-    return plot_tornado(table, place.axes(), sample=study.sample, grow=place.is_resizable)
+    return plot_tornado(table, target.axes(), sample=study.sample, grow=target.is_resizable)
 
 
-KINDS: Final[Mapping[str, Kind]] = {
-    "nines": Kind("availability, downtime and harm of each design", _draw_nines),
-    "ccdf": Kind("the distribution of yearly downtime", _draw_ccdf),
-    "waterfall": Kind("downtime by stage or by cause", _draw_waterfall),
-    "timeline": Kind(
+KINDS: Final[Mapping[str, FigureKind]] = {
+    "nines": FigureKind("availability, downtime and harm of each design", _draw_nines),
+    "ccdf": FigureKind("the distribution of yearly downtime", _draw_ccdf),
+    "waterfall": FigureKind("downtime by stage or by cause", _draw_waterfall),
+    "timeline": FigureKind(
         "one incident, second by second; by default the worst", plot_incident_timeline
     ),
-    "tornado": Kind("the effect of each parameter; needs a sensitivity study", _draw_tornado),
-    "curve": Kind("a metric against a parameter of a sweep, with intervals", _draw_curve),
-    "heat": Kind("a metric over two parameters of a sweep", _draw_heat),
-    "pareto": Kind("downtime against split brain, with the number of hosts", _draw_pareto),
-    "paired": Kind("one design against another, year by year", _draw_paired),
-    "convergence": Kind("the running mean as years are added", _draw_convergence),
-    "names": Kind("how long each name resolved to no address, a wrong one, or two", _draw_names),
-    "load": Kind("the share of requests that each instance receives", _draw_load),
+    "tornado": FigureKind("the effect of each parameter; needs a sensitivity study", _draw_tornado),
+    "curve": FigureKind("a metric against a parameter of a sweep, with intervals", _draw_curve),
+    "heat": FigureKind("a metric over two parameters of a sweep", _draw_heat),
+    "pareto": FigureKind("downtime against split brain, with the number of hosts", _draw_pareto),
+    "paired": FigureKind("one design against another, year by year", _draw_paired),
+    "convergence": FigureKind("the running mean as years are added", _draw_convergence),
+    "names": FigureKind(
+        "how long each name resolved to no address, a wrong one, or two", _draw_names
+    ),
+    "load": FigureKind("the share of requests that each instance receives", _draw_load),
 }
 """The figures by name."""

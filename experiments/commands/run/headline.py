@@ -27,12 +27,16 @@ ROWS: Final = {SPLIT_BRAIN: "split brain", WRITES_LOST: "acknowledged writes los
 
 _CELL_COLUMNS: Final = 56
 
-MISTAKES: Final = "mistakes"
+MISTAKES_PROFILE: Final = "mistakes"
 """The only shipped profile that includes operator mistakes."""
 
-_WITHOUT_MISTAKES: Final = f"\nOperator mistakes are not included: --profile {MISTAKES}."
+_MISTAKES_HINT: Final = (
+    f"\nOperator mistakes are not included; to add them: --profile {MISTAKES_PROFILE}."
+)
 
-_RARE_FAULTS: Final = "`sengu faults --profile` estimates the mean without waiting for rare faults."
+_RARE_FAULTS_HINT: Final = (
+    "`sengu faults --profile` estimates the mean without waiting for rare faults."
+)
 
 
 def headline(
@@ -47,14 +51,16 @@ def headline(
     versions. Designs without a data store get no rows for split brain or lost writes.
     """
     if warnings := dict.fromkeys(f"{summary.too_few}." for summary in summaries if summary.too_few):
-        yield from format_paragraph([*warnings, _RARE_FAULTS])
+        yield from format_paragraph([*warnings, _RARE_FAULTS_HINT])
     yield from format_paragraph(rates)
     for profile in dict.fromkeys(summary.profile for summary in summaries):
         yield _build_profile_table(
             profile, [summary for summary in summaries if summary.profile == profile], stores
         )
-    omits_mistakes = any(summary.unknown and summary.profile != MISTAKES for summary in summaries)
-    notes = _WITHOUT_MISTAKES * omits_mistakes
+    omits_mistakes = any(
+        summary.unknown and summary.profile != MISTAKES_PROFILE for summary in summaries
+    )
+    notes = _MISTAKES_HINT * omits_mistakes
     notes += small_sample_note(summaries) + incident_mode_note(summaries)
     means = (
         summary.estimate(metric.number) for summary in summaries for metric in (DOWNTIME, *ROWS)
@@ -89,15 +95,15 @@ def _build_profile_table(
         table.add_row("  with uncertain rates", *(text or "-" for text in ranges))
     if _has_several_causes(summaries):
         causes = (_format_worst_cause(summary, format_cell) for summary in summaries)
-        table.add_row("  most of it from", *causes)
+        table.add_row("  main cause", *causes)
     if stores is not None and not stores:
         return table
-    together = f"\n  {join_words(stores)} together" if stores and len(stores) > 1 else ""
+    total_label = f"\n  {join_words(stores)} together" if stores and len(stores) > 1 else ""
     for metric, label in ROWS.items():
         name, cell = metric.number, partial(format_cell, number=metric.format)
         # Name the stores, or readers will assume that the row is about the most important one.
         per_store = [*metric_by_store(summaries, name)]
-        suffix = "" if per_store else together
+        suffix = "" if per_store else total_label
         table.add_row(label + suffix, *(cell(summary.estimate(name)) for summary in summaries))
         for store, values in per_store:
             table.add_row(f"  of {store}", *map(cell, values))

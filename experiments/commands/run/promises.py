@@ -65,8 +65,10 @@ def add_site_losses(
     allowed = format_elapsed(error_budget_s("month", slo.share))
     designs = {point.design_name: point.design for point in study.points}
     for name, design in designs.items():
-        lost = [f"down {site}" for site in design.sites]
-        possible = [fault for fault in possible_faults(design, REPAIRED_NS) if fault.name in lost]
+        site_faults = [f"down {site}" for site in design.sites]
+        possible = [
+            fault for fault in possible_faults(design, REPAIRED_NS) if fault.name in site_faults
+        ]
         outcomes = survey_faults(
             design, possible, trials=1, seed=study.seed, workers=execution.workers
         )
@@ -120,13 +122,12 @@ class Promises(Renderable, list[Promise]):
 
         share, at_most = self[0].share, format_exact_percent(self[0].at_most)
         allowed = format_elapsed(error_budget_s("month", share))
-        title = (
-            f"Monthly SLO of {format_exact_percent(share)}; allowed: a miss in {at_most} of months"
-        )
+        slo = format_exact_percent(share)
+        title = f"Monthly SLO of {slo}, which may be missed in {at_most} of months"
         table = Table(box=box.SIMPLE_HEAD, title=title)
         profiles = {verdict.profile for verdict in self}
-        for head in ("", "met", "missed in", "frequency", "main cause"):
-            table.add_column(head)
+        for heading in ("", "met", "missed in", "frequency", "main cause"):
+            table.add_column(heading)
         for verdict in self:
             name = (
                 verdict.design

@@ -60,6 +60,7 @@ class _RareMeans(Rows, Generic[S]):
 
     _method_name: ClassVar[str]
     way: ClassVar[str]
+    """The name of the estimator, as ``--estimator`` takes it."""
 
     def __init__(self, studies: Sequence[S], notes: Sequence[str] = ()) -> None:
         self.studies: tuple[S, ...] = tuple(studies)
@@ -149,7 +150,7 @@ def incident_mode(
     study = build_study(designs, profile, years=1, seed=seed, settings=settings, note=notes.add)
     size = read_integer("incidents", incidents, 1, _MAX_INCIDENTS)
     estimated, processes = _read_metric(metric), read_workers(workers)
-    orders = [
+    configs = [
         IncidentOrder(
             point.design_name,
             point.design,
@@ -164,12 +165,12 @@ def incident_mode(
     ]
     studies = []
     with show_progress(0) as progress, worker_map(processes, dask) as map_over:
-        progress.set_total(sum(order.simulated for order in orders))
-        for order in orders:
+        progress.set_total(sum(config.simulated for config in configs))
+        for config in configs:
             try:
-                studies.append(run_incident_study(order, map_over, progress.finished))
+                studies.append(run_incident_study(config, map_over, progress.finished))
             except NotExact as error:
-                message = f"{order.design_name} under {order.profile_name}: {error}"
+                message = f"{config.design_name} under {config.profile_name}: {error}"
                 raise ArgumentError("", message) from None
     return IncidentMeans(studies, notes)
 
@@ -213,7 +214,7 @@ def splitting(
     if estimated.column not in HARMS:
         message = f"splitting estimates downtime or split-brain; got '{metric}' (use incident mode)"
         raise ArgumentError("metric", message)
-    orders = [
+    configs = [
         SplittingOrder(
             *(point.design_name, point.design, point.profile_name, point.profile),
             roots=study.replications,
@@ -225,7 +226,7 @@ def splitting(
         for point in study.points
     ]
     with show_progress(study.runs) as progress, worker_map(processes, dask) as map_over:
-        studies = [run_splitting_study(order, map_over, progress.finished) for order in orders]
+        studies = [run_splitting_study(config, map_over, progress.finished) for config in configs]
     return SplitMeans(studies, notes)
 
 
@@ -240,8 +241,8 @@ def _read_splits(splits: Sequence[int]) -> tuple[int, ...]:
     return by_level
 
 
-def _read_metric(word: str) -> Metric:
+def _read_metric(name: str) -> Metric:
     try:
-        return parse_metric(word)
+        return parse_metric(name)
     except ValueError as error:
         raise ArgumentError("metric", str(error)) from None

@@ -194,7 +194,7 @@ ORDER_BY: Final = ("ST", "mu_star")
 
 def build_effects_table(estimates: Sequence[Effect], metric: str) -> Table:
     """Return a table of one-at-a-time effects that fits in 100 columns."""
-    number = MEASURES[metric].format
+    formatter = MEASURES[metric].format
     table = number_table(
         f"{metric} a year, one value at a time",
         ("a year", "change from baseline"),
@@ -202,11 +202,11 @@ def build_effects_table(estimates: Sequence[Effect], metric: str) -> Table:
         f"marks a significant one. {ROUGH_NOTE}",
     )
     for effect in estimates[:1]:
-        table.add_row("baseline", number_cell(effect.base, number=number), "")
+        table.add_row("baseline", number_cell(effect.base, number=formatter), "")
     for effect in estimates:
         table.add_row(effect.parameter, style="bold")
         for end in (effect.low, effect.high):
-            cells = number_cell(end.mean, number=number), difference_cell(end.more, number)
+            cells = number_cell(end.mean, number=formatter), difference_cell(end.more, formatter)
             table.add_row(f"  {end.value}", *cells)
     return table
 
@@ -215,8 +215,8 @@ def build_indices_table(table: pd.DataFrame, title: str) -> Table:
     """Return a table of Morris or Sobol indices that fits in 100 columns."""
     by = next(name for name in ORDER_BY if name in table)
     columns = [name for name in table.columns if name not in ("parameter", "low", "high")]
-    shown = number_table(title, columns)
+    rendered = number_table(title, columns)
     for row in table.sort_values(by, ascending=False, kind="stable").to_dict("records"):
         name = f"{row['parameter']}\n  {row['low']} to {row['high']}"
-        shown.add_row(name, *(short_number(float(row[column])) for column in columns))
-    return shown
+        rendered.add_row(name, *(short_number(float(row[column])) for column in columns))
+    return rendered

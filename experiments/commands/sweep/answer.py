@@ -51,7 +51,9 @@ def run_sweep(
     paths = [variation.path for variation in variations]
     for path in (setting.partition("=")[0].strip() for setting in settings):
         if path in paths:
-            raise ArgumentError("settings", f"{path[:200]}: is also varied; remove one of the two")
+            raise ArgumentError(
+                "settings", f"{path[:200]} is also given with --vary; remove one of the two"
+            )
     try:
         points = [(label(point), point) for point in combinations(variations)]
     except ValueError as error:

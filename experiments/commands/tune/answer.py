@@ -25,9 +25,9 @@ from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.progress import emit, show_progress
 from sengu.experiments.commands.tune.choices import (
     BEST,
-    TODAY,
+    CURRENT,
     Silences,
-    estimate_silences,
+    estimate_unreachable_rate,
     remeasure_close_candidates,
     select_choices,
 )
@@ -116,12 +116,18 @@ def tune_timeouts(
         best, candidates = search_timeouts(evaluator, timeouts, goal)
         tried = remeasure_close_candidates(evaluator, best, candidates)
         choices = select_choices(evaluator, best, tried)
-        silences = estimate_silences(design.spec, evaluator, choices, goal)
-    causes = [silences.cause] if silences else []
+        unreachable_rate = estimate_unreachable_rate(design.spec, evaluator, choices, goal)
+    causes = [unreachable_rate.cause] if unreachable_rate else []
     rates = [*describe_rates(design.spec, profile.name, profile.spec, causes)]
     within_bounds = not goal.excess(best)
     return Tuning(
-        design_input, timeouts, choices, tried, silences, keeps_bounds=within_bounds, rates=rates
+        design_input,
+        timeouts,
+        choices,
+        tried,
+        unreachable_rate,
+        keeps_bounds=within_bounds,
+        rates=rates,
     )
 
 
@@ -131,8 +137,11 @@ def _parse_bounds(at_most: Bounds | None) -> Iterator[tuple[str, float]]:
         match = _BOUND.fullmatch(limit.replace(" ", ""))
         if match is None:
             raise ArgumentError("at_most", f"expected WHAT=NUMBER/year, got {format_value(limit)}")
-        times = 12 if match[2] == "month" else 1
-        yield BOUNDS[read_choice("at_most", metric, tuple(BOUNDS))], float(match[1]) * times
+        periods_per_year = 12 if match[2] == "month" else 1
+        yield (
+            BOUNDS[read_choice("at_most", metric, tuple(BOUNDS))],
+            float(match[1]) * periods_per_year,
+        )
 
 
 class _DesignBuilder:
@@ -191,7 +200,7 @@ def _select_timeouts(
         if _is_editable(design_input, timeout)
     ]
     names = tuple(name for timeout in available for name in timeout.names)
-    wanted: list[TimeOut] = []
+    selected: list[TimeOut] = []
     for text in vary:
         name, equals, _ = text.partition("=")
         tried = _parse_values(text) if equals else ()
@@ -205,9 +214,9 @@ def _select_timeouts(
         other = None if named else find_option(design_input.design.spec, name, tried)
         if not named and (other is None or not tried):
             read_choice("vary", name, names)
-        wanted += named or filter(None, [other])
+        selected += named or filter(None, [other])
     fixed = {read_choice("keep", timeout, names) for timeout in keep}
-    varied = [timeout for timeout in wanted or available if not fixed & {*timeout.names}]
+    varied = [timeout for timeout in selected or available if not fixed & {*timeout.names}]
     if not varied:
         raise ArgumentError("", "there is no timeout to tune")
     return varied
@@ -226,7 +235,8 @@ class Tuning(Rows):
     Attributes:
         design: the design that was tuned.
         time_outs: the timeouts that were varied.
-        choices: the reported candidates, by name: today, best, fastest and calmest.
+        choices: the reported candidates, by name: today (the current values), best, fastest, and
+            calmest (few needless failovers).
         silences: how often a master is briefly unreachable, and the rate at which other values win.
         keeps_bounds: whether the best values meet the requested bounds.
         rates: notes on the assumed kinds of sites and links, and on the decisive fault rate.
@@ -252,12 +262,12 @@ class Tuning(Rows):
     @property
     def best(self) -> Measured:
         """The results for the best values."""
-        return self.choices.get(BEST, self.choices[TODAY])
+        return self.choices.get(BEST, self.choices[CURRENT])
 
     @property
     def _summary(self) -> list[str]:
-        leader = choose_master_term(self.design.spec)
-        return describe_result(self.time_outs, self.choices, self.silences, leader)
+        master_term = choose_master_term(self.design.spec)
+        return describe_result(self.time_outs, self.choices, self.silences, master_term)
 
     @property
     def settings(self) -> list[str]:
@@ -293,7 +303,7 @@ class Tuning(Rows):
 
     @property
     def commands(self) -> list[str]:
-        """The commands for running programs that do not reread their files."""
+        """The commands that apply the values at runtime, for programs that do not reload files."""
         return [line for line in self.steps if not line.startswith("#")]
 
     @property
@@ -322,8 +332,8 @@ class Tuning(Rows):
 
     def json(self) -> object:
         """Return the settings, the steps that apply them, and the rows."""
-        typed = {"commands": self.commands, "steps": self.steps}
-        return {"set": self.settings, **typed, "choices": self.rows}
+        instructions = {"commands": self.commands, "steps": self.steps}
+        return {"set": self.settings, **instructions, "choices": self.rows}
 
     def next_steps(self, written: Mapping[str, Path]) -> Iterator[str]:
         others = {option: path for option, path in written.items() if option != "patch"}
@@ -356,20 +366,20 @@ class Tuning(Rows):
         if self.patch is not None and self._changes:
             yield "\n".join(["In your files:", *(f"  {line}" for line in self.patch.changes)])
             if self.patch.by_hand:
-                yield "\n".join(["By hand:", *(f"  {line}" for line in self.patch.by_hand)])
+                yield "\n".join(["Edit manually:", *(f"  {line}" for line in self.patch.by_hand)])
             if self.steps:
-                typed = (f"  {wrap_long_command(step)}" for step in self.steps)
-                yield "\n".join(["On a running system:", *typed])
+                lines = (f"  {wrap_long_command(step)}" for step in self.steps)
+                yield "\n".join(["On a running system:", *lines])
 
     def __repr__(self) -> str:
-        return f"<timeouts of {self.design.name}: {', '.join(self.settings) or 'as today'}>"
+        return f"<timeouts of {self.design.name}: {', '.join(self.settings) or 'unchanged'}>"
 
 
 def _describe_patch_file(patch: Patch, path: Path) -> Iterator[str]:
     if not patch.text:
-        yield f"{path}: empty, because there is nothing to change"
+        yield f"{path} is empty, because there is nothing to change"
         return
     directory_option = "" if patch.folder == Path() else f" -d {quote(str(patch.folder))}"
-    yield f"apply it with: patch -p0{directory_option} < {quote(str(path))}"
+    yield f"apply the patch with: patch -p0{directory_option} < {quote(str(path))}"
     if patch.shows_secrets:
         yield f"{path}: a changed line contains a password; do not share the patch"

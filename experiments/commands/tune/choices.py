@@ -13,7 +13,7 @@ from sengu.experiments.simulation.recording.failovers import SHORT_NS
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import to_seconds
 
-TODAY, BEST, FASTEST, CALMEST = "today", "best", "fastest", "calmest"
+CURRENT, BEST, FASTEST, CALMEST = "today", "best", "fastest", "calmest"
 
 _CALMER_SHARE: Final = 0.3
 """Heuristic: the largest share of the best choice's needless failovers that "calmest" may have."""
@@ -31,9 +31,9 @@ class Silences(NamedTuple):
     """The rate at which a master is briefly unreachable, which determines the best timeouts.
 
     Attributes:
-        longer_s: only longer episodes count, since they may trigger a failover.
-        a_year: their number per master and year, according to the profile.
-        most_a_year: the rate from which another choice is better; None if there is no such rate.
+        longer_s: the duration above which an episode counts, since it may trigger a failover.
+        a_year: the number of such episodes per master and year, according to the profile.
+        most_a_year: the rate from which other values are better; None if they never are.
         cause: the fault of the profile that causes most of them.
     """
 
@@ -64,7 +64,9 @@ def select_choices(
     """Return the current, best and fastest candidates, and one with few needless failovers."""
 
     def sort_key(candidate: Measured) -> tuple[float, ...]:
-        changes = sum(a != b for a, b in zip(candidate.values, evaluator.today, strict=True))
+        changes = sum(
+            a != b for a, b in zip(candidate.values, evaluator.current_values, strict=True)
+        )
         return round(candidate.wait_s), changes, candidate.mean_of("trouble_s")
 
     fastest = min(tried, key=sort_key)
@@ -75,7 +77,7 @@ def select_choices(
         <= _CALMER_SHARE * best.mean_of("needless_failovers")
     ]
     calmest = min(calm, key=sort_key, default=best)
-    chosen = {TODAY: evaluator.today, BEST: best.values}
+    chosen = {CURRENT: evaluator.current_values, BEST: best.values}
     if fastest.wait_s < _FASTER_SHARE * best.wait_s:
         chosen[FASTEST] = fastest.values
     chosen[CALMEST] = calmest.values
@@ -86,11 +88,11 @@ def select_choices(
     return choices
 
 
-def estimate_silences(
+def estimate_unreachable_rate(
     design: DesignSpec, evaluator: CandidateEvaluator, choices: Mapping[str, Measured], goal: Goal
 ) -> Silences | None:
     """Estimate how often masters are briefly unreachable; return None if that is negligible."""
-    best = choices.get(BEST, choices[TODAY])
+    best = choices.get(BEST, choices[CURRENT])
     short_s = min(*best.waits_s, to_seconds(SHORT_NS))
     longer_s = max((step for step in STEPS if step <= short_s), default=STEPS[0])
     masters = find_master_hosts(design)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.commands.tune.choices import BEST, TODAY
+from sengu.experiments.commands.tune.choices import BEST, CURRENT
 from sengu.experiments.commands.tune.measuring import Measured
 from sengu.experiments.figures.labels import apply_layout, set_footnote, set_heading, set_log_ticks
 from sengu.experiments.figures.palette import DESIGNS, INK, MUTED, WHITE
@@ -15,7 +15,7 @@ from sengu.experiments.figures.style import figure_style
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
-_COLOURS: Final = {TODAY: INK, BEST: DESIGNS[0]}
+_COLOURS: Final = {CURRENT: INK, BEST: DESIGNS[0]}
 _MARGIN: Final = 0.12
 """The space between the outermost points and the edge, as a share of the axis."""
 

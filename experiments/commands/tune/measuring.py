@@ -48,16 +48,16 @@ class Measured(YearlyTotal):
 
     @property
     def wait_s(self) -> float:
-        """The median of the waits."""
+        """The median outage after a master's host fails."""
         return median(self.waits_s)
 
     @property
     def long_wait_s(self) -> float:
-        """The 90th percentile of the waits."""
+        """The 90th percentile of the outage after a master's host fails."""
         return quantiles(self.waits_s, n=10, method="inclusive")[-1]
 
     def trouble_s(self, silences: float = 1.0) -> float:
-        """Return annual downtime plus split brain, with transient faults scaled by ``silences``."""
+        """Return annual downtime plus split brain; ``silences`` scales the transient fault rate."""
         transient_s = sum(fault.trouble_s for fault in self.faults if fault.source.is_transient)
         return self.in_trouble_s + (silences - 1) * transient_s
 
@@ -72,7 +72,7 @@ MapOver = Callable[[Callable[[Any], Any], Iterable[Any]], Iterable[Any]]
 class CandidateEvaluator:
     """An evaluator of candidate timeouts, with a cache; results depend only on the seed.
 
-    ``design`` has the current values, ``today``. ``build`` returns it with other values, or None if
+    ``design`` has the ``current_values``. ``build`` returns a design with other values, or None if
     the programs would reject or change them. ``make_counter`` receives the expected number of
     measurements, and returns a progress callback.
     """
@@ -82,12 +82,12 @@ class CandidateEvaluator:
         design: DesignSpec,
         build: Callable[[Values], DesignSpec | None],
         profile: ProfileSpec,
-        today: Values,
+        current_values: Values,
         seed: int,
         map_over: MapOver,
         make_counter: Callable[[int], Callable[[int], object]] = lambda total: lambda count: None,
     ) -> None:
-        self.today, self._seed, self._map_over = today, seed, map_over
+        self.current_values, self._seed, self._map_over = current_values, seed, map_over
         self._design, self._build = design, build
         self._profile = _make_arrivals_exponential(profile)
         self._designs: dict[Values, DesignSpec | None] = {}
@@ -106,34 +106,43 @@ class CandidateEvaluator:
         """Announce roughly how many more measurements there will be."""
         self._on_finished = self._make_counter(len(self._results) + measurements)
 
-    def find_sensitive(self, ends: Sequence[Values]) -> None:
+    def find_sensitive(self, extremes: Sequence[Values]) -> None:
         """Restrict later measurements to the faults whose impact depends on the timeouts."""
-        self.set_remaining_count(len(ends) + 2)
-        self._simulate([(self.today, False), *((values, True) for values in (self.today, *ends))])
-        years = self.measure([self.today, *ends], roughly=True)
+        self.set_remaining_count(len(extremes) + 2)
+        self._simulate(
+            [
+                (self.current_values, False),
+                *((values, True) for values in (self.current_values, *extremes)),
+            ]
+        )
+        years = self.measure([self.current_values, *extremes], screening=True)
         by_name = [{fault.name: fault for fault in year.faults} for year in years]
         spreads = np.zeros((len(self.sources), len(_IMPACT_METRICS)))
         for row, source in enumerate(self.sources):
             means = [[*map(faults[source.name].mean_of, _IMPACT_METRICS)] for faults in by_name]
             spreads[row] = np.ptp(means, axis=0)
-        matters = (spreads > _MIN_SENSITIVITY_SHARE * spreads.sum(axis=0)).any(axis=1)
-        self.sensitive = [*compress(self.sources, matters)]
+        is_sensitive = (spreads > _MIN_SENSITIVITY_SHARE * spreads.sum(axis=0)).any(axis=1)
+        self.sensitive = [*compress(self.sources, is_sensitive)]
 
-    def measure(self, choices: Sequence[Values], *, roughly: bool = False) -> list[Measured]:
-        """Measure candidates; with ``roughly``, use a small sample for screening."""
-        self._simulate([(values, roughly) for values in choices])
-        return [self._results[values, roughly] for values in choices]
+    def measure(self, choices: Sequence[Values], *, screening: bool = False) -> list[Measured]:
+        """Measure candidates; with ``screening``, use a small sample."""
+        self._simulate([(values, screening) for values in choices])
+        return [self._results[values, screening] for values in choices]
 
     def _simulate(self, tasks: Iterable[tuple[Values, bool]]) -> None:
         new = [task for task in dict.fromkeys(tasks) if task not in self._results]
         work = [
-            (self._design if values == self.today else self._designs[values], values, rough)
+            (
+                self._design if values == self.current_values else self._designs[values],
+                values,
+                rough,
+            )
             for values, rough in new
         ]
         measure_task = partial(_measure_candidate, self._profile, self.sensitive, self._seed)
         constant = {source.name for source in self.sources if source not in self.sensitive}
         for task, result in zip(new, self._map_over(measure_task, work), strict=True):
-            baseline = self._results.get((self.today, task[1]), result)
+            baseline = self._results.get((self.current_values, task[1]), result)
             copied = (fault for fault in baseline.faults if fault.name in constant)
             own = (fault for fault in result.faults if fault.name not in constant)
             self._results[task] = replace(result, faults=rank_by_harm((*own, *copied)))

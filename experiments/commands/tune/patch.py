@@ -31,7 +31,7 @@ class Patch(NamedTuple):
         text: the unified diff; empty if nothing changes.
         folder: the directory in which to run ``patch -p0``.
         changes: the location and new content of each change.
-        by_hand: the same for changes that need manual editing, such as template placeholders.
+        by_hand: the same for changes that need manual editing, as in templates.
     """
 
     text: bytes
@@ -51,20 +51,20 @@ def build_patch(edits: Iterable[Edit]) -> Patch:
     files: dict[str, list[Edit]] = {}
     for edit in edits:
         files.setdefault(edit.mark.source, []).append(edit)
-    folder = _choose_patch_directory([Path(file) for file in files])
+    directory = _choose_patch_directory([Path(file) for file in files])
     text = b""
     changes: list[str] = []
     by_hand: list[str] = []
     for file, file_edits in files.items():
         before = Path(file).read_bytes()
         after, rejected = apply_edits(before, file_edits)
-        name = os.path.relpath(file, folder)
+        name = os.path.relpath(file, directory)
         text += _make_diff(name, before.decode(_BYTE_ENCODING), after.decode(_BYTE_ENCODING))
         for edit in file_edits:
             (by_hand if edit in rejected else changes).append(
                 f"{file}:{edit.mark.line}: {edit.wanted}"
             )
-    return Patch(text, folder, tuple(dict.fromkeys(changes)), tuple(dict.fromkeys(by_hand)))
+    return Patch(text, directory, tuple(dict.fromkeys(changes)), tuple(dict.fromkeys(by_hand)))
 
 
 def apply_edits(content: bytes, edits: Sequence[Edit]) -> tuple[bytes, list[Edit]]:

@@ -44,7 +44,7 @@ class Goal:
     ``at_most`` holds the maximum yearly mean of each bounded metric.
     """
 
-    today: Measured
+    baseline: Measured
     at_most: Mapping[str, float] = field(default_factory=dict)
 
     def excess(self, candidate: Measured) -> float:
@@ -54,11 +54,11 @@ class Goal:
         )
         if "writes_lost" in self.at_most:
             return excess
-        significant_increase = -(candidate.reduction("writes_lost", self.today).high or 0.0)
-        tolerated = (_LOST_WRITES_TOLERANCE - 1) * self.today.mean_of("writes_lost") + 1
+        significant_increase = -(candidate.reduction("writes_lost", self.baseline).high or 0.0)
+        tolerated = (_LOST_WRITES_TOLERANCE - 1) * self.baseline.mean_of("writes_lost") + 1
         return excess + max(0.0, significant_increase - tolerated)
 
-    def order(self, candidate: Measured) -> tuple[float, float]:
+    def sort_key(self, candidate: Measured) -> tuple[float, float]:
         """Return a sort key that is smaller for the better candidate."""
         return self.excess(candidate), fmean(
             candidate.waits_s
@@ -82,16 +82,18 @@ def search_timeouts(
 ) -> tuple[Measured, list[Measured]]:
     """Return the best candidate and all screening results, starting with the current values."""
     evaluator.set_remaining_count(sum(len(timeout.tried) + 1 for timeout in timeouts))
-    ends = evaluator.measure(
-        [evaluator.today, *find_extreme_settings(evaluator, timeouts)], roughly=True
+    extremes = evaluator.measure(
+        [evaluator.current_values, *find_extreme_settings(evaluator, timeouts)], screening=True
     )
-    screened = {result.values: result for result in ends}
-    best = goal.today
-    if not evaluator.accepts(evaluator.today) and (
-        nearest := _find_nearest_valid(evaluator, timeouts, evaluator.today, None)
+    screened = {result.values: result for result in extremes}
+    best = goal.baseline
+    if not evaluator.accepts(evaluator.current_values) and (
+        nearest := _find_nearest_valid(evaluator, timeouts, evaluator.current_values, None)
     ):
         (best,) = evaluator.measure([nearest])
-        screened |= {result.values: result for result in evaluator.measure([nearest], roughly=True)}
+        screened |= {
+            result.values: result for result in evaluator.measure([nearest], screening=True)
+        }
     start = best
     for number in range(MAX_ROUNDS):
         before = best
@@ -102,12 +104,12 @@ def search_timeouts(
                 else _select_spread_values(timeout)
             )
             moves = [*_list_valid_moves(evaluator, timeouts, best.values, index, wanted)]
-            tried = evaluator.measure(moves, roughly=True)
+            tried = evaluator.measure(moves, screening=True)
             screened |= {result.values: result for result in tried}
-            leader = min([screened[best.values], *tried], key=goal.order)
-            if leader.values != best.values:
-                (leader,) = evaluator.measure([leader.values])
-                best = leader if goal.is_better(leader, best) else best
+            front_runner = min([screened[best.values], *tried], key=goal.sort_key)
+            if front_runner.values != best.values:
+                (front_runner,) = evaluator.measure([front_runner.values])
+                best = front_runner if goal.is_better(front_runner, best) else best
         if number and best is before:
             break
     return _revert_minor_changes(evaluator, goal, start, best), [*screened.values()]
@@ -117,14 +119,16 @@ def _revert_minor_changes(
     evaluator: CandidateEvaluator, goal: Goal, start: Measured, best: Measured
 ) -> Measured:
     """Revert the changes that contribute little to the gain."""
-    gain_s = goal.order(start)[1] - goal.order(best)[1]
-    enough_s = max(MIN_GAIN_S, _MIN_GAIN_SHARE * gain_s)
+    gain_s = goal.sort_key(start)[1] - goal.sort_key(best)[1]
+    threshold_s = max(MIN_GAIN_S, _MIN_GAIN_SHARE * gain_s)
     for index, value in enumerate(start.values):
         reverted_values = (*best.values[:index], value, *best.values[index + 1 :])
         if reverted_values != best.values and evaluator.accepts(reverted_values):
             (reverted,) = evaluator.measure([reverted_values])
-            worse = [a - b for a, b in zip(goal.order(reverted), goal.order(best), strict=True)]
-            best = reverted if worse[0] <= 0 and worse[1] < enough_s else best
+            worse = [
+                a - b for a, b in zip(goal.sort_key(reverted), goal.sort_key(best), strict=True)
+            ]
+            best = reverted if worse[0] <= 0 and worse[1] < threshold_s else best
     return best
 
 
@@ -178,15 +182,15 @@ def find_extreme_settings(
     evaluator: CandidateEvaluator, timeouts: Sequence[TimeOut]
 ) -> list[Values]:
     """Return the valid settings with the shortest and with the longest timeouts."""
-    return [_find_extreme_setting(evaluator, timeouts, last) for last in (0, -1)]
+    return [_find_extreme_setting(evaluator, timeouts, end) for end in (0, -1)]
 
 
 def _find_extreme_setting(
-    evaluator: CandidateEvaluator, timeouts: Sequence[TimeOut], last: int
+    evaluator: CandidateEvaluator, timeouts: Sequence[TimeOut], end: int
 ) -> Values:
-    values = tuple(timeout.tried[last] for timeout in timeouts)
+    values = tuple(timeout.tried[end] for timeout in timeouts)
     for index in (*range(len(timeouts)), None):
-        taken = _find_nearest_valid(evaluator, timeouts, values, index)
-        if taken is not None:
-            return taken
-    return evaluator.today
+        valid = _find_nearest_valid(evaluator, timeouts, values, index)
+        if valid is not None:
+            return valid
+    return evaluator.current_values

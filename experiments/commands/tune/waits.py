@@ -34,8 +34,8 @@ def find_master_hosts(design: DesignSpec) -> list[str]:
 def measure_wait_s(design: DesignSpec, profile: ProfileSpec, seed: int, trial: int) -> float:
     """Return the outage after a master's host fails, averaged over all masters."""
     hosts = find_master_hosts(design)
-    order = RunOrder("", design, "", profile, seed, trial)
-    start = Resettable(partial(build_run, order, driven=True), once=len(hosts) == 1)
+    config = RunOrder("", design, "", profile, seed, trial)
+    start = Resettable(partial(build_run, config, driven=True), once=len(hosts) == 1)
     streams = Streams(seed, trial)
     return fmean(
         _measure_outage_s(

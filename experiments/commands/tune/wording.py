@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.commands.tune.choices import BEST, TODAY, Silences
+from sengu.experiments.commands.tune.choices import BEST, CURRENT, Silences
 from sengu.experiments.commands.tune.measuring import Measured
 from sengu.experiments.commands.tune.timeouts import TimeOut
 from sengu.experiments.commands.tune.waits import FAILURE_DURATION_S
@@ -24,23 +24,23 @@ _UNTIL_REPAIR_S: Final = 0.95 * FAILURE_DURATION_S
 """The length above which an outage is taken to last until the repair."""
 
 _NOTE: Final = (
-    "Needless: the master would have recovered within 2 min. In brackets: 95 % confidence\n"
-    "intervals of the means. All candidates see the same incidents, so their differences are\n"
-    "more precise."
+    "A failover is needless if the master would have recovered within 2 min. In brackets: 95 %\n"
+    "confidence intervals of the means. All candidates are simulated on the same incidents, so\n"
+    "their differences are more precise than these intervals."
 )
 
 
-def format_wait(seconds: float) -> str:
+def format_outage(seconds: float) -> str:
     """Format the outage after a master's host fails, which may last until the repair."""
     return "until it is back" if seconds > _UNTIL_REPAIR_S else format_seconds(seconds)
 
 
-def _describe_waits(result: Measured, when: str = "") -> str:
+def _describe_outage(result: Measured) -> str:
     """Describe the median and the longest outage."""
-    usual, worst = format_wait(result.wait_s), format_wait(max(result.waits_s))
-    if usual == worst:
-        return f"{usual}{when}"
-    return f"{usual}{when}, {'up to' if max(result.waits_s) <= _UNTIL_REPAIR_S else 'or'} {worst}"
+    median, worst = format_outage(result.wait_s), format_outage(max(result.waits_s))
+    if median == worst:
+        return median
+    return f"{median}, {'up to' if max(result.waits_s) <= _UNTIL_REPAIR_S else 'or'} {worst}"
 
 
 def choose_master_term(design: DesignSpec) -> str:
@@ -49,37 +49,44 @@ def choose_master_term(design: DesignSpec) -> str:
     return terms.pop() if len(terms) == 1 else "master"
 
 
-def describe_baseline(today: Measured, leader: str = "master") -> str:
+def describe_baseline(baseline: Measured, master_term: str = "master") -> str:
     """Describe the outage with the current values."""
-    return f"When the {leader}'s host dies, users wait {_describe_waits(today, ' today')}."
+    return f"When the {master_term}'s host dies, users currently wait {_describe_outage(baseline)}."
 
 
 def describe_result(
     timeouts: Sequence[TimeOut],
     choices: Mapping[str, Measured],
-    silences: Silences | None,
-    leader: str = "master",
+    unreachable: Silences | None,
+    master_term: str = "master",
 ) -> list[str]:
     """Describe the recommended values, their effect, and the fault rates for which they hold."""
-    today, best = choices[TODAY], choices.get(BEST, choices[TODAY])
-    wait = f"When the {leader}'s host dies, users wait {_describe_waits(best)}"
-    has_split_brain = best.mean_of("split_brain_s") >= 1 or today.mean_of("split_brain_s") >= 1
+    baseline, best = choices[CURRENT], choices.get(BEST, choices[CURRENT])
+    outage_sentence = f"When the {master_term}'s host dies, users wait {_describe_outage(best)}"
+    has_split_brain = best.mean_of("split_brain_s") >= 1 or baseline.mean_of("split_brain_s") >= 1
     split_brain_clause = (
-        f", {format_mean(best, 'split_brain_s')} with two masters" if has_split_brain else ""
+        f", {format_mean(best, 'split_brain_s')} of split brain" if has_split_brain else ""
     )
-    year = (
+    year_sentence = (
         f"An average year has {format_mean(best, 'down_s')} of downtime{split_brain_clause} and "
         f"{format_mean(best, 'needless_failovers')} needless failovers"
     )
-    if best is today:
-        verdict = f"No tested values beat the current ones: {_describe_values(timeouts, today)}."
-        return [verdict, f"{wait}.", f"{year}.", *_describe_validity(silences)]
-    before = _describe_waits(today)
+    if best is baseline:
+        verdict = f"No tested values beat the current ones: {_describe_values(timeouts, baseline)}."
+        return [
+            verdict,
+            f"{outage_sentence}.",
+            f"{year_sentence}.",
+            *_describe_validity(unreachable),
+        ]
+    before = _describe_outage(baseline)
+    outage_change = "unchanged" if outage_sentence.endswith(f" {before}") else f"currently {before}"
+    baseline_year = join_words(_format_yearly(baseline, has_split_brain=has_split_brain))
     return [
-        f"Set {_describe_values(timeouts, best, today)}.",
-        f"{wait}, as today." if wait.endswith(f" {before}") else f"{wait}; today {before}.",
-        f"{year}; today {join_words(_format_yearly(today, has_split_brain=has_split_brain))}.",
-        *_describe_validity(silences),
+        f"Set {_describe_values(timeouts, best, baseline)}.",
+        f"{outage_sentence} ({outage_change}).",
+        f"{year_sentence} (currently {baseline_year}).",
+        *_describe_validity(unreachable),
     ]
 
 
@@ -89,10 +96,10 @@ def _format_yearly(result: Measured, *, has_split_brain: bool) -> list[str]:
 
 
 def _describe_values(
-    timeouts: Sequence[TimeOut], result: Measured, unlike: Measured | None = None
+    timeouts: Sequence[TimeOut], result: Measured, excluded: Measured | None = None
 ) -> str:
-    """List the values, naming each program once; omit those that equal ``unlike``."""
-    before = unlike.values if unlike else [""] * len(result.values)
+    """List the values, naming each program once; omit those that ``excluded`` has too."""
+    before = excluded.values if excluded else [""] * len(result.values)
     pairs: list[str] = []
     system = ""
     for timeout, value, old in zip(timeouts, result.values, before, strict=True):
@@ -103,17 +110,17 @@ def _describe_values(
     return join_words(pairs)
 
 
-def _describe_validity(silences: Silences | None) -> Iterator[str]:
-    if silences is None:
+def _describe_validity(unreachable: Silences | None) -> Iterator[str]:
+    if unreachable is None:
         return
     yield (
-        f"Assumed: the master is unreachable for over {silences.longer_s:g} s "
-        f"{format_rate(silences.a_year)}."
+        f"Assumed rate at which the master is unreachable for over {unreachable.longer_s:g} s: "
+        f"{format_rate(unreachable.a_year)}."
     )
-    if silences.most_a_year is None:
+    if unreachable.most_a_year is None:
         yield "A higher rate gives the same answer."
     else:
-        yield f"At {format_rate(silences.most_a_year)} or more, other values are better."
+        yield f"At {format_rate(unreachable.most_a_year)} or more, other values are better."
 
 
 def build_choice_table(timeouts: Sequence[TimeOut], choices: Mapping[str, Measured]) -> Table:
@@ -124,12 +131,10 @@ def build_choice_table(timeouts: Sequence[TimeOut], choices: Mapping[str, Measur
         values = (result.values[index] for result in choices.values())
         table.add_row(f"{timeout.system} {timeout.key}", *values, end_section=last)
     rows = {
-        "outage when the master's host dies": lambda result: format_wait(result.wait_s),
-        "  90th percentile": lambda result: format_wait(result.long_wait_s),
+        "outage when the master's host dies": lambda result: format_outage(result.wait_s),
+        "  90th percentile": lambda result: format_outage(result.long_wait_s),
         "downtime a year": lambda result: format_estimate(result, "down_s"),
-        "two masters accept writes, a year": lambda result: format_estimate(
-            result, "split_brain_s"
-        ),
+        "split brain a year": lambda result: format_estimate(result, "split_brain_s"),
         "needless failovers a year": lambda result: format_estimate(result, "needless_failovers"),
         "acknowledged writes lost a year": lambda result: format_estimate(result, "writes_lost"),
     }

@@ -27,7 +27,7 @@ def _use_temporary_directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
 
 
 def run_check(capsys: pytest.CaptureFixture[str], *words: str) -> tuple[int, str, str]:
-    """Run ``sengu check``; return its exit code, output and errors, which hold no password."""
+    """Run ``sengu check``, verify that no password is printed, and return its code and output."""
     code = main(["check", *words])
     out, err = capsys.readouterr()
     assert SECRET not in out + err
@@ -298,7 +298,7 @@ def test_a_url_needs_no_file(capsys: pytest.CaptureFixture[str]) -> None:
             for command in (["check"], ["tune"], [])
             for message in (["--version", "redis=5"], ["--site", "a=b"], ["--client", "jedis"])
         ),
-        (["sentinel-3-hosts", "--out", "b.yaml"], "--out: applies to configuration files"),
+        (["sentinel-3-hosts", "--out", "b.yaml"], "--out applies to configuration files"),
     ],
 )
 def test_an_option_without_effect_is_refused(

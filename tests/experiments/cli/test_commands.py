@@ -248,7 +248,7 @@ def test_a_failed_run_is_a_row(
 
 INVALID_COMMANDS = [
     (["run", "deck-reds", *SHORT], "design 'deck-reds': there is no such design; did you mean"),
-    (["run", "deck-redis"], "sengu run: Missing option '--profile'. It sets the faults"),
+    (["run", "deck-redis"], "sengu run: Missing option '--profile'. The profile sets the faults"),
     (["run", "deck-redis", "--profile", "cloud2015"], "profile 'cloud2015': there is no such"),
     (["run", "deck-redis", *PROFILE, "--years", "x"], "sengu run: Invalid value for '--years'"),
     (["run", "deck-redis", *PROFILE, "--years", "0"], "sengu run: Invalid value for '--years'"),
@@ -270,12 +270,12 @@ INVALID_COMMANDS = [
         "--set profile.faults.vpnflap.lasts: no 'vpnflap' under 'faults'; did you mean 'vpn-flap'?",
     ),
     (["run", "deck-redis", "deck-redis", *SHORT], "sengu: two designs are called 'deck-redis'"),
-    (["run", "deck-redis", *SHORT, "--force"], "sengu: --force: requires --out"),
+    (["run", "deck-redis", *SHORT, "--force"], "sengu: --force requires --out"),
     (["run", "deck-redis", *SHORT, "--on-error", "stop"], "sengu: --on-error: expected one of"),
     (["run", "deck-redis", *SHORT, "--nope"], "sengu run: No such option: --nope"),
     (
         ["show", "deck-redis", "--set", "profile.people.crew=1"],
-        "sengu: --set profile...: requires --profile",
+        "sengu: --set profile.KEY=VALUE requires --profile",
     ),
     (["schema", "desing"], "sengu: schema: expected"),
     (["rn"], "sengu: No such command 'rn'"),

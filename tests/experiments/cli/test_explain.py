@@ -40,7 +40,7 @@ def test_json_has_the_worst_incident_at_the_top_level(capsys: pytest.CaptureFixt
 
 
 def test_configuration_files_alone_are_refused(capsys: pytest.CaptureFixture[str]) -> None:
-    """Without a log there is nothing to explain, and an empty answer would not say so."""
+    """Without a log there is nothing to explain, so the command reports an error."""
     assert main(["explain", str(POWER_LOST / "config")]) == 2
     assert "none of these files is a log" in capsys.readouterr().err
 

@@ -87,7 +87,7 @@ def test_files_are_checked_drafted_and_simulated(capsys: pytest.CaptureFixture[s
 
 
 def test_a_design_is_simulated_as_it_is(capsys: pytest.CaptureFixture[str]) -> None:
-    """Without options it would fail, write a second file, or not fit a screen."""
+    """A design needs no options, causes no second file to be written, and fits one screen."""
     assert main(["sentinel-2-hosts"]) == 0
     out = capsys.readouterr().out
     assert out.startswith("design sentinel-2-hosts, ")
@@ -112,7 +112,7 @@ def test_sengu_without_arguments_suggests_a_first_command(
 
 @pytest.mark.parametrize("line", HINTS)
 def test_common_mistakes_get_a_hint(line: str, capsys: pytest.CaptureFixture[str]) -> None:
-    """If this fails, users who guess a word would have to read the manual to ask a question."""
+    """If this fails, users who guess a command would have to read the manual to ask a question."""
     assert main([word.replace("|", " ") for word in line.split()]) == 2
     err = capsys.readouterr().err
     assert HINTS[line] in err

@@ -114,7 +114,7 @@ def test_an_endless_outage_does_not_suggest_a_longer_trial(
     words = ["inject", str(design), "--fault", "down db01 at 60s", "--until", "3h"]
     assert main(words) == 0
     notes = capsys.readouterr().err
-    assert "No operator is on call: this lasts until db01 is back" in notes
+    assert "No operator is on call: the outage lasts until db01 is back" in notes
     assert "--until" not in notes
     assert main([*words, "--profile", "cloud-2026", "--set", "profile.people.crew=1"]) == 0
     captured = capsys.readouterr()

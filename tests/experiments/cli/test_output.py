@@ -30,7 +30,7 @@ def run_in_shell(redirection: str, words: list[str]) -> subprocess.CompletedProc
 
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="needs /dev/full")
 @pytest.mark.parametrize("words", PRINTING)
-def test_a_full_disk_is_one_line(words: list[str]) -> None:
+def test_a_full_disk_gives_a_one_line_error(words: list[str]) -> None:
     """If this fails, a script would mistake half a JSON document for a result, or get a traceback
     in its log.
     """
@@ -39,7 +39,7 @@ def test_a_full_disk_is_one_line(words: list[str]) -> None:
 
 
 @pytest.mark.parametrize("words", PRINTING)
-def test_a_closed_output_is_one_line(words: list[str]) -> None:
+def test_a_closed_output_gives_a_one_line_error(words: list[str]) -> None:
     """If this fails, the command would print a traceback, or report success although nothing was
     printed.
     """

@@ -164,7 +164,7 @@ def test_the_help_lists_every_kind_and_metric(capsys: pytest.CaptureFixture[str]
     assert main(["plot", "--help"]) == 0
     text = " ".join(capsys.readouterr().out.replace("│", " ").split())
     for name, kind in KINDS.items():
-        assert f"{name}: {kind.line}" in text
+        assert f"{name}: {kind.description}" in text
     for words in METRICS.values():
         for word in words:
             assert word in text or "-".join(reversed(word.split("-"))) in text

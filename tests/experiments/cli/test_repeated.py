@@ -11,18 +11,18 @@ QUORUM = "sentinel.foo.quorum"
 CASES = [
     (
         ["faults", "deck-redis", "--profile", "x", "--profile", "y"],
-        "faults --profile: is given 2 times, but takes one value",
+        "faults --profile is given 2 times, but takes one value",
     ),
-    (["run", *STUDY, "--seed=1", "--seed", "2"], "run --seed: is given 2 times"),
-    (["run", *STUDY, "--years", "2", "--years", "3"], "run --years: is given 3 times"),
+    (["run", *STUDY, "--seed=1", "--seed", "2"], "run --seed is given 2 times"),
+    (["run", *STUDY, "--years", "2", "--years", "3"], "run --years is given 3 times"),
     (
         ["inject", "deck-redis", "--until", "1s", "--until", "2s"],
-        "inject --until: is given 2",
+        "inject --until is given 2",
     ),
-    (["plot", "ccdf", "x", "--profile", "a", "--profile", "b"], "plot --profile: is given 2 times"),
+    (["plot", "ccdf", "x", "--profile", "a", "--profile", "b"], "plot --profile is given 2 times"),
     (
         ["run", *STUDY, "--set", f"{QUORUM}=1", "--set", f"{QUORUM}=2"],
-        f"--set {QUORUM}: is given twice (1 and 2); remove one",
+        f"--set {QUORUM} is given twice (1 and 2); remove one",
     ),
     (
         ["show", "deck-redis", "--set", f"{QUORUM}=1", "--set", f"{QUORUM} =2"],
@@ -30,23 +30,23 @@ CASES = [
     ),
     (
         ["inject", "deck-redis", "--fault", "x", "--set", f"{QUORUM}=1", "--set", f"{QUORUM}=2"],
-        f"--set {QUORUM}: is given twice",
+        f"--set {QUORUM} is given twice",
     ),
     (
         ["sweep", *STUDY, "--vary", f"{QUORUM}=1,2", "--vary", f"{QUORUM}=1,3"],
-        f"--vary {QUORUM}: is given twice (1,2 and 1,3)",
+        f"--vary {QUORUM} is given twice (1,2 and 1,3)",
     ),
     (
         ["sweep", *STUDY, "--vary", f"{QUORUM}=1,2", "--set", f"{QUORUM}=1"],
-        f"--set: {QUORUM}: is also varied; remove one of the two",
+        f"--set: {QUORUM} is also given with --vary; remove one of the two",
     ),
     (
         ["sensitivity", *STUDY, "--vary", f"{QUORUM}=1,2", "--vary", f"{QUORUM}=1,3"],
-        f"--vary {QUORUM}: is given twice",
+        f"--vary {QUORUM} is given twice",
     ),
     (
         ["review", *STUDY, "--sensitivity", f"{QUORUM}=1,2", "--sensitivity", f"{QUORUM}=1,3"],
-        f"--sensitivity {QUORUM}: is given twice",
+        f"--sensitivity {QUORUM} is given twice",
     ),
 ]
 

@@ -225,7 +225,10 @@ def test_resuming_a_complete_study_prints_its_summary(
     before = (tmp_path / "runs.parquet").stat().st_mtime_ns
     assert main(["resume", str(tmp_path)]) == 0
     printed = capsys.readouterr()
-    assert (printed.out, printed.err) == (summary, f"sengu: {tmp_path}: is already complete\n")
+    assert (printed.out, printed.err) == (
+        summary,
+        f"sengu: {tmp_path}: the study is already complete\n",
+    )
     assert (tmp_path / "runs.parquet").stat().st_mtime_ns == before
     assert main(["resume", str(tmp_path), "--json"]) == 0
     assert json.loads(capsys.readouterr().out)["summaries"][0]["runs"] == 3
@@ -243,7 +246,9 @@ def test_a_complete_study_says_that_max_time_changes_nothing(
     capsys.readouterr()
     assert main(["resume", str(tmp_path), "--max-time", "1h"]) == 0
     errors = capsys.readouterr().err
-    assert errors == f"sengu: {tmp_path}: is already complete, so --max-time has no effect\n"
+    assert (
+        errors == f"sengu: {tmp_path}: the study is already complete, so --max-time has no effect\n"
+    )
     assert main(["resume", str(tmp_path), "--max-time", "soon"]) == 2
 
 

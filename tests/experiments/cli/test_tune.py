@@ -44,7 +44,7 @@ def test_the_answer_comes_first(
     assert "  sentinel.conf:3: sentinel down-after-milliseconds shop 5000" in lines
     typed = "  redis-cli -p 26379 \\\n    sentinel set shop down-after-milliseconds 5000\n"
     assert f"  # on the host of each Sentinel:\n{typed}" in out
-    assert err.endswith("apply it with: patch -p0 < tune.patch\n")
+    assert err.endswith("apply the patch with: patch -p0 < tune.patch\n")
     patch = (tmp_path / "tune.patch").read_text(encoding="utf-8")
     assert patch.startswith("--- sentinel.conf\n+++ sentinel.conf\n")
     assert "\n-sentinel down-after-milliseconds shop 30000\n" in patch
@@ -75,7 +75,7 @@ def test_an_unreachable_bound_is_reported(
 @pytest.mark.parametrize(
     ("words", "expected"),
     [
-        (["deck-redis", "--patch", "x.patch"], "--patch: applies to configuration files"),
+        (["deck-redis", "--patch", "x.patch"], "--patch applies to configuration files"),
         (
             ["deck-redis", "--at-most", "needless-failovers"],
             "--at-most: expected a value such as",

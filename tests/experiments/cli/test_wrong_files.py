@@ -75,7 +75,7 @@ def test_a_large_file_is_refused(
 
 
 def test_all_files_are_checked(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """With several files, the user would see only one error per run."""
+    """One run reports the errors of all files, not just the first."""
     wrong = tmp_path / "wrong.yaml"
     wrong.write_text(DESIGN.replace("quorum", "quorom"))
     assert main(["check", str(wrong), "aurora", "cloud-2015", str(tmp_path / "none.yaml")]) == 2

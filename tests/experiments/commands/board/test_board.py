@@ -321,7 +321,7 @@ def test_the_downtime_of_assumed_hosts_is_shown_separately() -> None:
 
 @pytest.mark.slow
 def test_the_review_describes_the_edited_design() -> None:
-    """*Export* would fail, or describe the file on disk."""
+    """*Export* reviews the edited design, not the file on disk."""
     edited = apply_edit(TWO_SITES, {"rename": "c", "to": "witness"})
     assert "witness" in ask(make_board(TWO_SITES, profile=PROFILE), "/review", text=edited)["page"]
 

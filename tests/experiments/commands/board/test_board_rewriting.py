@@ -159,7 +159,7 @@ def test_an_impossible_edit_is_refused() -> None:
     """If this fails, an edit produces a design that cannot be simulated."""
     with pytest.raises(SpecError):
         parse_design(apply_settings(TEXT, ["redis.sessions.master=nowhere"]))
-    with pytest.raises(ValueError, match="no longer exists"):
+    with pytest.raises(ValueError, match="no longer in the design"):
         apply_edit(TEXT, {"remove": ["patroni", "orders"], "on": "db1"})
 
 
@@ -207,7 +207,7 @@ def test_a_renamed_host_keeps_its_place_and_comment() -> None:
 @pytest.mark.parametrize("kind", NEW_STORES)
 @pytest.mark.parametrize("name", ["sentinel-3-hosts", "galera-haproxy"])
 def test_a_new_data_store_is_used(name: str, kind: str) -> None:
-    """*+ program* would be refused, or add a store whose failures nobody notices."""
+    """*+ program* adds a data store that an application uses, so that its failures matter."""
     text = apply_edit(sengu.design(name).text, {"store": kind})
     (application,) = parse_design(text).require_service().spec.applications.values()
     assert [*application.stores][1:] == ["store1"]

@@ -57,7 +57,7 @@ def test_overlapping_faults_are_each_diagnosed() -> None:
 
 
 def test_a_hypothesis_contradicted_by_simulation_is_dropped() -> None:
-    """With a long ``ttl`` this partition ends before any failover, but the logs have one."""
+    """With a long ``ttl`` this partition causes no failover, but the logs show a failover."""
     design, logs = sengu.design(DATA / "patroni-async.yaml"), LOGS / "primary-partitioned"
     assert sengu.explain(logs, design=design).worst.incident.cause.kind == "network cut"
     slow = design.set("patroni.pg.ttl", "5min").set("patroni.pg.retry-timeout", "2min")

@@ -23,7 +23,7 @@ LOGS = Path(__file__).parent / "mysql-logs"
     ],
 )
 def test_real_server_logs_show_the_fault(name: str, kind: str, host: str, down_s: float) -> None:
-    """MariaDB logs whole seconds, and stops once more when the node is back."""
+    """MariaDB's timestamps have whole seconds, and commits stall again when the node rejoins."""
     explanation = sengu.explain(LOGS / name, trials=1)
     (incident,) = (report.incident for report in explanation.incidents)
     assert (incident.cause.kind, incident.cause.where) == (kind, (host,))

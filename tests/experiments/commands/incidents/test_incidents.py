@@ -79,7 +79,7 @@ def test_the_last_incident_of_a_run_is_replayed_up_to_its_horizon(study: Path) -
 
 
 def test_post_mortem_has_impact_causes_events_and_beliefs(study: Path) -> None:
-    """If this fails, a reader would find a table of numbers and no story."""
+    """If this fails, a reader would get only numbers, without the sequence of events."""
     worst = find_worst_incidents(study, "split-brain", 1, cause="path-outage")
     replayed = replay(study, str(worst["id"].iloc[0]))
     text = replayed.post_mortem()
@@ -156,7 +156,7 @@ def test_longer_replay_is_followed_to_its_end(study: Path, tmp_path: Path) -> No
 
 
 def test_an_incident_that_no_longer_occurs_is_refused(study: Path, tmp_path: Path) -> None:
-    """If this fails, another one would be shown in its place."""
+    """If this fails, a different incident would be shown instead."""
     table = read_tables(study).incidents
     of_run = table[(table["design"] == "deck-redis") & (table["replication"] == 0)]
     gaps = of_run["start_s"].shift(-1) - of_run["end_s"]
@@ -212,7 +212,7 @@ def test_invalid_shrink_options_are_rejected(
 
 
 def test_an_incident_without_harm_is_not_shrunk(study: Path) -> None:
-    """If this fails, every set of faults, even the empty one, would count as causing it."""
+    """If this fails, every set of faults, even the empty one, would count as a cause."""
     table = read_tables(study).incidents
     harmless = table[(table[["downtime_s", "split_brain_s", "writes_lost"]] == 0).all(axis=1)]
     with pytest.raises(IncidentError, match="caused no downtime"):

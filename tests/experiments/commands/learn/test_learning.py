@@ -151,7 +151,8 @@ def test_moving_masters_add_no_extra_outages(outages: int, one_in: int) -> None:
     starts = [datetime(2024, 1, 2) + timedelta(days=90 * at) for at in range(12)]
     cuts = [Outage(start, start + timedelta(minutes=9), "cut between zones") for start in starts]
     known = replace(
-        _context(effects), in_years=lambda profile, least_s: {"zone-cut": FaultCount(600, outages)}
+        _context(effects),
+        count_in_years=lambda profile, min_outage_s: {"zone-cut": FaultCount(600, outages)},
     )
     (fault,) = (estimate_profile([Records(tuple(cuts))], known).faults[cause] for cause in effects)
     assert fault.every is not None
@@ -235,9 +236,9 @@ def test_outages_without_a_cause_are_apportioned() -> None:
     """
     expected = {"common": 0.9, "rare": 0.1}
     share = apportion_unclassified({}, expected, unclassified=5)
-    assert share.never * sum(expected.values()) == pytest.approx(5, rel=0.1)
+    assert share.unobserved * sum(expected.values()) == pytest.approx(5, rel=0.1)
     share = apportion_unclassified({"common": 3}, expected, unclassified=3)
-    assert share.known == pytest.approx(2, rel=0.05)
+    assert share.observed == pytest.approx(2, rel=0.05)
 
 
 @pytest.mark.parametrize("years", [1, 3, 10])
@@ -382,4 +383,4 @@ def test_a_failover_is_blamed_only_where_one_is_possible(where: str, is_blamed: 
     starts = (datetime(2024, 1, 2), datetime(2025, 6, 2))
     outages = [Outage(start, start + timedelta(minutes=35), "power", where) for start in starts]
     description = estimate_profile([Records(tuple(outages))], _context(effects)).description
-    assert ("its failover did not work" in description) == is_blamed
+    assert ("the failover did not work" in description) == is_blamed

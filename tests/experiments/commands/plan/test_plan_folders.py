@@ -108,7 +108,7 @@ def test_etcd_gets_its_endpoint_and_is_upgraded_with_dnf(tmp_path: Path) -> None
 
 
 def test_file_contents_are_not_executed(tmp_path: Path) -> None:
-    """If this fails, the local shell or the one behind ssh would run them."""
+    """If this fails, the local or the remote shell would execute text from the files."""
     files = {"pg{n}/etc/patroni.yml": PATRONI.replace("member_{n}", "a{n}; reboot")}
     command = make_rewriter(write_directory(tmp_path, files))(
         f"ssh pg1 {PATRONICTL} switchover --candidate pg1 "
@@ -203,7 +203,7 @@ def test_a_keepalived_script_is_read(script: str, asks: str, tmp_path: Path) -> 
 def test_the_location_of_my_cnf_identifies_the_package_format(
     tmp_path: Path, file: str, rpms: bool
 ) -> None:
-    """Without os-release, a runbook for Rocky Linux would use apt-get."""
+    """A runbook for Rocky Linux uses dnf, even without an os-release file."""
     (tmp_path / "db1" / file).parent.mkdir(parents=True)
     (tmp_path / "db1" / file).touch()
     assert is_red_hat([tmp_path]) == rpms

@@ -1,4 +1,4 @@
-"""The timeout search, on a toy whose best value is known, and the values that it proposes."""
+"""The timeout search, on a toy design with a known optimum, and the values that it proposes."""
 
 from __future__ import annotations
 
@@ -61,13 +61,13 @@ def test_the_median_wait_is_reported_with_the_longest() -> None:
     commands.
     """
     for waits_s, expected in {
-        (35.0, 35.0, 40.0, 45.0): "38 s today, up to 45 s",
-        (35.0, 35.0, 35.0): "35 s today",
-        (35.0, 35.0, 1800.0): "35 s today, or until it is back",
-        (1800.0, 1800.0): "until it is back today",
+        (35.0, 35.0, 40.0, 45.0): "38 s, up to 45 s",
+        (35.0, 35.0, 35.0): "35 s",
+        (35.0, 35.0, 1800.0): "35 s, or until it is back",
+        (1800.0, 1800.0): "until it is back",
     }.items():
         text = describe_baseline(Measured((), ("30s",), waits_s))
-        assert text == f"When the master's host dies, users wait {expected}."
+        assert text == f"When the master's host dies, users currently wait {expected}."
 
 
 def test_values_that_the_program_would_change_are_never_proposed() -> None:
@@ -132,7 +132,7 @@ def test_any_other_value_can_be_varied() -> None:
 
 
 def test_several_designs_are_refused() -> None:
-    """If this fails, one of them would be silently ignored."""
+    """If this fails, all but one of the designs would be silently ignored."""
     with pytest.raises(ValueError, match="either one design"):
         DesignInput.of(["deck-redis", "deck-mysql"], {}, {})
     with pytest.raises(SpecError, match="did you mean 'deck-redis'"):

@@ -77,7 +77,7 @@ def test_directory_is_rejected_as_an_output_file(
     ],
     ids=lambda words: " ".join(words)[:40],
 )
-def test_a_name_that_is_too_long_is_one_line(
+def test_an_overlong_name_gives_a_one_line_error(
     words: list[str],
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
