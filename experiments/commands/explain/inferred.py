@@ -30,7 +30,7 @@ def _describe_fault(fault: Fault) -> str:
     candidates = [
         hypothesis.cause for hypothesis in fault.hypotheses if hypothesis.cause.sure >= POSSIBLE
     ] or [best]
-    return f"undetermined; possibly {', or '.join(map(describe_cause, candidates))}"
+    return f"cannot tell; possibly {', or '.join(map(describe_cause, candidates))}"
 
 
 def list_inferences(incident: Incident, clock: LocalTime) -> Iterator[tuple[str, list[str]]]:

@@ -298,7 +298,7 @@ def test_a_url_needs_no_file(capsys: pytest.CaptureFixture[str]) -> None:
             for command in (["check"], ["tune"], [])
             for message in (["--version", "redis=5"], ["--site", "a=b"], ["--client", "jedis"])
         ),
-        (["sentinel-3-hosts", "--out", "b.yaml"], "--out applies to configuration files"),
+        (["sentinel-3-hosts", "--out", "b.yaml"], "--out: applies to configuration files"),
     ],
 )
 def test_an_option_without_effect_is_refused(

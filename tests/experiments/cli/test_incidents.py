@@ -103,7 +103,7 @@ def test_shrinking_names_the_faults(study: Path, capsys: pytest.CaptureFixture[s
 @pytest.mark.parametrize(
     ("words", "message"),
     [
-        (["incidents", "NOWHERE"], "no incidents.parquet: it is not a results directory"),
+        (["incidents", "NOWHERE"], "no incidents.parquet: this is not a results directory"),
         (["incidents", "STUDY", "--sort", "downtme"], "cannot sort by 'downtme'; did you mean"),
         (["incidents", "STUDY", "--design", "deck-redys"], "did you mean deck-redis?"),
         (["incidents", "STUDY", "--min-downtime", "5"], "--min-downtime: "),

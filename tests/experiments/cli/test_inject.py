@@ -120,7 +120,7 @@ def test_an_endless_outage_does_not_suggest_a_longer_trial(
     captured = capsys.readouterr()
     assert "promotes server=mysql@db02" in captured.out and "not recovered" not in captured.err
     assert main([*words, "--set", "profile.people.crew=1"]) == 2
-    assert "--profile: is required" in capsys.readouterr().err
+    assert "--profile: required" in capsys.readouterr().err
 
 
 def test_the_trace_shows_which_calls_fail(

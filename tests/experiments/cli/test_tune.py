@@ -39,7 +39,7 @@ def test_the_answer_comes_first(
     assert main([*quick, "--patch", "tune.patch", "--figure", "tune.png"]) == 0
     out, err = capsys.readouterr()
     lines = out.splitlines()
-    assert lines[0].startswith("When the master's host dies, users wait ")
+    assert lines[0].startswith("When the master's host dies, users currently wait ")
     assert "Set sentinel down-after-milliseconds 5s." in lines
     assert "  sentinel.conf:3: sentinel down-after-milliseconds shop 5000" in lines
     typed = "  redis-cli -p 26379 \\\n    sentinel set shop down-after-milliseconds 5000\n"

@@ -63,7 +63,7 @@ def test_a_hypothesis_contradicted_by_simulation_is_dropped() -> None:
     slow = design.set("patroni.pg.ttl", "5min").set("patroni.pg.retry-timeout", "2min")
     explanation = sengu.explain(logs, design=slow)
     assert explanation.rows[0]["kind"] == "unknown"
-    assert "was rejected: its simulation has no failover" in explanation.rows[0]["inferred"][0]
+    assert "was rejected: the simulation has no failover" in explanation.rows[0]["inferred"][0]
 
 
 def test_one_servers_log_does_not_prove_there_was_no_primary() -> None:
