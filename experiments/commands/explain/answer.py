@@ -130,12 +130,13 @@ class Explanation(Rows):
         self,
         logs: Logs,
         design: Design | None,
-        design_note: str = "",
+        why_not: str = "",
         *,
         trials: int,
         seed: int,
         clock: LocalTime = LOCAL_TIME,
     ) -> None:
+        """Find the incidents; ``why_not`` is the reason why there is no design, if any."""
         self.logs, self.design = logs, design
         self._clock = clock = LocalTime(UTC, named=False) if logs.zoneless else clock
         self._finder = finder = IncidentFinder(logs)
@@ -157,7 +158,7 @@ class Explanation(Rows):
         self.other_faults = [report for report in reports if not report.incident.affects_writes]
         self.notes = (
             *_list_clock_notes(logs),
-            *self._list_input_notes(len(incidents) - len(reports), design_note),
+            *self._list_input_notes(len(incidents) - len(reports), why_not),
         )
 
     def _list_input_notes(self, omitted: int, design_note: str) -> Iterator[str]:

@@ -265,7 +265,7 @@ def _calibrate_to_design(
     observed = {cause: len(group) for cause, group in recorded.known.items()}
     summary += _describe_unexplained(recorded, expected, context.design)
     summary += _describe_missed_failovers(recorded, effects, context.design)
-    factors = apportion_unclassified(observed, expected, len(recorded.unclassified))
+    scale = apportion_unclassified(observed, expected, len(recorded.unclassified))
     lasts = {
         cause: estimate_duration(causes.faults[cause], outages, effects.get(cause))
         for cause, outages in recorded.known.items()
@@ -286,25 +286,22 @@ def _calibrate_to_design(
                 effect, outages_per_round.get(cause, 0.0), period, context.design
             )
             if cause in observed:
-                count = observed[cause]
-                yield (
-                    cause,
-                    estimate_observed(fault, count, exposure, lasts[cause], factors.observed),
-                )
+                count, factor = observed[cause], scale.observed
+                yield cause, estimate_observed(fault, count, exposure, lasts[cause], factor)
             else:
-                factor = factors.unobserved * initial[cause] / outages_per_round[cause]
+                factor = scale.unobserved * initial[cause] / outages_per_round[cause]
                 count = len(recorded.unclassified)
                 yield cause, estimate_unobserved(fault, exposure, factor, count, context.base)
 
     profile = context.profile.model_copy(
         update={"faults": causes.faults | dict(estimate_rates(initial))}
     )
-    yearly_outages = {
+    corrected = {
         cause: count.share * effects[cause].targets
         for cause, count in context.count_in_years(profile, min_outage_s).items()
         if initial.get(cause) and count.differs_from(initial[cause] / effects[cause].targets)
     }
-    return summary, dict(estimate_rates(initial | yearly_outages))
+    return summary, dict(estimate_rates(initial | corrected))
 
 
 def _describe_missed_failovers(

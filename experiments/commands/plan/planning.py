@@ -64,9 +64,7 @@ def build_plan(
     for host in named:
         if host in managed:
             raise ArgumentError("hosts", f"{host} is managed by its provider, {managed[host]}")
-    real = (unmanaged - assumed) | (
-        unmanaged & {directory.name for directory in copies}
-    ) or unmanaged
+    real = (unmanaged - assumed) | (unmanaged & {path.name for path in copies}) or unmanaged
     targets = named or sorted(real)
     if not targets:
         raise ArgumentError("", "all hosts of this design are managed by their providers")
@@ -85,9 +83,7 @@ def build_plan(
             for host in design.hosts
             if not named and host not in targets
         },
-        unknown_hosts=tuple(
-            directory.name for directory in copies if not (named or rewriter.has_host(directory))
-        ),
+        unknown_hosts=tuple(path.name for path in copies if not (named or rewriter.has_host(path))),
         assumed_hosts=frozenset(unmanaged - real - {*named}),
         note=_find_system(design, upgrade).upgrade_note if upgrade else "",
         saving=find_best_saving(current, work, best, seed=seed),
