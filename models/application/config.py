@@ -9,7 +9,12 @@ from functools import cached_property, lru_cache
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.application.clients import CLIENTS
-from sengu.models.application.connections.driver import CONNECT_MS, ENDS_SILENCE, Driver, Option
+from sengu.models.application.connections.driver import (
+    CONNECT_MS,
+    READ_TIMEOUT_KEYS,
+    Driver,
+    Option,
+)
 from sengu.models.application.connections.drivers import DRIVERS, FALL_BACK, MULTI_HOST_MODE, POOLS
 from sengu.models.application.connections.reading import SIGNATURE, read_connections
 from sengu.models.base.files.addresses import address_of
@@ -173,7 +178,7 @@ class Connection:
         base = {
             "resolver": "fixed",
             "write-rate": "2/s",
-            "client": self.client or self.driver.like,
+            "client": self.client or self.driver.similar_client,
             "workers": 1,
         }
         explicit = {key: value for key, (value, _) in self.values.items()}
@@ -182,7 +187,9 @@ class Connection:
     @property
     def lacks_read_timeout(self) -> bool:
         """Whether no option limits the wait for a reply."""
-        timeouts = (name for name, option in self.options.items() if option.key in ENDS_SILENCE)
+        timeouts = (
+            name for name, option in self.options.items() if option.key in READ_TIMEOUT_KEYS
+        )
         return not any((line := self.option(name)) and line.value.strip("0") for name in timeouts)
 
     @property
@@ -329,7 +336,7 @@ def _infer_client_options(draft: Draft, connection: Connection) -> dict[str, Sou
             draft.guesses.append("the client library and its defaults (set it with --client)")
             draft.doubts.append(
                 f"{origin} does not identify the client library. Specify yours, for example with "
-                f"--client {connection.driver.like}"
+                f"--client {connection.driver.similar_client}"
             )
         for key in ("connect_timeout", "read_timeout"):
             timeout = format_duration(getattr(connection.spec, key))

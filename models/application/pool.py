@@ -42,7 +42,7 @@ class Pool(Entity):
         awaits_slots: Whether requests are blocked until a cluster client has its slot map.
         held_ns: How long the store blocks a request that arrives just before a planned swap.
         co_writers: Returns the servers that replicate the same writes as a given server.
-        passed_silent: Whether the current attempt has already waited for unresponsive hosts.
+        waited_for_silent: Whether the current attempt has already waited for unresponsive hosts.
     """
 
     store: Final[str]
@@ -66,7 +66,7 @@ class Pool(Entity):
     held_ns: Callable[[int], int] = hidden(lambda every_ns: 0)
     co_writers: Callable[[Server], tuple[Server, ...]] = state(lambda server: (server,))
     expected: NextAttempt = hidden(NextAttempt())
-    passed_silent: bool = hidden(False)
+    waited_for_silent: bool = hidden(False)
 
     def __init__(
         self,
@@ -366,8 +366,8 @@ class Pool(Entity):
         if self.connection is not None or not self.process.running:
             return NextAttempt()
         resolution = self.resolution
-        closings = tuple(relay.close_count for relay in resolution.relays)
-        return NextAttempt(self._predict_best_attempt(resolution), resolution, closings)
+        close_counts = tuple(relay.close_count for relay in resolution.relays)
+        return NextAttempt(self._predict_best_attempt(resolution), resolution, close_counts)
 
     def _predict_best_attempt(self, resolution: Resolution) -> Attempt:
         attempts = [
@@ -383,12 +383,12 @@ class Pool(Entity):
         resolution = self.resolution
         index = self._draw_server(resolution)
         attempt = self._predict_attempt(resolution, index)
-        if attempt.succeeds and attempt.takes_ns and not self.passed_silent:
-            self.passed_silent = True
+        if attempt.succeeds and attempt.takes_ns and not self.waited_for_silent:
+            self.waited_for_silent = True
             next_ns = self.kernel.now + attempt.takes_ns
             self.retry.regrid(Regular(next_ns, self.spec.retry_interval))
         elif attempt.succeeds:
-            self.passed_silent = False
+            self.waited_for_silent = False
             relay = resolution.relays[index] if resolution.relays else None
             self._connect(resolution.servers[index], relay, resolution.address)
         elif attempt.takes_ns:
@@ -420,40 +420,42 @@ class Pool(Entity):
         through = {} if relay is None else {"through": relay.process.path}
         self._record("connected", server=server.address, **through)
 
-    def _reschedule(self, outlook: NextAttempt) -> None:
+    def _reschedule(self, prediction: NextAttempt) -> None:
         """Reschedule the retries. An attempt that gets no reply lasts until its timeout."""
-        previous, self.expected = self.expected, outlook
-        self.passed_silent = self.passed_silent and outlook.attempt.succeeds
+        previous, self.expected = self.expected, prediction
+        self.waited_for_silent = self.waited_for_silent and prediction.attempt.succeeds
         now, grid = self.kernel.now, self.retry.grid
         started_ns, next_ns = grid.last_tick_at_or_before(now), grid.first_tick_after(now)
         if started_ns is not None and now < started_ns + previous.attempt.takes_ns:
-            following_ns = self._next_attempt_at(previous, outlook, started_ns)
+            following_ns = self._next_attempt_at(previous, prediction, started_ns)
             next_ns = (
                 following_ns if self.spec.concurrent_attempts == 1 else min(next_ns, following_ns)
             )
         if previous == NextAttempt():
             # The first request that finds no connection triggers an attempt.
             self.trying_since_ns = min(next_ns, now + self.spec.request_interval_ns)
-        if outlook.attempt.succeeds or not outlook.attempt.takes_ns:
+        if prediction.attempt.succeeds or not prediction.attempt.takes_ns:
             self.retry.regrid(self.spec.attempt_times(next_ns, next_ns - self.trying_since_ns))
         else:
-            cycle_ns = self.spec.next_attempt_ns(outlook.attempt.takes_ns)
+            cycle_ns = self.spec.next_attempt_ns(prediction.attempt.takes_ns)
             period_ns = max(self.spec.retry_interval, cycle_ns // self.spec.concurrent_attempts)
             self.retry.regrid(Regular(next_ns, period_ns))
 
-    def _next_attempt_at(self, previous: NextAttempt, outlook: NextAttempt, started_ns: int) -> int:
+    def _next_attempt_at(
+        self, previous: NextAttempt, prediction: NextAttempt, started_ns: int
+    ) -> int:
         """Return when the current attempt succeeds, or else when the next one starts, in ns."""
         now, retry_ns = self.kernel.now, self.spec.retry_interval
         if previous.was_closed_by_proxy:
             return now + retry_ns
-        takes_ns, resolution = previous.attempt.takes_ns, outlook.resolution
+        takes_ns, resolution = previous.attempt.takes_ns, prediction.resolution
         relays = previous.resolution.relays
-        if relays and relays == resolution.relays and outlook.attempt.takes_ns > takes_ns:
+        if relays and relays == resolution.relays and prediction.attempt.takes_ns > takes_ns:
             # The server refused, then went silent: the proxy uses up its remaining retries.
             takes_ns = min(relays[0].silent_connect_ns(now - started_ns), self.spec.connect_timeout)
         times_out_ns = started_ns + takes_ns
         next_attempt_ns = started_ns + self.spec.next_attempt_ns(takes_ns)
-        if outlook.attempt.takes_ns or not previous.resolution.has_same_destination(resolution):
+        if prediction.attempt.takes_ns or not previous.resolution.has_same_destination(resolution):
             return next_attempt_ns
         tries: Iterable[int] = (started_ns + after_ns for after_ns in self.network.syns_ns)
         if resolution.relays and relays:
@@ -465,7 +467,7 @@ class Pool(Entity):
         )
         if arrives_ns >= times_out_ns:
             return next_attempt_ns
-        return max(arrives_ns, now + 1) + (0 if outlook.attempt.succeeds else retry_ns)
+        return max(arrives_ns, now + 1) + (0 if prediction.attempt.succeeds else retry_ns)
 
     def _reachable_since_ns(self, resolution: Resolution) -> int:
         """Return the time since which the destination has been reachable, in ns.
@@ -486,7 +488,7 @@ class Pool(Entity):
             reason = "read-only" if self._is_rejected else "closed"
             self.disconnect("timeout" if self.stalled.due else reason)
             # A pool that had idle connections to try has opened new ones in the meantime.
-            self.passed_silent = (self.spec.workers or self.spec.min_idle) < self.spec.min_idle
+            self.waited_for_silent = (self.spec.workers or self.spec.min_idle) < self.spec.min_idle
             if reason == "read-only" and self.spec.pool_size == 1:
                 self._await_blocked_request()
 

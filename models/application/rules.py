@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.application.config import Connection, connections
-from sengu.models.application.connections.driver import ENDS_SILENCE, KERNEL, KERNEL_DOCS
+from sengu.models.application.connections.driver import KERNEL, KERNEL_DOCS, READ_TIMEOUT_KEYS
 from sengu.models.application.connections.drivers import FALL_BACK, MULTI_HOST_MODE
 from sengu.models.base.files.addresses import address_of
 from sengu.models.base.files.errors import Mark
@@ -59,7 +59,9 @@ def _describe_hang(connection: Connection) -> tuple[str, str, str]:
         instead = f"{driver.code} {driver.where}"
     else:
         instead = connection.format_options(driver.write)
-        name = next(name for name in driver.write if connection.options[name].key in ENDS_SILENCE)
+        name = next(
+            name for name in driver.write if connection.options[name].key in READ_TIMEOUT_KEYS
+        )
         unset = f", {name} not set"
     if driver.clients:
         instead = f"{instead} for {driver.clients}; for other clients, pass --client"

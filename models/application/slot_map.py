@@ -85,9 +85,9 @@ class SlotMap(Entity):
         """Return whether all workers could end up waiting for an unresponsive node."""
         if self.pools[0].awaits_slots or self.pools[0].spec.workers is None:
             return False
-        return self.is_cluster_down and any(map(self._silence_ns, self.nodes))
+        return self.is_cluster_down and any(map(self._unresponsive_wait_ns, self.nodes))
 
-    def _silence_ns(self, node: Server) -> int:
+    def _unresponsive_wait_ns(self, node: Server) -> int:
         """Return how long the client waits for an unresponsive node, in ns."""
         pool = self.pools[0]
         wait_ns = pool.spec.connect_timeout
@@ -116,9 +116,9 @@ class SlotMap(Entity):
         if not self.order or self.in_random_order:
             self.order = tuple(draws.shuffled(self.nodes))
         for node in self.order:
-            silence_ns = self._silence_ns(node)
-            wait_ns += silence_ns
-            if not silence_ns and node.listening:
+            node_wait_ns = self._unresponsive_wait_ns(node)
+            wait_ns += node_wait_ns
+            if not node_wait_ns and node.listening:
                 break
         return wait_ns
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.application.connections.driver import ENDS_SILENCE, KERNEL, Driver
+from sengu.models.application.connections.driver import KERNEL, READ_TIMEOUT_KEYS, Driver
 from sengu.models.application.connections.drivers import DRIVERS, find_driver_name
 from sengu.models.application.log_lines import APPLICATION_LOG
 from sengu.models.base.changes import (
@@ -101,7 +101,7 @@ def _timeout_option(driver: Driver | None) -> tuple[str, str]:
     if driver is None:
         return "tcp_user_timeout 30 s", "tcp-user-timeout"
     for option, value in driver.write.items():
-        if (key := driver.options[option].key) in ENDS_SILENCE:
+        if (key := driver.options[option].key) in READ_TIMEOUT_KEYS:
             return f"{option}={value}", key
     if not driver.code or driver.code == KERNEL:
         return "", ""

@@ -110,7 +110,7 @@ def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedC
             settings = (setting, _format_move_setting(place, group, moved, host))
             location = describe_location(design, free[0])
             yield ProposedChange(
-                f"{text} {location}", settings, "down_s", (site,), note=system.leaving
+                f"{text} {location}", settings, "down_s", (site,), note=system.removal_note
             )
 
 

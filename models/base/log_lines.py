@@ -162,7 +162,7 @@ class ProgramLog:
         ends: str = "",
         level: str = "INFO",
         file: str = "",
-        values: Values = lambda words, context: {},
+        values: Values = lambda event_fields, context: {},
         notices: Callable[[Any], Iterable[Notice]] | None = None,
     ) -> None:
         self.name, self.lines, self.tags = name, lines, tags

@@ -145,7 +145,7 @@ class System:
             ``restart`` after, a restart by the ``package`` itself, or a ``reload`` by the package.
         upgraded_with: a process on the same host whose package must have the same version.
         upgrade_note: the main warning of its upgrade guide.
-        leaving: how an operator removes a departed member from the quorum.
+        removal_note: how an operator removes a departed member from the quorum.
         shows_health: a health command, then ``   # `` and its expected output. ``<hosts>`` stands
             for all hosts of the program, and ``<host>`` for the first.
         away: the collective name of its programs, if an upgrade stops them all for minutes.
@@ -180,7 +180,7 @@ class System:
     upgrade: Literal["stop", "restart", "package", "reload"] = "restart"
     upgraded_with: str = ""
     upgrade_note: str = ""
-    leaving: str = ""
+    removal_note: str = ""
     shows_health: str = ""
     away: str = ""
     in_words: Callable[[str, str], str] = lambda command, version: command

@@ -301,11 +301,11 @@ class Cluster(ManagerOf[PostgresqlStore]):
 
     # Measurement -------------------------------------------------------------------------------
 
-    def would_promote(self, replica: Server, without: str) -> bool:
+    def would_promote(self, replica: Server, lost_host: str) -> bool:
         """Return whether the replica is ready, and the API has a quorum without that host."""
-        if self.by_hand:
+        if self.has_manual_failover:
             return True
-        remaining = [member for host, member in self.api.members.items() if host != without]
+        remaining = [member for host, member in self.api.members.items() if host != lost_host]
         quorum = sum(member.process.running for member in remaining) > len(self.api.members) // 2
         return self.pods[replica.process.host.name].ready and quorum
 

@@ -23,7 +23,7 @@ from collections.abc import Callable, Mapping
 from typing import Final, Literal
 
 from sengu.models.base.hosts.process import Process
-from sengu.models.consul.anti_entropy import RPC_HOLD_NS, AntiEntropy, LeaderNews
+from sengu.models.consul.anti_entropy import RPC_HOLD_NS, AntiEntropy, ReportedLeader
 from sengu.models.consul.checks import Check
 from sengu.models.consul.gossip import GOSSIP_INTERVAL_S, Gossip
 from sengu.models.consul.raft import Server
@@ -84,7 +84,7 @@ class Agent(Entity):
         servers: tuple[Server, ...],
         forwarding: Mapping[str, RpcConnection],
         *,
-        leader_news: Callable[[], LeaderNews | None],
+        reported_leader: Callable[[], ReportedLeader | None],
     ) -> None:
         kernel = process.kernel
         super().__init__(kernel, f"consul/{process.host.name}")
@@ -107,8 +107,8 @@ class Agent(Entity):
             f"{self.path}/hang", process, self.network, self.era, remote_server, self._on_closed
         )
 
-        def get_received_news() -> LeaderNews | None:
-            news = leader_news()
+        def get_received_news() -> ReportedLeader | None:
+            news = reported_leader()
             return news if news is not None and self.reaches(news.leader) else None
 
         self.anti_entropy = AntiEntropy(

@@ -72,7 +72,7 @@ class BlockedCall(NamedTuple):
     hang: int
 
 
-class LeaderNews(NamedTuple):
+class ReportedLeader(NamedTuple):
     """The leader that gossip has reported to an agent. Any change is a leader event."""
 
     leader: Server
@@ -110,7 +110,7 @@ class AntiEntropy(Entity):
     queued: SyncKind | None = state(None)
     hold: Final[Timer]
     grid_count: int = hidden(0)
-    last_news: LeaderNews | None = hidden(None)
+    last_news: ReportedLeader | None = hidden(None)
     has_buffered_event: bool = hidden(True)
 
     def __init__(
@@ -120,7 +120,7 @@ class AntiEntropy(Entity):
         catalogue: Catalogue,
         members: int,
         reachable_leader: Callable[[], Server | None],
-        leader_news: Callable[[], LeaderNews | None],
+        reported_leader: Callable[[], ReportedLeader | None],
         hanging_connection: Callable[[], RpcConnection | None],
     ) -> None:
         kernel = process.kernel
@@ -142,7 +142,7 @@ class AntiEntropy(Entity):
         )
         Watch(kernel, f"{self.path}/held", self._can_send_retry, self._send_retry, False)
         Watch(kernel, f"{self.path}/hang", self._is_unblocked, self._on_unblocked, False)
-        Watch(kernel, f"{self.path}/leader", leader_news, self._on_leader_event, initial=None)
+        Watch(kernel, f"{self.path}/leader", reported_leader, self._on_leader_event, initial=None)
 
     def _full_grid(self) -> Paired:
         return self._build_grid(self.full_sync_ns, FULL_SYNC_NS * self.factor)
@@ -271,10 +271,10 @@ class AntiEntropy(Entity):
     def _should_retry(self) -> bool:
         return self.process.running and self.failing and self.blocked is None and self.can_push
 
-    def _on_leader_event(self, news: LeaderNews | None) -> None:
-        if news is None or news == self.last_news:
+    def _on_leader_event(self, reported: ReportedLeader | None) -> None:
+        if reported is None or reported == self.last_news:
             return
-        previous, self.last_news = self.last_news, news
+        previous, self.last_news = self.last_news, reported
         if self.failing or (self.era == "new" and previous is not None):
             self._sync_soon()
         elif self.era == "2015":

@@ -13,7 +13,7 @@ from typing import ClassVar, Final
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.system import Lane
 from sengu.models.consul.agent import Agent
-from sengu.models.consul.anti_entropy import LeaderNews
+from sengu.models.consul.anti_entropy import ReportedLeader
 from sengu.models.consul.autopilot import Autopilot
 from sengu.models.consul.catalogue import Catalogue
 from sengu.models.consul.checks import Check, CheckBody, HttpCheck, HttpProbe
@@ -93,7 +93,7 @@ class ConsulCluster(Entity):
                 gossip,
                 all_servers,
                 forwarding,
-                leader_news=partial(self._leader_news, host),
+                reported_leader=partial(self._reported_leader, host),
             )
             for host, process in ordered.items()
         }
@@ -167,7 +167,7 @@ class ConsulCluster(Entity):
         own = self.servers.get(host)
         Reconciler(self.kernel, node, own, self.catalogue, views, lambda: self.leader)
 
-    def _leader_news(self, host: str) -> LeaderNews | None:
+    def _reported_leader(self, host: str) -> ReportedLeader | None:
         """Return the leader that gossip reports to ``host``; None if that host is marked failed.
 
         When members return, only a client adds the servers to its list again.
@@ -178,7 +178,7 @@ class ConsulCluster(Entity):
         view = self.views[leader.host, host]
         if view.status != "alive":
             return None
-        return LeaderNews(leader, leader.term, 0 if host in self.servers else view.returns)
+        return ReportedLeader(leader, leader.term, 0 if host in self.servers else view.returns)
 
     @computed
     def leader(self) -> Server | None:

@@ -17,9 +17,9 @@ CONSUL_LOG: Final = ProgramLog(
     # Many Go applications use the same format.
     known_by=("] agent", "]  agent", "] consul: ", "serf: ", "raft: "),
     begins="{at:%Y-%m-%dT%H:%M:%S}.{ms}Z [{level}]  agent.server: ",
-    values=lambda words, scene: {
-        "leader": words.get("member", scene.host),
-        "member": f"{words.get('node', scene.host)} {scene.address_of(words.get('node', ''))}",
+    values=lambda event_fields, context: {
+        "leader": event_fields.get("member", context.host),
+        "member": f"{event_fields.get('node', context.host)} {context.address_of(event_fields.get('node', ''))}",
     },
     lines=(
         LogLine(

@@ -162,7 +162,7 @@ def _current_master(manager: Manager, proxy: KubeProxy | None) -> Server | None:
     if proxy is not None:
         servers = manager.store.servers.values()
         return next(
-            (server for server in servers if server.process.host.name == proxy.leads_to), None
+            (server for server in servers if server.process.host.name == proxy.routed_host), None
         )
     return next(
         (server for server in manager.store.writable_masters if not manager.is_superseded(server)),

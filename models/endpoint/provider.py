@@ -32,7 +32,7 @@ class Provider(ManagerOf[Store]):
         super().__init__(infra, store)
         self.infra = infra
 
-    def would_promote(self, replica: Server, without: str) -> bool:
+    def would_promote(self, replica: Server, lost_host: str) -> bool:
         """Return True: a provider always promotes a replica."""
         return True
 

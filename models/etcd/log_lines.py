@@ -26,15 +26,15 @@ def _iter_notices(member: Member) -> Iterator[Notice]:
             yield Notice(f"peer-inactive {field}", after_s, f"peer-active {field}")
 
 
-def _extract_fields(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
+def _extract_fields(event_fields: Mapping[str, str], context: LogContext) -> Mapping[str, str]:
     """Return the fields of a line; etcd identifies members by a hash of their names."""
-    member_id = scene.member_id(scene.host)
+    member_id = context.member_id(context.host)
     return {
         "id": member_id,
         "voter": member_id,
-        "member": scene.member_id(words.get("member", scene.host)),
-        "leader": scene.member_id(words.get("member", scene.host)),
-        "old": str(int(words.get("term", 1)) - 1),
+        "member": context.member_id(event_fields.get("member", context.host)),
+        "leader": context.member_id(event_fields.get("member", context.host)),
+        "old": str(int(event_fields.get("term", 1)) - 1),
     }
 
 

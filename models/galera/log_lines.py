@@ -24,12 +24,12 @@ def _wsrep_line(event: str, pattern: str, means: Meaning = "", **options: Any) -
     return LogLine(event, f"WSREP: {pattern}", means, **options)
 
 
-def _extract_fields(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
-    member_id, other = scene.member_id(scene.host), words.get("member", scene.host)
+def _extract_fields(event_fields: Mapping[str, str], context: LogContext) -> Mapping[str, str]:
+    member_id, other = context.member_id(context.host), event_fields.get("member", context.host)
     return {
         "self": f"({member_id[:8]}-{member_id[8:12]}, 'tcp://0.0.0.0:4567')",
-        "member": scene.member_id(other)[:8],
-        "address": f"tcp://{scene.address_of(other)}:4567",
+        "member": context.member_id(other)[:8],
+        "address": f"tcp://{context.address_of(other)}:4567",
         "state": "8d85bff4-fe73-11f1-8a50-520559a7af87",
         "seconds": "9.1",
         "bootstrap": "no",

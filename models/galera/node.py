@@ -30,14 +30,14 @@ class GaleraNode(ConsensusData):
     """A database node of a Galera cluster.
 
     ``synced`` is whether it is a full member of the primary view (``wsrep_ready``), and
-    ``synced_in`` the number of the view in which it became one. ``desynced`` is ``wsrep_desync``.
+    ``synced_view`` the number of the view in which it became one. ``desynced`` is ``wsrep_desync``.
     """
 
     spec: Final[GaleraSpec]
     member: Final[Member]
     store: GaleraStore | None = hidden(None)
     synced: bool = state(False)
-    synced_in: int = hidden(0)
+    synced_view: int = hidden(0)
     desynced: bool = state(False)
 
     def __init__(
@@ -126,7 +126,7 @@ class GaleraNode(ConsensusData):
             self._become_unready()
         elif not self.synced and self.phase in ("joining", "open"):
             donor = self.store.donor(view) if self.store is not None else None
-            was_serving = donor is not None and donor.synced and donor.synced_in != view.number
+            was_serving = donor is not None and donor.synced and donor.synced_view != view.number
             ahead = donor is not None and (
                 was_serving
                 or self.branches.has_extra_records(donor.current_head(), self.current_head())
@@ -152,7 +152,7 @@ class GaleraNode(ConsensusData):
         if donor is not None:
             self.copy(donor)
         self.phase, self.synced = "open", True
-        self.synced_in = view.number if view is not None else 0
+        self.synced_view = view.number if view is not None else 0
         self.record("synced")
         self.notify_role_listeners()
 

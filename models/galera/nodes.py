@@ -19,14 +19,14 @@ class GaleraManager(ManagerOf[GaleraStore]):
 
     # Measurement -------------------------------------------------------------------------------
 
-    def would_promote(self, replica: Server, without: str) -> bool:
+    def would_promote(self, replica: Server, lost_host: str) -> bool:
         """Return whether the other nodes would keep a quorum if that host crashed now."""
         node = self.store.servers[replica.address]
         view, members = node.member.view, self.store.cluster.members
-        if view is None or node.process.host.name == without:
+        if view is None or node.process.host.name == lost_host:
             return False
         remaining = [
-            address for address in view.members if members[address].process.host.name != without
+            address for address in view.members if members[address].process.host.name != lost_host
         ]
         return self.store.cluster.has_quorum(view, remaining)
 

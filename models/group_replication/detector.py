@@ -48,7 +48,7 @@ class Detector(Entity):
     checking: Final[Timer]
     removing: Final[Timer]
     terminating: Final[Timer]
-    leaving: Final[Timer]
+    leave_timer: Final[Timer]
 
     def __init__(self, group: Group, member: GroupMember) -> None:
         kernel, path = member.kernel, f"{member.path}/detector"
@@ -58,7 +58,7 @@ class Detector(Entity):
         self.checking = Timer(kernel, f"{path}/look")
         self.removing = Timer(kernel, f"{path}/remove")
         self.terminating = Timer(kernel, f"{path}/learn")
-        self.leaving = Timer(kernel, f"{path}/leave")
+        self.leave_timer = Timer(kernel, f"{path}/leave")
         no_peers: tuple[str, ...] = ()
         no_view: View | None = None
         Watch(kernel, f"{path}/unheard", self._silent_peers, self._track_silence, initial=no_peers)
@@ -168,7 +168,7 @@ class Detector(Entity):
 
     def _track_majority(self, is_minority: bool) -> None:
         """Leave the group after ``group_replication_unreachable_majority_timeout``."""
-        self.leaving.clear()
+        self.leave_timer.clear()
         limit_ns = self.member.spec.group_replication_unreachable_majority_timeout
         if not is_minority:
             if self.member.view is not None:
@@ -179,7 +179,7 @@ class Detector(Entity):
         if limit_ns:
             steps = -(-limit_ns // _PARTITION_STEP_NS)
             leave = partial(self._leave_group, "unreachable-majority-timeout")
-            self.leaving.set(self.kernel.now + steps * _PARTITION_STEP_NS, leave)
+            self.leave_timer.set(self.kernel.now + steps * _PARTITION_STEP_NS, leave)
 
     def _resume_checks(self) -> None:
         """Resume the expulsion checks, in phase with the real thread's 15 s schedule."""
@@ -217,6 +217,6 @@ class Detector(Entity):
     def reset(self) -> None:
         """Reset the detector after the process has ended."""
         self.silent_since = self.suspected_at = ()
-        timers = self.suspecting, self.checking, self.removing, self.terminating, self.leaving
+        timers = self.suspecting, self.checking, self.removing, self.terminating, self.leave_timer
         for timer in timers:
             timer.clear()

@@ -46,7 +46,7 @@ class Group(Entity):
     ticks: Final[Regular]
     links: Final[Mapping[frozenset[str], TcpDirection]]
     joining: Final[Mapping[str, JoinProcedure]]
-    leaving: Final[Mapping[str, ShutdownProcedure]]
+    shutdowns: Final[Mapping[str, ShutdownProcedure]]
     detectors: Final[Mapping[str, Detector]]
     dialling: Final[Mapping[str, BlockingReconnect]]
     agreed: View = state(_NO_VIEW)
@@ -62,7 +62,7 @@ class Group(Entity):
         for member in members.values():
             member.group = self
         self.joining = self._build_per_member(JoinProcedure)
-        self.leaving = self._build_per_member(ShutdownProcedure)
+        self.shutdowns = self._build_per_member(ShutdownProcedure)
         self.detectors = self._build_per_member(Detector)
         self.dialling = self._build_per_member(BlockingReconnect)
         no_source: GroupMember | None = None
@@ -219,7 +219,7 @@ class Group(Entity):
 
     def reset(self, member: GroupMember) -> None:
         """Reset a member whose process has ended; the others still list it."""
-        for part in (self.joining, self.leaving, self.detectors):
+        for part in (self.joining, self.shutdowns, self.detectors):
             part[member.address].reset()
 
     # Operator actions --------------------------------------------------------------------------

@@ -41,15 +41,15 @@ class GroupManager(ManagerOf[GroupStore]):
 
     # Measurement -------------------------------------------------------------------------------
 
-    def would_promote(self, replica: Server, without: str) -> bool:
+    def would_promote(self, replica: Server, lost_host: str) -> bool:
         """Return whether a majority of the members runs on other hosts."""
-        if replica.process.host.name == without:
+        if replica.process.host.name == lost_host:
             return False
         members = [self.store.servers[address] for address in self.group.agreed.members]
         remaining = [
             member
             for member in members
-            if member.process.running and member.process.host.name != without
+            if member.process.running and member.process.host.name != lost_host
         ]
         return 2 * len(remaining) > len(members)
 

@@ -17,14 +17,14 @@ def _plugin_line(event: str, pattern: str, means: Meaning = "", **options: Any) 
     return line._replace(suffix=f"{line.suffix}'")
 
 
-def _extract_fields(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
-    member = f"{scene.address_of(words.get('member', scene.leader))}:3306"
+def _extract_fields(event_fields: Mapping[str, str], context: LogContext) -> Mapping[str, str]:
+    member = f"{context.address_of(event_fields.get('member', context.leader))}:3306"
     members = ", ".join(
-        f"{scene.address_of(host)}:3306" for host in words.get("hosts", "").split(",")
+        f"{context.address_of(host)}:3306" for host in event_fields.get("hosts", "").split(",")
     )
-    primary = scene.address_of(words.get("of", scene.leader))
+    primary = context.address_of(event_fields.get("of", context.leader))
     fields = {"member": member, "members": members, "primary": primary, "socket": "43"}
-    return {**MYSQL_LOG.values(words, scene), **fields}
+    return {**MYSQL_LOG.values(event_fields, context), **fields}
 
 
 def _iter_notices(member: GroupMember) -> Iterator[Notice]:

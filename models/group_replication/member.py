@@ -257,7 +257,7 @@ class GroupMember(ConsensusData):
         self.record("shutdown")
         self.phase = "stopping"
         if self.group is not None:
-            self.group.leaving[self.address].begin()
+            self.group.shutdowns[self.address].begin()
 
     def stopped(self) -> None:
         """Reset the state after the process has ended. Committed transactions are on disk."""

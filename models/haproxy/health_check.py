@@ -49,7 +49,7 @@ class HealthCheck(Entity):
     Attributes:
         health: HAProxy's counter. The server is up at ``rise`` or above, and fully down at 0.
         weight: The fraction of its normal share of new connections (``slowstart``).
-        times_down: How often the server has been marked down.
+        down_count: How often the server has been marked down.
         in_progress: Whether a check is waiting: for the connection, for the reply (``connected``),
         or for the rest of the reply (``has_partial_reply``).
     """
@@ -63,7 +63,7 @@ class HealthCheck(Entity):
     ticker: Final[Ticker]
     health: int = state(0)
     weight: float = state(1.0)
-    times_down: int = state(0)
+    down_count: int = state(0)
     in_progress: bool = state(False)
     connected: bool = hidden(False)
     has_partial_reply: bool = hidden(False)
@@ -250,7 +250,7 @@ class HealthCheck(Entity):
         self.up_since_ns = self.kernel.now
         self.weight = 1.0 / _WEIGHT_STEPS if self.is_up and self.spec.slowstart else 1.0
         if not self.is_up:
-            self.times_down += 1
+            self.down_count += 1
         event = "UP" if self.is_up else "DOWN"
         self.process.record(event, server=self.server, reason=REASONS[finding])
 

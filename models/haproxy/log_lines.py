@@ -12,8 +12,8 @@ from typing import Final
 from sengu.models.base.log_lines import LogContext, LogLine, ProgramLog
 
 
-def _extract_fields(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
-    backend, _, server = words.get("server", "").partition("/")
+def _extract_fields(event_fields: Mapping[str, str], context: LogContext) -> Mapping[str, str]:
+    backend, _, server = event_fields.get("server", "").partition("/")
     return {"backend": backend, "server": server.rpartition("@")[2], "kind": "proxy"}
 
 

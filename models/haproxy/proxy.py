@@ -60,7 +60,7 @@ class CheckedServer(Relay):
     @property
     def close_count(self) -> int:
         """The number of times that ``shutdown-sessions`` has closed the server's connections."""
-        return self.check.times_down if self.spec.on_marked_down else 0
+        return self.check.down_count if self.spec.on_marked_down else 0
 
     def silent_connect_ns(self, refused_ns: int) -> int:
         """Return how long a connect takes if the server first refuses and then stops responding.

@@ -13,7 +13,7 @@ KEEPALIVED_LOG: Final = ProgramLog(
     form=(
         r"\w{3} \w{3} [ \d]\d \d\d:\d\d:\d\d \d{4}: (?:VRRP_Instance(?=\())?|VRRP_Instance(?=\()"
     ),
-    values=lambda words, scene: {"instance": scene.group, "file": "keepalived.conf"},
+    values=lambda event_fields, context: {"instance": context.group, "file": "keepalived.conf"},
     lines=(
         LogLine(
             "Entering MASTER STATE", "({instance}) Entering MASTER STATE", "published",

@@ -24,12 +24,12 @@ TABLES: Final = f"kubectl get pods -A -o wide and kubectl get nodes -L {ZONE}"
 
 
 class ListedPod(NamedTuple):
-    """A row of ``kubectl get pods -o wide``. ``leads`` is true if a label marks the primary."""
+    """A row of ``kubectl get pods -o wide``. ``is_primary`` comes from the pod's role label."""
 
     name: str
     address: str
     node: str
-    leads: bool
+    is_primary: bool
     mark: Mark
 
 

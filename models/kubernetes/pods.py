@@ -46,11 +46,11 @@ class PodSet:
         group: the name of that store.
         pods: their names, starting with the initial primary.
         mark: the position of their replica count.
-        called: the pattern of their names in a running cluster.
-        apart: their anti-affinity and spread constraints.
+        name_pattern: the pattern of their names in a running cluster.
+        spread: their anti-affinity and spread constraints.
         zones: the zones that they are restricted to, if any.
         remedy: the setting that gives each pod its own node.
-        more: the setting that gives three pods.
+        scale_up_setting: the setting that gives three pods.
         hands_over: how a master hands over before its pod is evicted, in design syntax.
         labels: the labels by which a disruption budget selects them.
         budget: a disruption budget in their own file.
@@ -66,11 +66,11 @@ class PodSet:
     group: str
     pods: tuple[str, ...]
     mark: Mark
-    called: str
-    apart: Spread = ()
+    name_pattern: str
+    spread: Spread = ()
     zones: tuple[Directive, ...] = ()
     remedy: str = f"required podAntiAffinity with topologyKey: {NODE}"
-    more: str = ""
+    scale_up_setting: str = ""
     hands_over: str = ""
     labels: Mapping[str, str] = field(default_factory=dict)
     budget: Directive | None = None
@@ -84,7 +84,7 @@ class PodSet:
     @property
     def spreads_over_zones(self) -> bool:
         """Whether the pods are spread across zones where possible."""
-        return any(key in _ZONES for key, _ in self.apart)
+        return any(key in _ZONES for key, _ in self.spread)
 
 
 def pod_names(name: str, count: int, first: int = 0) -> tuple[str, ...]:

@@ -37,8 +37,10 @@ _SCHEDULING: Final = f"{_DOCS}/concepts/scheduling-eviction/assign-pod-node/"
 def single_instance(deployment: Deployment) -> Iterator[Breach]:
     """Find resources and charts that create a single data pod."""
     for pod_set in pod_sets(deployment):
-        if len(pod_set.pods) == 1 and pod_set.more:
-            yield Breach(pod_set.mark, f"{pod_set.pods[0]} is the only one", pod_set.more)
+        if len(pod_set.pods) == 1 and pod_set.scale_up_setting:
+            yield Breach(
+                pod_set.mark, f"{pod_set.pods[0]} is the only one", pod_set.scale_up_setting
+            )
 
 
 @rule(
@@ -117,7 +119,7 @@ def _replicated_sets(deployment: Deployment) -> Iterator[PodSet]:
 def pods_may_share_a_node(deployment: Deployment) -> Iterator[Breach]:
     """Find pods with neither anti-affinity nor a topology spread constraint."""
     for pods in _replicated_sets(deployment):
-        if not pods.apart:
+        if not pods.spread:
             yield Breach(
                 pods.mark, f"nothing keeps {pods.pods[0]} and the others apart", pods.remedy
             )
@@ -133,7 +135,7 @@ def pods_may_share_a_node(deployment: Deployment) -> Iterator[Breach]:
 def pods_apart_if_possible(deployment: Deployment) -> Iterator[Breach]:
     """Find pods whose anti-affinity is all ``preferred`` or ``ScheduleAnyway``."""
     for pods in _replicated_sets(deployment):
-        if {strictness for _, strictness in pods.apart} == {"preferred"}:
+        if {strictness for _, strictness in pods.spread} == {"preferred"}:
             yield Breach(pods.mark, f"preferred, for {pods.pods[0]} and the others", pods.remedy)
 
 

@@ -31,15 +31,16 @@ _DIAL_TIMEOUT_NS: Final = from_seconds(30)
 class KubeProxy(Entity):
     """The kube-proxy on the clients' nodes.
 
-    ``leads_to`` is the host of the pod in its rules, if any. ``lost_ns`` is when it lost the last
-    API server. ``refused`` is set if all API servers were down since then, which closes its watch.
+    ``routed_host`` is the host of the pod in its rules, if any. ``lost_ns`` is when it lost the
+    last API server. ``refused`` is set if all API servers were down since then, which closes its
+    watch.
     """
 
     api: Final[EtcdCluster]
     nodes: Final[Collection[str]]
     endpoint: Final[Callable[[], str | None]]
     pause: Final[Timer]
-    leads_to: str | None = state(None)
+    routed_host: str | None = state(None)
     lost_ns: int = hidden(0)
     refused: bool = hidden(False)
 
@@ -56,7 +57,7 @@ class KubeProxy(Entity):
         """
         super().__init__(api.kernel, f"kube-proxy/{store}")
         self.api, self.nodes, self.endpoint = api, nodes, endpoint
-        self.leads_to = first = endpoint()
+        self.routed_host = first = endpoint()
         self.pause = Timer(self.kernel, f"{self.path}/pause")
         Watch(self.kernel, f"{self.path}/named", endpoint, self._update, initial=first)
         Watch(self.kernel, f"{self.path}/served", self._api_state, self._track_api, initial="up")
@@ -66,8 +67,8 @@ class KubeProxy(Entity):
             self._sync()
 
     def _sync(self) -> None:
-        if self.endpoint() != self.leads_to:
-            self.leads_to = self.endpoint()
+        if self.endpoint() != self.routed_host:
+            self.routed_host = self.endpoint()
             self.pause.set(self.kernel.now + _SYNC_PERIOD_NS, self._sync)
 
     def _api_state(self) -> str:

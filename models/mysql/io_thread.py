@@ -58,7 +58,7 @@ class IoThread(Entity):
     Attributes:
         running: its status in SHOW SLAVE STATUS.
         tcp_carries: false from the start of a partition until the first retransmission after it.
-        master_end_gone: whether the master has dropped this connection.
+        dropped_by_master: whether the master has dropped this connection.
         retries_for: the outcome of an attempt that the retry schedule was computed for.
     """
 
@@ -69,7 +69,7 @@ class IoThread(Entity):
     net_timeout: Final[Alarm]
     retry_limit: Final[Alarm]
     retry: Final[Ticker]
-    master_end_gone: bool = hidden(False)
+    dropped_by_master: bool = hidden(False)
     cut_at_ns: int = hidden(0)
     retries_for: Attempt = hidden("idle")
     resume_timer: Final[Timer]
@@ -238,7 +238,7 @@ class IoThread(Entity):
             return
         self.incarnation = master.process.incarnation
         self.resume_timer.clear()
-        self.master_end_gone = False
+        self.dropped_by_master = False
         self.tcp_carries = True
         self._set_status("Yes")
         self.server.start_receiving()
@@ -270,13 +270,13 @@ class IoThread(Entity):
                 self.cut_at_ns = self.kernel.now
             self.resume_timer.clear()
             self.tcp_carries = False
-            self.master_end_gone = self.master_end_gone or path_state == "down"
+            self.dropped_by_master = self.dropped_by_master or path_state == "down"
             return
         if self.tcp_carries:
             return
         if self.kernel.now - self.cut_at_ns > _LAST_TRY_NS:
-            self.master_end_gone = True
-        if self.running == "Yes" and not self.master_end_gone:
+            self.dropped_by_master = True
+        if self.running == "Yes" and not self.dropped_by_master:
             at_ns = compute_resume_time(self.kernel.now, self.cut_at_ns, None)
             self.resume_timer.set(at_ns, self._resume_tcp)
 

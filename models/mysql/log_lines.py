@@ -11,8 +11,8 @@ if TYPE_CHECKING:
     from sengu.models.mysql.server import MySqlServer
 
 
-def _extract_fields(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
-    address = f"{scene.address_of(words.get('master', scene.leader))}:3306"
+def _extract_fields(event_fields: Mapping[str, str], context: LogContext) -> Mapping[str, str]:
+    address = f"{context.address_of(event_fields.get('master', context.leader))}:3306"
     return {
         "program": "/usr/sbin/mysqld",
         "version": "8.4.2",

@@ -12,9 +12,9 @@ MYSQLFAILOVER_LOG: Final = ProgramLog(
     form=r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d [AP]M (?:INFO|WARNING|CRITICAL|ERROR) ",
     begins="{at:%Y-%m-%d %H:%M:%S %p} {level} ",
     file="mysqlfailover.log",
-    values=lambda words, scene: {
-        "seconds": words.get("waiting_s", "3"),
-        "leader": f"{words.get('server', scene.leader)}:3306",
+    values=lambda event_fields, context: {
+        "seconds": event_fields.get("waiting_s", "3"),
+        "leader": f"{event_fields.get('server', context.leader)}:3306",
         "port": "3306",
     },
     lines=(

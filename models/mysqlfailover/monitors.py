@@ -53,13 +53,13 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
 
     # Measurement -------------------------------------------------------------------------------
 
-    def would_promote(self, replica: Server, without: str) -> bool:
+    def would_promote(self, replica: Server, lost_host: str) -> bool:
         """Return whether operators, or a monitor on another host, would replace the master."""
-        return self.by_hand or any(
+        return self.has_manual_failover or any(
             tool.process.running
-            and tool.process.host.name != without
+            and tool.process.host.name != lost_host
             and tool.mode != "fail"
-            and tool.master.process.host.name == without
+            and tool.master.process.host.name == lost_host
             for tool in self.programs
         )
 

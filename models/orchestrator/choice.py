@@ -51,17 +51,23 @@ class Choice(NamedTuple):
             default=None,
         )
 
-    def find_replacement(self, furthest: MySqlServer, others: Sequence[MySqlServer]) -> MySqlServer:
-        """Return the preferred replica, which must first catch up with ``furthest``.
+    def find_replacement(
+        self, most_advanced: MySqlServer, others: Sequence[MySqlServer]
+    ) -> MySqlServer:
+        """Return the preferred replica, which must first catch up with ``most_advanced``.
 
-        Return ``furthest`` itself if no other replica is preferred.
+        Return ``most_advanced`` itself if no other replica is preferred.
         """
         for rule in ("prefer", "neutral"):
-            if rule == "neutral" and self.allows(furthest) and self.rule(furthest) != "prefer_not":
+            if (
+                rule == "neutral"
+                and self.allows(most_advanced)
+                and self.rule(most_advanced) != "prefer_not"
+            ):
                 break
             eligible = [
                 replica
-                for replica in (furthest, *others)
+                for replica in (most_advanced, *others)
                 if self.rule(replica) == rule and self.allows(replica)
             ]
             if eligible:
@@ -69,7 +75,7 @@ class Choice(NamedTuple):
                     eligible,
                     key=lambda replica: (
                         self._is_cross_site(replica, self.dead),
-                        self._is_cross_site(replica, furthest),
+                        self._is_cross_site(replica, most_advanced),
                     ),
                 )
-        return furthest
+        return most_advanced

@@ -14,7 +14,7 @@ from sengu.models.base.log_lines import LogLine, Meaning, Notice, ProgramLog
 if TYPE_CHECKING:
     from sengu.models.orchestrator.node import Orchestrator
 
-GIVES_UP_S: Final = 13.0
+PROBE_TIMEOUT_S: Final = 13.0
 """Half a poll interval plus ``MySQLDiscoveryReadTimeoutSeconds``. Measured: 12 to 16 s."""
 
 
@@ -23,7 +23,7 @@ def _iter_notices(node: Orchestrator) -> Iterator[Notice]:
         if not probe.is_responsive:
             refused = probe.outcome == "refused"
             event = f"{'refused' if refused else 'no-answer'} server={server.address}"
-            yield Notice(event, 3.0 if refused else GIVES_UP_S)
+            yield Notice(event, 3.0 if refused else PROBE_TIMEOUT_S)
 
 
 def _analysis_line(analysis: str, means: Meaning) -> LogLine:
@@ -46,8 +46,8 @@ ORCHESTRATOR_LOG: Final = ProgramLog(
     known_by=("topology_recovery", "executeCheckAndRecoverFunction", "DiscoverInstance"),
     begins="{at:%Y-%m-%d %H:%M:%S} {level} ",
     file="orchestrator.log",
-    values=lambda words, scene: {
-        **dict.fromkeys(("source", "leader"), f"{words.get('server', scene.leader)}:3306"),
+    values=lambda event_fields, context: {
+        **dict.fromkeys(("source", "leader"), f"{event_fields.get('server', context.leader)}:3306"),
         "took": "0.071s, error=dial tcp: connect",
     },
     notices=_iter_notices,

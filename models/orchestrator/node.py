@@ -182,14 +182,14 @@ class Orchestrator(Entity):
 
     # A failover --------------------------------------------------------------------------------
 
-    def recover(self, *, ordered: bool = False) -> None:
-        """Start a failover. ``ordered`` is true if an operator requested it.
+    def recover(self, *, is_manual: bool = False) -> None:
+        """Start a failover. ``is_manual`` is true if an operator requested it.
 
         The operator then completes the promotion, even if the settings would prevent it.
         """
         if self.logged != self.analysis:
             self._log_analysis()
-        self._start_operation("recovers", self._run_recovery(self.cluster.source, ordered))
+        self._start_operation("recovers", self._run_recovery(self.cluster.source, is_manual))
 
     def _start_operation(self, operation: str, steps: Work[None]) -> None:
         def work() -> Work[None]:
@@ -203,7 +203,7 @@ class Orchestrator(Entity):
     def _sleep(self, duration: Distribution) -> Wait:
         return Wait(self.kernel.now + duration.sample_ns(self.kernel.stream(self.path, "takes")))
 
-    def _run_recovery(self, dead: MySqlServer, ordered: bool) -> Work[None]:
+    def _run_recovery(self, dead: MySqlServer, is_manual: bool) -> Work[None]:
         started_ns = self.kernel.now
         if self.spec.raft_enabled:
             # ``AttemptRecoveryRegistration`` replicates the recovery to the followers. It therefore
@@ -221,9 +221,13 @@ class Orchestrator(Entity):
         ]
         chosen = yield from self._regroup(dead, replicas)
         yield self._sleep(_STATEMENTS)
-        if chosen is not None and not ordered and not (yield from self._may_promote(dead, chosen)):
+        if (
+            chosen is not None
+            and not is_manual
+            and not (yield from self._may_promote(dead, chosen))
+        ):
             chosen = None
-        applies = ordered or self.spec.apply_mysql_promotion_after_master_failover
+        applies = is_manual or self.spec.apply_mysql_promotion_after_master_failover
         self.cluster.record_recovery(dead, started_ns)
         if chosen is None or not self.probes[chosen].is_responsive:
             self.process.record("no-replica-promoted", server=dead.address)
@@ -252,19 +256,21 @@ class Orchestrator(Entity):
     def _regroup(self, dead: MySqlServer, replicas: list[MySqlServer]) -> Work[MySqlServer | None]:
         """Repoint the replicas to the candidate, except those that have more transactions."""
         choice = self.cluster.candidate_selection(dead)
-        furthest = choice.find_most_advanced(replicas)
-        if furthest is None:
+        most_advanced = choice.find_most_advanced(replicas)
+        if most_advanced is None:
             return None
         others = [
             replica
             for replica in replicas
-            if replica is not furthest and not furthest.count_missing_sources(replica)
+            if replica is not most_advanced and not most_advanced.count_missing_sources(replica)
         ]
-        chosen = choice.find_replacement(furthest, others)
-        if chosen is not furthest:
-            yield Wait(self.kernel.now + min(chosen.fetch_from(furthest), _MAX_TAKEOVER_LAG_NS))
+        chosen = choice.find_replacement(most_advanced, others)
+        if chosen is not most_advanced:
+            yield Wait(
+                self.kernel.now + min(chosen.fetch_from(most_advanced), _MAX_TAKEOVER_LAG_NS)
+            )
             chosen.change_master(dead)
-        for server in (furthest, *others):
+        for server in (most_advanced, *others):
             if server is not chosen and self.probes[server].is_responsive:
                 server.change_master(chosen)
                 server.start_slave()

@@ -202,15 +202,15 @@ class Orchestrators(ManagerOf[MySqlStore]):
         """Return whether the server's promotion rule allows a promotion."""
         return self.spec.promotion_rules.get(server.process.host.name) != "must_not"
 
-    def would_promote(self, replica: Server, without: str) -> bool:
+    def would_promote(self, replica: Server, lost_host: str) -> bool:
         """Return whether enough Orchestrators run on other hosts, and nothing blocks a recovery."""
         remaining = sum(
-            node.process.running and node.process.host.name != without for node in self.programs
+            node.process.running and node.process.host.name != lost_host for node in self.programs
         )
         enough = 2 * remaining > len(self.programs) if self.spec.raft_enabled else remaining > 0
         allowed = self.candidate_selection(self.source).allows(self.store.servers[replica.address])
         applies = self.spec.apply_mysql_promotion_after_master_failover
-        return self.by_hand or (enough and allowed and applies and not self.blocker)
+        return self.has_manual_failover or (enough and allowed and applies and not self.blocker)
 
     @property
     def stage(self) -> Stage:
@@ -328,10 +328,10 @@ class Orchestrators(ManagerOf[MySqlStore]):
         def request_recovery(operator: Operator) -> bool:
             if is_failover_blocked():
                 operator.record("orders-recovery", server=self.source.address)
-                self.leader.recover(ordered=True)
+                self.leader.recover(is_manual=True)
             return False
 
-        if on_call is not None and not self.by_hand:
+        if on_call is not None and not self.has_manual_failover:
             on_call.add_alert(f"{PROMOTE}/{self.store.name}", is_failover_blocked, request_recovery)
         return ()
 

@@ -161,7 +161,7 @@ def _build_patroni_block(
     draft: Draft, files: list[Directive], tags: dict[str, dict[str, Sourced]]
 ) -> dict[str, Any]:
     """Return Patroni's timers and modes; ``patronictl show-config`` overrides the files."""
-    block: dict[str, Any] = {**draft.version_option("patroni", otherwise="4.1")}
+    block: dict[str, Any] = {**draft.version_option("patroni", default="4.1")}
     for root in sorted(files, key=lambda file: file.at("bootstrap") is None):
         block |= draft.options(DYNAMIC, (root.at("bootstrap", "dcs") or root).inside)
     rewind: dict[str, Sourced] = {}

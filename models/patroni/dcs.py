@@ -116,7 +116,7 @@ class Dcs(Entity):
     # Process lifecycle -------------------------------------------------------------------------
 
     def settle(
-        self, member: object, others: Mapping[str, object] | None = None, *, leads: bool
+        self, member: object, others: Mapping[str, object] | None = None, *, is_leader: bool
     ) -> None:
         """Start in the steady state: connected, with a lease and this member's keys.
 
@@ -124,7 +124,7 @@ class Dcs(Entity):
         """
         self.session = self.keys.grant(self.ttl_ns, self.name)
         self.keys.put(f"members/{self.name}", member, self.session)
-        if leads:
+        if is_leader:
             self.keys.put(LEADER, self.name, self.session)
         for key, value in (others or {}).items():
             self.keys.put(key, value)

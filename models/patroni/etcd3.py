@@ -84,11 +84,11 @@ class Etcd3(Dcs):
         self.cache.started()
 
     def settle(
-        self, member: object, others: Mapping[str, object] | None = None, *, leads: bool
+        self, member: object, others: Mapping[str, object] | None = None, *, is_leader: bool
     ) -> None:
         """Start in the steady state, with a filled key cache."""
         self.client.endpoint.open()
-        super().settle(member, others, leads=leads)
+        super().settle(member, others, is_leader=is_leader)
         self.cache.settle()
 
     def stopped(self) -> None:

@@ -46,11 +46,11 @@ def split_timeout(members: int, timeout_ns: int) -> tuple[int, int, int]:
     """
     tries, max_tries = 1, 4 - min(members, 3)
     while members > 0:
-        each_ns = timeout_ns // members
-        if each_ns >= NS_PER_S:
-            while tries < max_tries and each_ns // (tries + 1) >= NS_PER_S:
+        try_timeout_ns = timeout_ns // members
+        if try_timeout_ns >= NS_PER_S:
+            while tries < max_tries and try_timeout_ns // (tries + 1) >= NS_PER_S:
                 tries += 1
-            return members, each_ns // tries, tries
+            return members, try_timeout_ns // tries, tries
         members, max_tries = members - 1, 1
     return 0, 0, 1
 
@@ -143,17 +143,17 @@ class EtcdClient(Entity):
             self.endpoint,
             *(member for member in self.shuffled if member is not self.endpoint),
         )
-        _, each_ns, tries = split_timeout(len(candidates), self.retry_timeout_ns)
+        _, try_timeout_ns, tries = split_timeout(len(candidates), self.retry_timeout_ns)
         while True:
             try:
-                yield from self._try_members(candidates, kind, apply, retry, each_ns, tries)
+                yield from self._try_members(candidates, kind, apply, retry, try_timeout_ns, tries)
                 return
             except AllMembersFailed:
                 assert retry is not None
                 yield from self._reload()
                 wait_ns = retry.next_wait_ns()
                 left_ns = retry.stop_ns - wait_ns - self.kernel.now
-                count, each_ns, tries = split_timeout(len(self.members), left_ns)
+                count, try_timeout_ns, tries = split_timeout(len(self.members), left_ns)
                 if count == 0:
                     self.must_reload = True
                     self.choose(self.endpoint)
@@ -167,12 +167,12 @@ class EtcdClient(Entity):
         kind: Kind,
         apply: Callable[[], object],
         retry: Retry | None,
-        each_ns: int,
+        try_timeout_ns: int,
         tries: int,
     ) -> Work[None]:
         """Try each member in turn, or only the first without ``retry`` (``_do_http_request``)."""
         for index, member in enumerate(candidates):
-            outcome = yield from self._try_member(member, kind, apply, each_ns, tries)
+            outcome = yield from self._try_member(member, kind, apply, try_timeout_ns, tries)
             if outcome == "unavailable" and not TRIES_NEXT_MEMBER.applies_to(self.version):
                 raise RetryableError
             if outcome == "answered":
@@ -191,10 +191,10 @@ class EtcdClient(Entity):
         member: EtcdConnection,
         kind: Kind,
         apply: Callable[[], object],
-        each_ns: int,
+        try_timeout_ns: int,
         tries: int,
     ) -> Work[Outcome]:
-        limits = Limits(max(NS_PER_S, each_ns // 2), each_ns, _DELAYED_ACK_NS)
+        limits = Limits(max(NS_PER_S, try_timeout_ns // 2), try_timeout_ns, _DELAYED_ACK_NS)
         outcome: Outcome = "silent"
         for _ in range(tries):
             outcome = yield from member.ask(kind, limits, apply)
@@ -217,9 +217,11 @@ class EtcdClient(Entity):
 
     def _refresh_members(self, *, required: bool) -> Work[None]:
         """Request the member list from each member in turn (``_refresh_machines_cache``)."""
-        _, each_ns, tries = split_timeout(len(self.in_set_order), self.retry_timeout_ns)
+        _, try_timeout_ns, tries = split_timeout(len(self.in_set_order), self.retry_timeout_ns)
         for member in self.in_set_order:
-            outcome = yield from self._try_member(member, "read", lambda: None, each_ns, tries)
+            outcome = yield from self._try_member(
+                member, "read", lambda: None, try_timeout_ns, tries
+            )
             if outcome == "answered":
                 self.shuffled = self.draws.shuffled(self.members)
                 return

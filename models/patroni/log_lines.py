@@ -9,12 +9,12 @@ from sengu.models.base.log_lines import LogContext, LogLine, ProgramLog
 from sengu.models.postgresql.log_lines import POSTGRESQL_LOG
 
 
-def _extract_fields(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
-    member = words.get("member", "")
+def _extract_fields(event_fields: Mapping[str, str], context: LogContext) -> Mapping[str, str]:
+    member = event_fields.get("member", "")
     return {
-        "url": f"http://{scene.address_of(member)}:8008",
-        "reason": words["event"].partition("because ")[2],
-        "address": scene.address_of(member),
+        "url": f"http://{context.address_of(member)}:8008",
+        "reason": event_fields["event"].partition("because ")[2],
+        "address": context.address_of(member),
     }
 
 

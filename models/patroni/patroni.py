@@ -321,9 +321,9 @@ class Patroni(Entity):
     def _tick(self) -> None:
         self._leave_grid(self.kernel.now)
 
-    def _leave_grid(self, turn_ns: int) -> None:
+    def _leave_grid(self, tick_ns: int) -> None:
         self.busy = True
-        self.next_run_ns = turn_ns
+        self.next_run_ns = tick_ns
         self.thread.run(self._run_cycles())
 
     def _set_renewing(self, renews: bool) -> None:
@@ -355,7 +355,7 @@ class Patroni(Entity):
         self.holds_lock = not self.server.in_recovery
         self.rewind.status = "checkpoint" if self.holds_lock else "not-need"
         others = self.synchronous.settle() if self.holds_lock else {}
-        self.dcs.settle(self.as_member(), others, leads=self.holds_lock)
+        self.dcs.settle(self.as_member(), others, is_leader=self.holds_lock)
         period_ns = self.spec.timers.loop_wait_ns
         self.grid = Regular(next_run_ns - period_ns, period_ns)
         self.ticker.regrid(self.grid)

@@ -62,12 +62,12 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
 
     # Measurement -------------------------------------------------------------------------------
 
-    def would_promote(self, replica: Server, without: str) -> bool:
+    def would_promote(self, replica: Server, lost_host: str) -> bool:
         """Return whether Patroni or an operator could promote ``replica`` without that host."""
-        if self.by_hand:
+        if self.has_manual_failover:
             return True
         is_eligible = self.of(replica).process.running and self.may_promote(replica)
-        return is_eligible and self.dcs_cluster.survives_loss_of(without)
+        return is_eligible and self.dcs_cluster.survives_loss_of(lost_host)
 
     @property
     def stage(self) -> Stage:

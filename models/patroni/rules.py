@@ -11,7 +11,7 @@ from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.base.files.values import TimeSetting, format_seconds, is_enabled, time_setting
 from sengu.models.consul.config import CONSUL_FILES
 from sengu.models.patroni.config import PATRONI_FILES, dynamic_setting, format_setting_advice, timer
-from sengu.models.patroni.timers import DEFAULTS_S, LEAST_TIMERS
+from sengu.models.patroni.timers import DEFAULTS_S, MIN_TIMERS
 from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:
@@ -21,9 +21,9 @@ if TYPE_CHECKING:
 _DOCS: Final = "https://patroni.readthedocs.io/en/latest"
 
 _MINIMUM_S: Final = {
-    "ttl": LEAST_TIMERS.ttl_ns // NS_PER_S,
-    "retry_timeout": LEAST_TIMERS.retry_timeout_ns // NS_PER_S,
-    "loop_wait": LEAST_TIMERS.loop_wait_ns // NS_PER_S,
+    "ttl": MIN_TIMERS.ttl_ns // NS_PER_S,
+    "retry_timeout": MIN_TIMERS.retry_timeout_ns // NS_PER_S,
+    "loop_wait": MIN_TIMERS.loop_wait_ns // NS_PER_S,
 }
 
 

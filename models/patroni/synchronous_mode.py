@@ -94,11 +94,11 @@ class SynchronousMode:
         checks_postgresql = CHECKS_STANDBY_NAMES.applies_to(patroni.spec.version)
         return cluster.sync == wanted and (not checks_postgresql or self._is_applied(wanted))
 
-    def _standby_names(self, picked: tuple[str, ...]) -> tuple[str, ...]:
+    def _standby_names(self, standbys: tuple[str, ...]) -> tuple[str, ...]:
         """Return ``synchronous_standby_names`` for these members."""
-        if not picked and self.patroni.spec.synchronous_mode_strict:
+        if not standbys and self.patroni.spec.synchronous_mode_strict:
             return _ANY
-        return tuple(self.patroni.members[name].server.address for name in picked)
+        return tuple(self.patroni.members[name].server.address for name in standbys)
 
     def process(self, cluster: Cluster) -> Work[None]:
         """Switch to better synchronous standbys, if there are any."""

@@ -22,7 +22,7 @@ class Timers(NamedTuple):
     retry_timeout_ns: int
 
 
-LEAST_TIMERS: Final = Timers(20 * NS_PER_S, NS_PER_S, 3 * NS_PER_S)
+MIN_TIMERS: Final = Timers(20 * NS_PER_S, NS_PER_S, 3 * NS_PER_S)
 """The minimum values that Patroni accepts."""
 
 
@@ -36,8 +36,8 @@ def effective_timers(version: str, configured: Timers) -> Timers:
     """
     if not CORRECTS_TIMERS.applies_to(version):
         return configured
-    ttl_ns, loop_wait_ns, retry_timeout_ns = map(max, configured, LEAST_TIMERS)
-    min_loop_ns = LEAST_TIMERS.loop_wait_ns
+    ttl_ns, loop_wait_ns, retry_timeout_ns = map(max, configured, MIN_TIMERS)
+    min_loop_ns = MIN_TIMERS.loop_wait_ns
     if min_loop_ns + 2 * retry_timeout_ns > ttl_ns:
         whole_s = (ttl_ns - min_loop_ns) // NS_PER_S // 2
         return Timers(ttl_ns, min_loop_ns, whole_s * NS_PER_S)

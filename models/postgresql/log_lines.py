@@ -21,7 +21,7 @@ POSTGRESQL_LOG: Final = ProgramLog(
     level="LOG",
     begins="{at:%Y-%m-%d %H:%M:%S}.{ms}{zone} [{pid}] {level}:  ",
     file="postgresql/postgresql-15-main.log",
-    values=lambda words, scene: {
+    values=lambda event_fields, context: {
         "process": "server process",
         "signal": "9",
         "file": "pg_wal/xlogtemp.1407",

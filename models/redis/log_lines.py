@@ -11,9 +11,9 @@ from typing import Final
 from sengu.models.base.log_lines import LogContext, LogLine, ProgramLog
 
 
-def _extract_fields(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
-    master = f"{scene.address_of(words.get('master', scene.leader))}:6379"
-    return {"master": master, "id": f"{scene.member_id(scene.leader)}{'0' * 24}:5312"}
+def _extract_fields(event_fields: Mapping[str, str], context: LogContext) -> Mapping[str, str]:
+    master = f"{context.address_of(event_fields.get('master', context.leader))}:6379"
+    return {"master": master, "id": f"{context.member_id(context.leader)}{'0' * 24}:5312"}
 
 
 REDIS_LOG: Final = ProgramLog(

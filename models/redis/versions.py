@@ -38,7 +38,7 @@ REDIS_RELEASES: Final = _Redis("Redis", {"2015": "3.0.7", "7.0": "7.0.15"}, "2.8
 VALKEY: Final = Releases("Valkey", {}, "7.2.5", "8.0.1")
 _SINCE_VALKEY: Final = _OnlyValkey("Valkey", {}, VALKEY.oldest, VALKEY.newest)
 
-SAYS_REPLICA: Final = REDIS_RELEASES.since("5.0.0")
+USES_REPLICA_TERM: Final = REDIS_RELEASES.since("5.0.0")
 """``REPLICAOF`` and ``min-replicas-to-write`` replace the older names that contain "slave"."""
 
 
@@ -50,7 +50,7 @@ HANDS_OVER: Final = REDIS_RELEASES.since("6.2.0")
 
 def command_for_version(command: str, version: str) -> str:
     """Translate a command into the syntax of a version."""
-    if SAYS_REPLICA.applies_to(version):
+    if USES_REPLICA_TERM.applies_to(version):
         return command
     return command.replace("REPLICAOF", "SLAVEOF").replace("min-replicas", "min-slaves")
 
@@ -82,7 +82,7 @@ WAITS_FOR_REPLICAS: Final = REDIS_RELEASES.since("7.0.0")
 RECONNECTS_EACH_SECOND: Final = REDIS_RELEASES.since("3.2.0")
 """Sentinel reconnects once a second instead of at every tick (``sentinelReconnectInstance``)."""
 
-ASKS_FOR_LINK: Final = REDIS_RELEASES.since("3.2.2")
+POLLS_FAST_IF_UNLINKED: Final = REDIS_RELEASES.since("3.2.2")
 """INFO is sent every second while a replica's link is down (``sentinelSendPeriodicCommands``)."""
 
 PINGS_BESIDE_INFO: Final = REDIS_RELEASES.since("4.0.10")

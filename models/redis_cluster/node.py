@@ -112,7 +112,7 @@ class Node(Entity):
     """One node's state in the cluster protocol.
 
     Attributes:
-        opinion: a summary of its flags for the other nodes.
+        failure_summary: a summary of its flags for the other nodes.
         is_candidate: whether it is requesting votes, or is about to.
         place: the index of its shard.
         owners: the owner of each shard's slots, as it knows them.
@@ -130,7 +130,7 @@ class Node(Entity):
     spec: Final[RedisClusterSpec]
     won_rank: Final[int]
     draws: Final[Stream]
-    opinion: Literal["ok", "a node may fail", "a node fails"] = state("ok")
+    failure_summary: Literal["ok", "a node may fail", "a node fails"] = state("ok")
     is_candidate: bool = state(False)
     shard_index: int = hidden(0)
     orphan_seen_ns: int = hidden(-1)
@@ -267,9 +267,9 @@ class Node(Entity):
         if self.server.process.incarnation != self.incarnation:
             return  # it has died since, and its state is gone
         self.update_state(now)
-        turn_ns = 2 * self.election_timeout_ns + _ELECTION_DELAY_NS * 3 // 2
-        if self.may_campaign and now - self.election_ns > turn_ns > 0 and self.election_ns > 0:
-            self.election_ns += (now - self.election_ns) // turn_ns * turn_ns
+        period_ns = 2 * self.election_timeout_ns + _ELECTION_DELAY_NS * 3 // 2
+        if self.may_campaign and now - self.election_ns > period_ns > 0 and self.election_ns > 0:
+            self.election_ns += (now - self.election_ns) // period_ns * period_ns
 
     # PING and PONG -----------------------------------------------------------------------------
 
@@ -416,7 +416,7 @@ class Node(Entity):
         """Set the cluster state to ok or fail (``clusterUpdateState``)."""
         server = self.server
         flags = {view.flag for view in self.others}
-        self.opinion = (
+        self.failure_summary = (
             "a node fails" if "fail" in flags else "a node may fail" if "pfail" in flags else "ok"
         )
         if server.is_master and not server.covered and now - self.started_ns < _WRITABLE_DELAY_NS:

@@ -51,14 +51,14 @@ class ShardManager(ManagerOf[Shard]):
 
     # Measurement -------------------------------------------------------------------------------
 
-    def would_promote(self, replica: Server, without: str) -> bool:
+    def would_promote(self, replica: Server, lost_host: str) -> bool:
         """Return whether the replica and a majority of the masters run on other hosts."""
-        if replica.process.host.name == without or self.by_hand:
-            return replica.process.host.name != without
+        if replica.process.host.name == lost_host or self.has_manual_failover:
+            return replica.process.host.name != lost_host
         if self.bus.spec.cluster_replica_no_failover:
             return False
         masters = [node for node in self.bus.nodes if node.is_responsive and node.server.is_master]
-        remaining = [node for node in masters if node.server.process.host.name != without]
+        remaining = [node for node in masters if node.server.process.host.name != lost_host]
         return len(remaining) > len(self.bus.spec.shards) // 2
 
     @property
@@ -70,10 +70,10 @@ class ShardManager(ManagerOf[Shard]):
         masters = sum(node.server.is_master for node in nodes)
         if masters <= len(self.bus.spec.shards) // 2:
             return "repair"
-        opinions = {node.opinion for node in nodes}
-        if "a node fails" in opinions:
+        summaries = {node.failure_summary for node in nodes}
+        if "a node fails" in summaries:
             return "elect"
-        if "a node may fail" in opinions:
+        if "a node may fail" in summaries:
             return "agree"
         has_master = any(
             server.process.running and server.is_master for server in self.store.servers.values()
@@ -99,7 +99,11 @@ class ShardManager(ManagerOf[Shard]):
     def retained_state(self) -> Mapping[str, object]:
         """Each node's view of the others, and the owner of the slots."""
         return {
-            node.server.process.path: (node.is_responsive, node.server.covered, node.opinion)
+            node.server.process.path: (
+                node.is_responsive,
+                node.server.covered,
+                node.failure_summary,
+            )
             for node in self.nodes.values()
         }
 
@@ -128,7 +132,7 @@ class ShardManager(ManagerOf[Shard]):
 
     def may_promote(self, server: Server) -> bool:
         """Return whether an operator, or the cluster itself, may promote the server."""
-        return self.by_hand or not self.bus.spec.cluster_replica_no_failover
+        return self.has_manual_failover or not self.bus.spec.cluster_replica_no_failover
 
     def request_switchover(self, replica: Server) -> bool:
         """Send CLUSTER FAILOVER to this replica, with TAKEOVER if the master is down.
@@ -176,6 +180,6 @@ def _build_lane(node: Node) -> Lane:
             return "down"
         if node.is_candidate:
             return "election"
-        return node.opinion if node.server.covered else "cluster down"
+        return node.failure_summary if node.server.covered else "cluster down"
 
     return Lane(f"bus of {node.name}", "cluster-bus", lane_state, node.shard)

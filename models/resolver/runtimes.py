@@ -68,7 +68,7 @@ class GoName(CachedName):
     @property
     def answer(self) -> NameAnswer:
         """All cached lines of the hosts file, or else the name server's answer, unsorted."""
-        return self.resolver.merge_answers(self.name, self.file, sorts=False)
+        return self.resolver.merge_answers(self.name, self.file, apply_rule_9=False)
 
     def _current_lines(self) -> tuple[str, ...]:
         return self.resolver.addresses_on_all_lines(self.name)

@@ -74,7 +74,7 @@ class SystemResolver(Entity):
     spec: Final[ResolverSpec]
     hosts: Final[HostsFile]
     dns: Final[Callable[[str], DnsReply] | None]
-    prefix_to: Final[Callable[[str], int]]
+    prefix_length: Final[Callable[[str], int]]
     nscd: Final[dict[str, Nscd]]
 
     def __init__(
@@ -93,7 +93,7 @@ class SystemResolver(Entity):
         self.dns = dns
         own_address = address_of(host.name)
         # Addresses are fixed by the design.
-        self.prefix_to = cache(lambda target: common_prefix(own_address, address_of(target)))
+        self.prefix_length = cache(lambda target: common_prefix(own_address, address_of(target)))
         # Filled while the world is built; the values are observable.
         self.nscd = {}
 
@@ -111,22 +111,28 @@ class SystemResolver(Entity):
 
     def resolve_uncached(self, name: str) -> NameAnswer:
         """Return the result of a lookup that bypasses nscd."""
-        return self.merge_answers(name, self._addresses_in_file(name), sorts=self._should_sort)
+        return self.merge_answers(
+            name, self._addresses_in_file(name), apply_rule_9=self._should_sort
+        )
 
-    def merge_answers(self, name: str, from_file: tuple[str, ...], *, sorts: bool) -> NameAnswer:
+    def merge_answers(
+        self, name: str, from_file: tuple[str, ...], *, apply_rule_9: bool
+    ) -> NameAnswer:
         """Return ``from_file`` unless it is empty, and otherwise the name server's answer.
 
-        If ``sorts``, the addresses are sorted by rule 9.
+        If ``apply_rule_9``, the addresses are sorted by rule 9.
         """
         if from_file:
-            ordered = self._sort_addresses(from_file) if sorts else from_file
+            ordered = self._sort_addresses(from_file) if apply_rule_9 else from_file
             shares = (1.0,) + (0.0,) * (len(ordered) - 1)
             return NameAnswer("found", ordered, shares, is_ordered=True)
         if self.dns is None or self.resolv_conf_faults:
             return NOT_FOUND
         reply = self.dns(name)
         if reply.status == "noerror":
-            prefixes = self._prefixes(reply.addresses) if sorts else (0,) * len(reply.addresses)
+            prefixes = (
+                self._prefixes(reply.addresses) if apply_rule_9 else (0,) * len(reply.addresses)
+            )
             if reply.order == "rotated":
                 shares = rotation_shares(prefixes)
             else:
@@ -152,7 +158,7 @@ class SystemResolver(Entity):
         return lines if self.spec.multi else lines[:1]
 
     def _prefixes(self, addresses: tuple[str, ...]) -> tuple[int, ...]:
-        return tuple(map(self.prefix_to, addresses))
+        return tuple(map(self.prefix_length, addresses))
 
     def _sort_addresses(self, addresses: tuple[str, ...]) -> tuple[str, ...]:
         return sort_by_prefix_length(addresses, self._prefixes(addresses))

@@ -41,7 +41,7 @@ class Rounds(Entity):
     outcome_of: Final[Callable[[Request], Outcome]]
     rest: tuple[tuple[Request, Outcome], ...] | None = state(None)
     seen: Seen = hidden({})
-    acted: bool = hidden(False)
+    has_side_effect: bool = hidden(False)
     position: tuple[int, ...] = hidden(())
     anchor: bytes | None = hidden(None)
     anchor_ns: int = hidden(0)
@@ -80,7 +80,7 @@ class Rounds(Entity):
         """Restart the detection, after a side effect or a restart of the script."""
         self.rest, self.seen, self.position = None, {}, ()
         self.steps, self.power = 0, 1
-        self.acted = True
+        self.has_side_effect = True
 
     def look(self, request: Request) -> Outcome:
         """Return the current outcome of a request, and record it."""
@@ -95,7 +95,7 @@ class Rounds(Entity):
         Call this whenever it waits. ``position`` distinguishes most states, and is much cheaper
         than the fingerprint that ``memory`` returns.
         """
-        acted, self.acted = self.acted, False
+        acted, self.has_side_effect = self.has_side_effect, False
         if (
             acted
             or not self.can_skip

@@ -27,7 +27,7 @@ class SentinelGroup(Entity):
     """
 
     members: tuple[Sentinel, ...] = state(())
-    ever: tuple[Sentinel, ...] = hidden(())
+    all_members: tuple[Sentinel, ...] = hidden(())
     instances: dict[str, Instance] = hidden({})
     first_master: Final[str]
     reconfig_script: Final[Callable[[str, str], object]]
@@ -48,15 +48,15 @@ class SentinelGroup(Entity):
     def add(self, process: Process, spec: SentinelSpec, network: Network, master: str) -> Sentinel:
         """Add a Sentinel that knows only the master's address."""
         stream = self.kernel.stream(process.path, "phases")
-        phases = draw_phases(stream, self.kernel.now, spec, len(self.ever))
+        phases = draw_phases(stream, self.kernel.now, spec, len(self.all_members))
         sentinel = Sentinel(process, spec, network, self, master, phases)
         self.members = (*self.members, sentinel)
-        self.ever = (*self.ever, sentinel)
+        self.all_members = (*self.all_members, sentinel)
         return sentinel
 
     def member(self, name: str) -> Sentinel:
         """Return the Sentinel called ``name``."""
-        return next(member for member in self.ever if member.name == name)
+        return next(member for member in self.all_members if member.name == name)
 
     def remove(self, sentinel: Sentinel) -> None:
         """Stop a Sentinel permanently. Its peers keep counting it."""

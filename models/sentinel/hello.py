@@ -86,19 +86,19 @@ class HelloChannel(Entity):
     def last_published_ns(self) -> int:
         """Return the arrival time of the last hello, in ns. A silent link delivers no hellos."""
         return (
-            self._last_publish_until(self.kernel.now)
+            self._last_publish_ns(self.kernel.now)
             if self.link.answered
             else self._last_publish_before_silence()
         )
 
     def _last_publish_before_silence(self) -> int:
-        silenced = self.link.silenced
-        return self.published_ns if silenced is None else self._last_publish_until(silenced[1])
+        last_silence = self.link.last_silence
+        return self.published_ns if last_silence is None else self._last_publish_ns(last_silence[1])
 
-    def _last_publish_until(self, until_ns: int) -> int:
-        tick = self.publish.grid.last_tick_at_or_before(until_ns)
+    def _last_publish_ns(self, at_or_before_ns: int) -> int:
+        tick = self.publish.grid.last_tick_at_or_before(at_or_before_ns)
         # A timer that has restarted since then has no tick that early.
-        if tick is None or tick > until_ns:
+        if tick is None or tick > at_or_before_ns:
             return self.published_ns
         return max(tick, self.published_ns)
 

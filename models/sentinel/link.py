@@ -90,7 +90,7 @@ class Link(Entity):
     ping_drift_ns: int = hidden(0)
     reconnect_phase_ns: int = hidden(0)
     reconnect_drift_ns: int = hidden(0)
-    silenced: tuple[Grid, int] | None = hidden(None)
+    last_silence: tuple[Grid, int] | None = hidden(None)
     answered: bool = hidden(False)
     ticks: Ticks | None = hidden(None)
     tcp_timeout: Final[Timer]
@@ -170,10 +170,10 @@ class Link(Entity):
         """Return the age of the last valid PONG in ns, or 0 while the peer is answering."""
         if self.is_responsive:
             return 0
-        if self.silenced is None:
+        if self.last_silence is None:
             return self.kernel.now
         # Computed on demand, because it is rarely needed during a silence.
-        pings, until_ns = self.silenced
+        pings, until_ns = self.last_silence
         last_ns = pings.last_tick_at_or_before(until_ns)
         return self.kernel.now - (until_ns if last_ns is None else last_ns)
 
@@ -186,7 +186,7 @@ class Link(Entity):
         ``sentinelResetMaster``), in case the connection never succeeds.
         """
         self.connected = self.answered = False
-        self.silenced = None
+        self.last_silence = None
         self._stop_repeating_info()
         self._mark_ping_pending()
         self._restart_reconnect_timer()
@@ -313,7 +313,7 @@ class Link(Entity):
             self.on_up()
         elif self.answered:
             self.answered = False
-            self.silenced = self.ping.grid, self.kernel.now
+            self.last_silence = self.ping.grid, self.kernel.now
             self.on_silent()
         if condition == "reset":
             self._stop_repeating_info()

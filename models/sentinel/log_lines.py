@@ -8,21 +8,21 @@ from typing import Final
 from sengu.models.base.log_lines import LogContext, LogLine, ProgramLog
 
 
-def _extract_fields(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
+def _extract_fields(event_fields: Mapping[str, str], context: LogContext) -> Mapping[str, str]:
     """Return the fields of a line. ``name`` is its subject; ``old`` and ``new`` are masters."""
-    subject = words.get("name", scene.leader)
+    subject = event_fields.get("name", context.leader)
     return {
-        "master": scene.group,
-        "address": scene.address_of(subject),
+        "master": context.group,
+        "address": context.address_of(subject),
         "port": "6379",
-        "id": f"{scene.member_id(subject)}{'a' * 24}",
-        "own": f"{scene.member_id(scene.host)}{'a' * 24}",
-        "replica": f"{scene.address_of(subject)}:6379",
-        "now": scene.address_of(scene.leader),
-        "old": scene.address_of(words.get("old", subject)),
-        "leader": scene.address_of(words["new"])
-        if "new" in words
-        else f"{scene.member_id(words.get('leader', subject))}{'a' * 24}",
+        "id": f"{context.member_id(subject)}{'a' * 24}",
+        "own": f"{context.member_id(context.host)}{'a' * 24}",
+        "replica": f"{context.address_of(subject)}:6379",
+        "now": context.address_of(context.leader),
+        "old": context.address_of(event_fields.get("old", subject)),
+        "leader": context.address_of(event_fields["new"])
+        if "new" in event_fields
+        else f"{context.member_id(event_fields.get('leader', subject))}{'a' * 24}",
     }
 
 

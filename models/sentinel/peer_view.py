@@ -24,8 +24,8 @@ if TYPE_CHECKING:
 class PeerView(Entity):
     """The record of another Sentinel, which counts towards the majority until SENTINEL RESET.
 
-    ``says_down``, ``vote`` and ``vote_epoch`` are from its last reply. ``awaiting_reply`` is true
-    while a later request is unanswered.
+    ``reported_down``, ``vote`` and ``vote_epoch`` are from its last reply. ``awaiting_reply`` is
+    true while a later request is unanswered.
     """
 
     sentinel: Final[Sentinel]
@@ -35,7 +35,7 @@ class PeerView(Entity):
     polling_changes: Final[Watch[bool]]
     stale: Final[Alarm]
     sdown: bool = state(False)
-    says_down: bool = state(False)
+    reported_down: bool = state(False)
     vote: str = state("")
     vote_epoch: int = state(0)
     awaiting_reply: bool = state(False)
@@ -93,7 +93,7 @@ class PeerView(Entity):
     @property
     def has_expired(self) -> bool:
         """Whether the recorded reply has expired and must be dropped."""
-        return self.stale.due and (self.says_down or self.vote != "")
+        return self.stale.due and (self.reported_down or self.vote != "")
 
     def _on_link_up(self) -> None:
         """Deliver the hellos that were queued while the link was silent."""
@@ -111,7 +111,7 @@ class PeerView(Entity):
         """Return whether a request now would change the recorded reply or obtain a vote."""
         if not self._is_polling:
             return False
-        if self.peer.reports_down(self.sentinel.master) != self.says_down:
+        if self.peer.reports_down(self.sentinel.master) != self.reported_down:
             return True
         return self.sentinel.is_failing_over and self.vote_epoch < self.sentinel.current_epoch
 
@@ -161,7 +161,7 @@ class PeerView(Entity):
         self.answer_ns = self.kernel.now
         self.awaiting_reply = False
         self._restart_request_period()
-        self.says_down = is_down
+        self.reported_down = is_down
         if leader:
             self.vote, self.vote_epoch = leader, leader_epoch
         if not self._is_polling:
@@ -178,13 +178,13 @@ class PeerView(Entity):
             return
         tick = self.ask.grid.last_tick_at_or_before(self.kernel.now)
         last_ns = self.answer_ns if tick is None else max(tick, self.answer_ns)
-        if self.says_down or self.vote:
+        if self.reported_down or self.vote:
             self.stale.arm(last_ns + ANSWER_VALID_NS)
 
     def forget_answer(self) -> None:
         """Drop the recorded reply."""
         self.stale.disarm()
-        self.says_down = False
+        self.reported_down = False
         self.vote = ""
 
     # Lifecycle -------------------------------------------------------------------------------

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Final, Literal
 
 from sengu.models.redis.instance import Info, Instance
-from sengu.models.redis.versions import ASKS_FOR_LINK, PINGS_BESIDE_INFO
+from sengu.models.redis.versions import PINGS_BESIDE_INFO, POLLS_FAST_IF_UNLINKED
 from sengu.models.sentinel.link import Link, TcpConnection
 from sengu.models.sentinel.timers import (
     CONVERT_WAIT_NS,
@@ -65,7 +65,7 @@ class RedisView(Entity):
     reconf: Reconfiguration = state("none")
     has_info: bool = hidden(False)
     info_ns: int = hidden(-1)
-    silenced: tuple[Grid, int] | None = hidden(None)
+    last_silence: tuple[Grid, int] | None = hidden(None)
     info_phase_ns: int = hidden(0)
     role_ns: int = hidden(0)
     master_ns: int = hidden(0)
@@ -147,7 +147,7 @@ class RedisView(Entity):
         if self.is_master:
             return False
         link_down = self.seen is not None and self.seen.role == "slave" and not self.seen.link_up
-        fast_by_link = link_down and ASKS_FOR_LINK.applies_to(self.sentinel.spec.version)
+        fast_by_link = link_down and POLLS_FAST_IF_UNLINKED.applies_to(self.sentinel.spec.version)
         return self.sentinel.odown or self.sentinel.is_failing_over or fast_by_link
 
     def has_info_within(self, limit_ns: int) -> bool:
@@ -235,7 +235,9 @@ class RedisView(Entity):
         return self.instance.offset(), self.kernel.now - down_ns if down_ns else None
 
     def _last_info_ns(self) -> int:
-        answered = (self.info.grid, self.kernel.now) if self.link.is_responsive else self.silenced
+        answered = (
+            (self.info.grid, self.kernel.now) if self.link.is_responsive else self.last_silence
+        )
         return self._last_poll_ns(answered)
 
     def _last_poll_ns(self, answered: tuple[Grid, int] | None) -> int:
@@ -294,10 +296,12 @@ class RedisView(Entity):
         For a new record it is due immediately.
         """
         tick = self.info.grid.last_tick_at_or_before(self.kernel.now)
-        return not self.has_info or (tick is not None and tick > self._last_poll_ns(self.silenced))
+        return not self.has_info or (
+            tick is not None and tick > self._last_poll_ns(self.last_silence)
+        )
 
     def _on_link_silent(self) -> None:
-        self.silenced = self.info.grid, self.kernel.now
+        self.last_silence = self.info.grid, self.kernel.now
 
     def reschedule_info(self, phase_ns: int) -> None:
         """Schedule INFO at the absolute time ``phase_ns``, and periodically after that."""
@@ -395,7 +399,7 @@ class RedisView(Entity):
         self.wrong_role.disarm()
         self.seen = None
         self.has_info = False
-        self.silenced = None
+        self.last_silence = None
         self.sdown = False
         self.reconf = "none"
         self.slave_offset, self.link_down_ns = 0.0, None

@@ -78,26 +78,26 @@ def cut_off_master_takes_writes(deployment: Deployment) -> Iterator[Breach]:
     """Find masters that would keep accepting writes while partitioned with some replicas."""
     for config in deployment.of(REDIS_FILES) if deployment.of(SENTINEL_FILES) else ():
         topology = smallest_topology(deployment.inventory)
-        word = "slaves" if _uses_old_names(deployment, config) else "replicas"
+        term = "slaves" if _uses_old_names(deployment, config) else "replicas"
         for name, default, minimum in (("to-write", 0, topology.safe_value), ("max-lag", 10, 1)):
             line = min_replicas_line(config.root, name)
             if not is_filled_in(line):
                 break
             if (value := read_int(line, default)) < minimum:
-                values = f"{line.words[0]} {value}" if line else f"min-{word}-{name} 0 (default)"
+                values = f"{line.words[0]} {value}" if line else f"min-{term}-{name} 0 (default)"
                 if minimum > 1:
                     site, count = topology.servers[0], topology.stranded_replicas
                     values += f"; replicas at the master's site, {site}: {count}"
                 yield Breach(
-                    (line or config.root).mark, values, _write_quorum_advice(topology, word)
+                    (line or config.root).mark, values, _format_min_replicas_advice(topology, term)
                 )
                 break
 
 
-def _write_quorum_advice(topology: Topology, word: str) -> str:
+def _format_min_replicas_advice(topology: Topology, replica_term: str) -> str:
     """Return the advice on ``min-replicas-to-write``, with its cost in redundancy."""
     value = topology.safe_value
-    options = f"min-{word}-to-write {value} and min-{word}-max-lag 10"
+    options = f"min-{replica_term}-to-write {value} and min-{replica_term}-max-lag 10"
     if topology.replicas <= value:
         return (
             f"{options}, once there are {value + 1} replicas: with fewer, the loss of any one "

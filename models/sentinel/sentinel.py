@@ -123,7 +123,7 @@ class Sentinel(Entity):
         """Whether ODOWN applies: the master is SDOWN here, and a quorum agrees."""
         if not self.master_view.sdown:
             return False
-        return 1 + sum([peer.says_down for peer in self.peers]) >= self.spec.quorum
+        return 1 + sum([peer.reported_down for peer in self.peers]) >= self.spec.quorum
 
     @property
     def reported_master(self) -> str:

@@ -58,7 +58,7 @@ class Sentinels(ManagerOf[RedisStore]):
 
     # Measurement -------------------------------------------------------------------------------
 
-    def would_promote(self, replica: Server, without: str) -> bool:
+    def would_promote(self, replica: Server, lost_host: str) -> bool:
         """Return whether the Sentinels on other hosts form both a quorum and a majority.
 
         Operators cannot fail over without them, because Sentinel would demote the new master.
@@ -66,7 +66,7 @@ class Sentinels(ManagerOf[RedisStore]):
         survivors = [
             sentinel
             for sentinel in self.group.members
-            if sentinel.process.running and sentinel.process.host.name != without
+            if sentinel.process.running and sentinel.process.host.name != lost_host
         ]
         voters = max((len(sentinel.peers) + 1 for sentinel in survivors), default=0)
         return bool(survivors) and len(survivors) >= max(voters // 2 + 1, survivors[0].spec.quorum)
@@ -138,7 +138,9 @@ class Sentinels(ManagerOf[RedisStore]):
     @property
     def retained_state(self) -> Mapping[str, object]:
         """Each Sentinel's host, number of peers, and view of the master."""
-        states: dict[str, object] = {sentinel.process.path: None for sentinel in self.group.ever}
+        states: dict[str, object] = {
+            sentinel.process.path: None for sentinel in self.group.all_members
+        }
         for sentinel in self.group.members:
             host, running = sentinel.process.host.name, sentinel.process.running
             states[sentinel.process.path] = host, running, len(sentinel.peers), sentinel.master

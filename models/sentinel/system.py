@@ -59,7 +59,7 @@ SENTINEL: Final = System(
     upgrade="package",
     # sentinelGetLeader counts every Sentinel that was ever seen. See "Adding or removing Sentinels"
     # in the manual.
-    leaving=(
+    removal_note=(
         "then run SENTINEL RESET on each other Sentinel, 30 s apart, so they forget the old one"
     ),
     # Debian 12: redis-server and redis-sentinel both need the same version of redis-tools.

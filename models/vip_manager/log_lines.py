@@ -18,7 +18,7 @@ VIP_MANAGER_LOG: Final = ProgramLog(
     ),
     known_by=(", desired ", ", must be ", "Configuring address ", "Removing address "),
     begins="{at:%Y-%m-%d %H:%M:%S}.{ms}\t{level}\t",
-    values=lambda words, scene: {"address": "192.0.2.50/24", "interface": "eth0"},
+    values=lambda event_fields, context: {"address": "192.0.2.50/24", "interface": "eth0"},
     lines=(
         LogLine(
             "Configuring address", "Configuring address {address} on {interface}", "published",

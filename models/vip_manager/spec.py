@@ -36,7 +36,7 @@ WAITS_FOR_ETCD: Final = RELEASES.since("2.0.0")
 WATCHES_ETCD: Final = RELEASES.since("2.3.0")
 """It watches etcd for changes, instead of polling every ``interval``."""
 
-ASKS_PATRONI: Final = RELEASES.since("2.8.0")
+HAS_PATRONI_CHECKER: Final = RELEASES.since("2.8.0")
 """It supports ``dcs-type: patroni`` (``checker/patroni_leader_checker.go``)."""
 
 NOTICES_SILENCE: Final = RELEASES.since("5.0.0")
@@ -93,7 +93,7 @@ class VipManagerSpec(StrictModel):
             )
         if self.trigger_key is None and self.dcs_type != "patroni":
             raise FieldError(("dcs_type",), f"dcs-type {self.dcs_type} needs a trigger-key")
-        if self.dcs_type == "patroni" and not ASKS_PATRONI.applies_to(self.version):
+        if self.dcs_type == "patroni" and not HAS_PATRONI_CHECKER.applies_to(self.version):
             warnings.warn(
                 f"vip-manager {self.version} does not start with dcs-type patroni, which requires"
                 " 2.8.0",

@@ -30,7 +30,7 @@ READ_S: Final = Option("s", "read-timeout")
 READ_MS: Final = Option("ms", "read-timeout")
 TCP_MS: Final = Option("ms", "tcp-user-timeout")
 
-ENDS_SILENCE: Final = ("read-timeout", "tcp-user-timeout")
+READ_TIMEOUT_KEYS: Final = ("read-timeout", "tcp-user-timeout")
 """The design keys that limit the wait for a silent host."""
 
 
@@ -43,13 +43,13 @@ class Driver:
 
     Attributes:
         store: the kind of data store.
-        like: the simulated client with the same timeouts.
+        similar_client: the simulated client with the same timeouts.
         source: the URL that documents its options.
         options: the relevant options of its file or URL, by name.
         write: the advised values of these options.
         code: the setting to advise if none of these options limits the wait.
         where: where to put ``code``, and the versions that support it.
-        times: its default timeouts, where they differ from those of ``like``.
+        times: its default timeouts, where they differ from those of ``similar_client``.
         role: the option and value that select the primary among several hosts.
         clients: the clients that understand ``write``, if the URL does not identify one.
         skips_silent_since: the first version that skips a silent host; empty for all, and
@@ -58,7 +58,7 @@ class Driver:
     """
 
     store: Store
-    like: str
+    similar_client: str
     source: str
     options: Mapping[str, Option] = field(default_factory=dict)
     write: Mapping[str, str] = field(default_factory=dict)

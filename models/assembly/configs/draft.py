@@ -151,8 +151,8 @@ class Draft(Inventory):
                         self.report_placeholder(line, line.words[0])
         return values
 
-    def version_option(self, program: str, otherwise: str = "") -> dict[str, Sourced]:
-        """Return the ``version`` option, from ``--version``, the files, or else ``otherwise``."""
+    def version_option(self, program: str, default: str = "") -> dict[str, Sourced]:
+        """Return the ``version`` option, from ``--version``, the files, or else ``default``."""
         known = self.deployment.versions.get(program)
         if program == "redis" and (valkey := self.deployment.versions.get("valkey")):
             known = f"valkey-{valkey}"
@@ -160,7 +160,7 @@ class Draft(Inventory):
             return {"version": Sourced(known, "--version")}
         if (release := self.deployment.release(program)) and release.line and not release.floating:
             return {"version": Sourced(release.number, self.origin(release.line))}
-        return {"version": Sourced(otherwise, ASSUMED)} if otherwise else {}
+        return {"version": Sourced(default, ASSUMED)} if default else {}
 
     def restart_option(self, program: str) -> dict[str, Any]:
         """Return a program's ``restart`` delay, from its systemd unit or else assumed."""

@@ -68,27 +68,27 @@ class Includes:
             self.unread.append(reason)
 
 
-def _resolve(word: str, directory: Path) -> list[Path]:
+def _resolve(pattern: str, directory: Path) -> list[Path]:
     """Find the files of an include at the given path, or else next to the including file.
 
     A glob is resolved only at its own path, because beside the file it could match other programs'
     files.
     """
-    path = _locate(word, directory)
-    beside = directory / Path(word).name
+    path = _locate(pattern, directory)
+    beside = directory / Path(pattern).name
     if path.is_dir():
         return sorted(file for file in path.iterdir() if file.suffix in (".cnf", ".conf"))
     try:
         matches = sorted(file for file in path.parent.glob(path.name) if file.is_file())
     except (OSError, ValueError):
         matches = []
-    is_pattern = re.search(r"[*?\[]", word) is not None
+    is_pattern = re.search(r"[*?\[]", pattern) is not None
     return matches or ([beside] if not is_pattern and beside.is_file() else [])
 
 
-def _locate(word: str, directory: Path) -> Path:
+def _locate(pattern: str, directory: Path) -> Path:
     """Locate an include. For ``db1/etc/mysql/my.cnf``, ``/etc/mysql`` means ``db1/etc/mysql``."""
-    target, absolute = Path(word), directory.absolute()
+    target, absolute = Path(pattern), directory.absolute()
     if not target.is_absolute():
         return directory / target
     top = target.parts[1:2]

@@ -67,20 +67,20 @@ class Machines:
             self._words[word.lower()] = [*merged]
             self._short.setdefault(_first_label(word), set()).add(word.lower())
 
-    def words(self, word: str) -> list[str]:
+    def words(self, alias: str) -> list[str]:
         """Return all aliases of the machine with this name or address."""
-        if (known := self._words.get(word.lower())) is not None:
+        if (known := self._words.get(alias.lower())) is not None:
             return known
         # db1 matches db1.example, unless another domain also has a db1.
-        label = _first_label(word)
+        label = _first_label(alias)
         candidates = {tuple(self._words[full]) for full in self._short.get(label, ())}
         if (
             len(candidates) == 1
-            and not is_address(word)
-            and ("." not in word or label in self._words)
+            and not is_address(alias)
+            and ("." not in alias or label in self._words)
         ):
-            return [*min(candidates), word]
-        return [word]
+            return [*min(candidates), alias]
+        return [alias]
 
     def same(self, first: str, other: str) -> bool | None:
         """Return whether two aliases refer to the same machine, or None if that is unknown."""
@@ -104,10 +104,10 @@ class Machines:
         plain = next((word for word in aliases.addresses if not is_placeholder(word)), "")
         return self.name(known or plain) if known or plain else ""
 
-    def name(self, word: str) -> str:
+    def name(self, alias: str) -> str:
         """Return a machine's name in a design: its first alias that is not a placeholder."""
-        words = self.words(word)
-        return next((word for word in words if not is_placeholder(word)), words[0])
+        words = self.words(alias)
+        return next((alias for alias in words if not is_placeholder(alias)), words[0])
 
 
 def hosts_by_path(inventory: Inventory, configs: Sequence[Config]) -> list[str]:
@@ -168,8 +168,8 @@ def _is_same_name(first: str, other: str) -> bool:
     return short == long or (not is_address(short) and long.startswith(f"{short}."))
 
 
-def _first_label(word: str) -> str:
-    return word.lower() if is_address(word) else word.lower().partition(".")[0]
+def _first_label(alias: str) -> str:
+    return alias.lower() if is_address(alias) else alias.lower().partition(".")[0]
 
 
 def _select_unambiguous_aliases(aliases: Iterable[HostAliases]) -> Iterator[tuple[str, ...]]:

@@ -36,7 +36,9 @@ def place_files(configs: Sequence[Config]) -> list[Config]:
             remaining.append(config)
         seen.add(key)
     return _drop_single_redis(
-        _drop_unused_files(_assign_loose_files(_split_by_directory(_select_deployment(remaining))))
+        _drop_unused_files(
+            _attach_unassigned_files(_split_by_directory(_select_deployment(remaining)))
+        )
     )
 
 
@@ -185,11 +187,11 @@ def _rank(file: str) -> tuple[bool, int, bool, str]:
     return path.suffix == ".sh", len(path.parts), path.stem not in _DEFAULT_STEMS, file
 
 
-def _assign_loose_files(configs: list[Config]) -> list[Config]:
+def _attach_unassigned_files(configs: list[Config]) -> list[Config]:
     """Assign a program's only loose file to the instances that have no configuration file."""
     for program in dict.fromkeys(config.program for config in configs if config.instance):
         of_program = [config for config in configs if config.program is program]
-        loose = [
+        unassigned = [
             config
             for config in of_program
             if not config.instance and any(program.machines(config.root))
@@ -199,14 +201,24 @@ def _assign_loose_files(configs: list[Config]) -> list[Config]:
             for config in of_program
             if config.instance and config.hosts and not _instance_files(config)
         ]
-        if program.in_parts and loose and all(map(_is_template, loose)):  # only one of them is used
-            loose = [max(loose, key=lambda config: len([*config.root.everywhere()]))]
-        names = [name for file in loose for aliases in own_aliases(file) for name in aliases.names]
+        if (
+            program.in_parts and unassigned and all(map(_is_template, unassigned))
+        ):  # only one of them is used
+            unassigned = [max(unassigned, key=lambda config: len([*config.root.everywhere()]))]
+        names = [
+            name for file in unassigned for aliases in own_aliases(file) for name in aliases.names
+        ]
         is_shared = len(bare) == 1 or all(map(is_placeholder, names))
-        if program.images and bare and len(loose) == 1 and not loose[0].hosts and is_shared:
-            adopted = {id(config): _attach_file(config, loose[0]) for config in bare}
+        if (
+            program.images
+            and bare
+            and len(unassigned) == 1
+            and not unassigned[0].hosts
+            and is_shared
+        ):
+            adopted = {id(config): _attach_file(config, unassigned[0]) for config in bare}
             configs = [
-                adopted.get(id(config), config) for config in configs if config is not loose[0]
+                adopted.get(id(config), config) for config in configs if config is not unassigned[0]
             ]
     return configs
 

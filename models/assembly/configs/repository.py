@@ -90,9 +90,9 @@ def is_false_match(config: Config, text: str) -> bool:
 
 def find_samples(configs: Sequence[Config]) -> list[Config]:
     """Find sample files, such as ``redis-default.conf``, among the files of several servers."""
-    loose = [config for config in configs if not (config.hosts or config.program.in_parts)]
-    samples = [config for config in loose if _SAMPLE.search(Path(config.name).name)]
-    counts = Counter(config.program for config in loose) - Counter(c.program for c in samples)
+    unassigned = [config for config in configs if not (config.hosts or config.program.in_parts)]
+    samples = [config for config in unassigned if _SAMPLE.search(Path(config.name).name)]
+    counts = Counter(config.program for config in unassigned) - Counter(c.program for c in samples)
     return [config for config in samples if config.program.store and counts[config.program] > 1]
 
 

@@ -53,9 +53,9 @@ class FaultKind:
     @cached_property
     def rows(self) -> dict[TargetType, EffectDefinition]:
         """The effect on each type of target."""
-        sorts = get_args(TargetType)
+        target_types = get_args(TargetType)
         by_sort = {row.sort: row for row in EFFECTS if row.kind == self.name}
-        return {sort: by_sort[sort] for sort in sorts if sort in by_sort}
+        return {sort: by_sort[sort] for sort in target_types if sort in by_sort}
 
 
 _KINDS: Final = (
@@ -138,7 +138,7 @@ def resolve_target(kind: str, text: str, names: TargetNames) -> Target:
         examples = [f", or cut {text}-{peer}" for peer in sorted(peers) if peer != text]
         advice = f"isolate {text} to cut it off from all others{''.join(examples[:1])}"
         raise ValueError(f"'{text}' is only one end of a link; use {advice}")
-    if kind in _HOST_EQUIVALENTS and (host := names.also.get(text, text)) in names.site_of:
+    if kind in _HOST_EQUIVALENTS and (host := names.aliases.get(text, text)) in names.site_of:
         _require_process(kind, host, names)
     target = names.resolve(text, tuple(fault_kind.rows))
     if fault_kind.programs and names.program_of(target.text) not in fault_kind.programs:

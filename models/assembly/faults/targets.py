@@ -51,7 +51,7 @@ class TargetNames:
         site_of: The site of each host.
         processes: Full process names, such as ``redis@a01``.
         stores: The data stores.
-        also: The host that each alias refers to.
+        aliases: The host that each alias refers to.
         swapped: The stores whose master and replica are swapped on a schedule.
         runs: The program of each process.
         pods: The hosts that are Kubernetes pods.
@@ -62,7 +62,7 @@ class TargetNames:
     site_of: Mapping[str, str]
     processes: tuple[str, ...]
     stores: tuple[str, ...] = ()
-    also: Mapping[str, str] = field(default_factory=dict)
+    aliases: Mapping[str, str] = field(default_factory=dict)
     swapped: tuple[str, ...] = ()
     runs: Mapping[str, str] = field(default_factory=dict)
     pods: tuple[str, ...] = ()
@@ -71,7 +71,7 @@ class TargetNames:
 
     def find_leader_alias(self, text: str) -> str | None:
         """Return the leader alias that a target uses, unless a host or process has that name."""
-        names = (*self.link_endpoints, *self.also, *self.processes, *self.stores)
+        names = (*self.link_endpoints, *self.aliases, *self.processes, *self.stores)
         aliases = (alias for alias in self.leaders if alias in text)
         return next((alias for alias in aliases if all(alias not in name for name in names)), None)
 
@@ -94,36 +94,36 @@ class TargetNames:
             return (end,)
         return tuple(sorted(host for host, site in self.site_of.items() if site == end))
 
-    def resolve(self, text: str, sorts: tuple[TargetType, ...]) -> Target:
-        """Resolve ``text`` to a target of one of the types in ``sorts``.
+    def resolve(self, text: str, target_types: tuple[TargetType, ...]) -> Target:
+        """Resolve ``text`` to a target of one of the types in ``target_types``.
 
         Raises ValueError, with a suggestion, if the name is unknown or ambiguous.
         """
-        if sorts == ("group",):
+        if target_types == ("group",):
             return self._resolve_group(text)
-        for sort in sorts:
+        for sort in target_types:
             # A host may be called redis, as in most docker-compose files.
             is_bare = sort == "process" and text not in self.processes
             target = None if is_bare else self._find(text, sort)
             if target is not None:
                 return target
-        if "process" in sorts and (bare := self._find_process(text)) is not None:
+        if "process" in target_types and (bare := self._find_process(text)) is not None:
             return bare
         program, separator, host = text.rpartition("@")
-        if host in self.also:
-            return self.resolve(f"{program}{separator}{self.also[host]}", sorts)
-        *others, last = (_LABELS[sort] for sort in sorts)
+        if host in self.aliases:
+            return self.resolve(f"{program}{separator}{self.aliases[host]}", target_types)
+        *others, last = (_LABELS[sort] for sort in target_types)
         expected = f"{', '.join(others)} or {last}" if others else last
         for sort, label in _LABELS.items():
-            if sort not in sorts and self._find(text, sort) is not None:
+            if sort not in target_types and self._find(text, sort) is not None:
                 raise ValueError(f"'{text}' is a {label}, not a {expected}")
         if "leader" in text and self.leaders:
             aliases = " or ".join(self.leaders)
             hint = f"to target the leader's host with --fault, use {aliases}"
             raise ValueError(f"unknown {expected} '{text}'; {hint}")
-        known = self._known_names(sorts)
+        known = self._known_names(target_types)
         # List hosts and sites first: they are the likeliest targets.
-        places = tuple(sort for sort in sorts if sort in ("host", "site"))
+        places = tuple(sort for sort in target_types if sort in ("host", "site"))
         candidates = [*dict.fromkeys([*self._known_names(places), *known])]
         ellipsis = ", ..." if candidates[_MAX_LISTED:] else ""
         listing = f"; available: {', '.join(candidates[:_MAX_LISTED])}{ellipsis}"
@@ -183,18 +183,18 @@ class TargetNames:
             raise ValueError(f"'{text}' names '{first}' twice; a pair needs two different ends")
         return Target("pair", text, matches[0])
 
-    def _known_names(self, sorts: tuple[TargetType, ...]) -> list[str]:
+    def _known_names(self, target_types: tuple[TargetType, ...]) -> list[str]:
         known: list[str] = []
-        if "process" in sorts:
+        if "process" in target_types:
             bare = [name.split("@")[0] for name in self.processes]
             known += [*self.processes, *(name for name in bare if bare.count(name) == 1)]
-        if "host" in sorts:
+        if "host" in target_types:
             known += self.site_of
-        if "site" in sorts:
+        if "site" in target_types:
             known += self.site_of.values()
-        if "store" in sorts:
+        if "store" in target_types:
             known += self.stores
-        if "pair" in sorts and len(self.link_endpoints) <= _MAX_ENDS:
+        if "pair" in target_types and len(self.link_endpoints) <= _MAX_ENDS:
             known += [
                 f"{first}-{second}"
                 for first in self.link_endpoints

@@ -43,11 +43,11 @@ class Address(NamedTuple):
         return None if same and self.port != other.port else same
 
 
-def address_of(word: str, port: str = "") -> Address:
+def address_of(text: str, port: str = "") -> Address:
     """Parse an address such as ``10.0.0.1:5432``. A placeholder or ``0.0.0.0`` gives no host."""
-    host, colon, explicit_port = word.strip(" '\"").split("@")[-1].rpartition(":")
+    host, colon, explicit_port = text.strip(" '\"").split("@")[-1].rpartition(":")
     if not colon or "]" in explicit_port:
-        host, explicit_port = word, port
+        host, explicit_port = text, port
     host = host.strip("[]")
     is_specific = _HOST.fullmatch(host) is not None and not is_generic_host(host)
     return Address(host.lower() if is_specific else "", explicit_port)

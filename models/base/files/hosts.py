@@ -30,9 +30,9 @@ def is_site_name(directory: str) -> bool:
     return any(_SITE.fullmatch(part) for word in words for part in (word, *word.split("-")))
 
 
-def is_local(word: str) -> bool:
+def is_local(text: str) -> bool:
     """Return whether a word contains a loopback address, even as a variable's default."""
-    return _LOCAL.search(word) is not None
+    return _LOCAL.search(text) is not None
 
 
 def is_generic_host(host: str) -> bool:
@@ -40,18 +40,18 @@ def is_generic_host(host: str) -> bool:
     return host in _ANY or _LOCAL.fullmatch(host) is not None
 
 
-def host_of(word: str) -> str:
+def host_of(text: str) -> str:
     """Return the host of ``http://10.0.0.1:2379``, ``[::1]:5432`` or ``10.0.0.1``."""
-    address = word.strip(" '\"").split("://")[-1].split("/")[0]
+    address = text.strip(" '\"").split("://")[-1].split("/")[0]
     if match := re.fullmatch(r"\[(.*)\](?::.*)?", address):
         return match[1]
     host, colon, _ = address.rpartition(":")
     return host if colon and ":" not in host else address
 
 
-def is_address(word: str) -> bool:
+def is_address(text: str) -> bool:
     """Return whether a word is an IP address rather than a name."""
-    return _ADDRESS.fullmatch(word) is not None
+    return _ADDRESS.fullmatch(text) is not None
 
 
 class HostAliases(NamedTuple):

@@ -67,9 +67,9 @@ _SOCKADDR: Final = re.compile(r"\s*Get[A-Z]\w+")
 """
 
 
-def is_placeholder(word: str) -> bool:
+def is_placeholder(text: str) -> bool:
     """Return whether a word contains a placeholder that is substituted before deployment."""
-    return _PLACEHOLDER.search(word) is not None
+    return _PLACEHOLDER.search(text) is not None
 
 
 def is_filled_in(line: Directive | None) -> bool:

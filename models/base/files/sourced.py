@@ -41,6 +41,6 @@ def describe_reading(read: Iterable[str], guessed: Iterable[str]) -> str:
     return f"Read as: {programs}." + f" Guessed: {guesses}." * bool(guesses)
 
 
-def as_name(word: str) -> str:
+def as_name(text: str) -> str:
     """Convert a word to a valid name in a design: letters, digits, ``_``, ``.`` and ``-``."""
-    return re.sub(r"[^A-Za-z0-9_.-]", "-", word).strip("-._") or "unnamed"
+    return re.sub(r"[^A-Za-z0-9_.-]", "-", text).strip("-._") or "unnamed"

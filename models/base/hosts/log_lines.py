@@ -19,7 +19,7 @@ HOST_LOG: Final = ProgramLog(
     # The kernel's uptime, or the timestamp of `dmesg -T`, a format that Apache and PHP use too.
     form=r"\[(?: *\d+\.\d+|\w{3} \w{3} [ \d]\d \d\d:\d\d:\d\d \d{4})\] ",
     known_by=("Linux version", "oom-kill", "soft lockup", "blocked for more than", "Link is "),
-    values=lambda words, scene: {"signal": "9/KILL", "count": "1", "seconds": "120"},
+    values=lambda event_fields, context: {"signal": "9/KILL", "count": "1", "seconds": "120"},
     lines=(
         LogLine(
             "killed", "{unit}: Main process exited, code=killed, status={signal}", "killed",

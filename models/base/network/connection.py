@@ -45,16 +45,16 @@ CallOutcome = Literal["answered", "refused", "hung", "silent"]
 
 
 def call_outcome(
-    network: Network, here: str, other: Process, *, arrives: bool, listening: bool = True
+    network: Network, source_host: str, other: Process, *, arrives: bool, listening: bool = True
 ) -> CallOutcome:
-    """Return the outcome that a call from host ``here`` to process ``other`` would have now.
+    """Return the outcome that a call from host ``source_host`` to process ``other`` would have now.
 
     ``arrives`` is whether packets get through: ``Route.open`` for a model that retries explicitly,
     ``Route.answers`` if a delayed reply counts as a failure, and otherwise ``Route.tcp``.
     ``listening`` is whether the program has opened its port.
     """
     if not (arrives and other.host.running):
-        return "refused" if network.refuses(here, other.host.name) else "silent"
+        return "refused" if network.refuses(source_host, other.host.name) else "silent"
     if not (other.alive and listening):
         return "refused"
     return "answered" if other.running else "hung"
@@ -122,7 +122,7 @@ class Connection(NamedTuple):
     disconnections: int
     relay: Relay | None = None
     relay_incarnation: int = 0
-    closings: int = 0
+    close_count: int = 0
     address: Address | None = None
 
     @classmethod
@@ -163,7 +163,7 @@ class Connection(NamedTuple):
     def _is_open_at_relay(self, relay: Relay) -> bool:
         return (
             relay.process.incarnation == self.relay_incarnation
-            and relay.close_count == self.closings
+            and relay.close_count == self.close_count
         )
 
     def is_responsive(self, client: End) -> bool:

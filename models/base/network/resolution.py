@@ -67,16 +67,16 @@ def make_proxy_resolver(
 class NextAttempt(NamedTuple):
     """The best possible outcome of a connection attempt now, and its destination.
 
-    ``closings`` counts how often each relay has closed its connections to the server.
+    ``close_counts`` counts how often each relay has closed its connections to the server.
     """
 
     attempt: Attempt = Attempt(False, 0)
     resolution: Resolution = Resolution()
-    closings: tuple[int, ...] = ()
+    close_counts: tuple[int, ...] = ()
 
     @property
     def was_closed_by_proxy(self) -> bool:
         """Whether a proxy has closed the pending attempt."""
         if not any(server.sends_greeting for server in self.resolution.servers):
             return False
-        return self.closings != tuple(relay.close_count for relay in self.resolution.relays)
+        return self.close_counts != tuple(relay.close_count for relay in self.resolution.relays)

@@ -206,10 +206,10 @@ def add_stuck_client_alert(
     stuck connections.
     """
     store = runbook.store
-    by_hand = store.name in on_call.spec.promote_by_hand
+    is_manual = store.name in on_call.spec.promote_by_hand
 
     def is_failing() -> bool:
-        if runbook.planned or (by_hand and not store.writable_masters):
+        if runbook.planned or (is_manual and not store.writable_masters):
             return False  # Planned work is in progress, or the promotion alert applies.
         return any(pool.process.running and pool.write_target is None for pool in pools)
 

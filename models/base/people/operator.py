@@ -116,11 +116,11 @@ class Operator(Entity):
     def call_when_sustained(
         self,
         condition: Callable[[], object],
-        lasts_ns: int,
+        duration_ns: int,
         act: Callable[[], object],
         on_clear: Callable[[], object],
     ) -> None:
-        """Call ``act`` whenever ``condition()`` has been true continuously for ``lasts_ns``.
+        """Call ``act`` whenever ``condition()`` has been true continuously for ``duration_ns``.
 
         ``on_clear`` is called whenever the condition turns false.
         """
@@ -129,7 +129,7 @@ class Operator(Entity):
         def on_change(is_true: bool) -> None:
             self.cancel()
             if is_true:
-                self.waiting = self.kernel.call_at(self.kernel.now + lasts_ns, rank, act)
+                self.waiting = self.kernel.call_at(self.kernel.now + duration_ns, rank, act)
             else:
                 on_clear()
 

@@ -34,7 +34,7 @@ class ManagerOf(Entity, Generic[D_co]):
     """The failover manager of a data store, which replaces a failed master.
 
     This base class models a store without automatic failover: operators promote a replica
-    (``by_hand``), or nobody does. Each program overrides what differs.
+    (``has_manual_failover``), or nobody does. Each program overrides what differs.
     """
 
     has_lossless_switchover: ClassVar[bool] = True
@@ -48,13 +48,13 @@ class ManagerOf(Entity, Generic[D_co]):
     commands: ClassVar[tuple[Command, ...]] = ()
     """The commands that scripts can send to its programs."""
     store: Final[D_co]  # type: ignore[misc]  # see StoreOf
-    by_hand: Final[bool]
+    has_manual_failover: Final[bool]
 
     def __init__(self, infra: Infrastructure, store: D_co) -> None:
         super().__init__(infra.kernel, f"manager/{store.name}")
         self.store = store
         operator = infra.design.operator
-        self.by_hand = operator is not None and store.name in operator.promote_by_hand
+        self.has_manual_failover = operator is not None and store.name in operator.promote_by_hand
 
     @classmethod
     def for_each_store(
@@ -79,9 +79,9 @@ class ManagerOf(Entity, Generic[D_co]):
             self.would_promote(replica, host) for replica in self.store.in_sync_replicas(master)
         )
 
-    def would_promote(self, replica: Server, without: str) -> bool:
-        """Return whether ``replica`` would be promoted if the host ``without`` failed now."""
-        return self.by_hand
+    def would_promote(self, replica: Server, lost_host: str) -> bool:
+        """Return whether ``replica`` would be promoted if the host ``lost_host`` failed now."""
+        return self.has_manual_failover
 
     @computed
     def current_stage(self) -> Stage:

@@ -24,7 +24,7 @@ from sengu.sim.engine import Kernel
 class Shard(ManagerOf[Store]):
     """The manager of one shard, where promotion needs a majority of the cluster's nodes."""
 
-    def would_promote(self, replica: Server, without: str) -> bool:
+    def would_promote(self, replica: Server, lost_host: str) -> bool:
         return len(_NODES) > 2
 
     @property

@@ -38,11 +38,13 @@ def _combine(*tables: Any, recursive: bool = False) -> dict[Any, Any]:
     return combined
 
 
-def _compare_versions(value: object, other: object, sign: str = "eq", **kwargs: Any) -> Any:
+def _compare_versions(value: object, other: object, comparison: str = "eq", **kwargs: Any) -> Any:
     signs = {"<": "lt", "<=": "le", ">": "gt", ">=": "ge", "==": "eq", "=": "eq", "!=": "ne"}
-    sign = kwargs.get("operator", sign)
+    comparison = kwargs.get("operator", comparison)
     numbers = ([*map(int, re.findall(r"\d+", str(text)))] for text in (value, other))
-    return getattr(operator, sign if sign in signs.values() else signs[sign])(*numbers)
+    return getattr(operator, comparison if comparison in signs.values() else signs[comparison])(
+        *numbers
+    )
 
 
 def _to_json(value: object, indent: int | None = None, **_: Any) -> str:

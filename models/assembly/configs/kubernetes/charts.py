@@ -97,8 +97,8 @@ def _bitnami_pods(name: str, section: Directive, key: str, default: int) -> PodS
     persistence = section.at("persistence", "enabled")
     return replace(
         pods,
-        called=rf"(?:.+-)?{pods.called}",
-        apart=(*pods.apart, *anti_affinity),
+        name_pattern=rf"(?:.+-)?{pods.name_pattern}",
+        spread=(*pods.spread, *anti_affinity),
         remedy="podAntiAffinityPreset: hard, without a custom affinity",
         budget=section.last("pdb"),
         unsimulated=(_VOLATILE,) if persistence is not None and not is_enabled(persistence) else (),
@@ -121,8 +121,8 @@ def _bitnami_redis_files(values: Directive, release: str) -> Iterator[PodFile]:
         pods = replace(
             master,
             pods=(master.pods[0], *pod_names(f"{name}-replicas", others)),
-            called=rf"(?:.+-)?{re.escape(name)}-(?:{first}|replicas)-\d+",
-            more="architecture: replication, with sentinel.enabled: true",
+            name_pattern=rf"(?:.+-)?{re.escape(name)}-(?:{first}|replicas)-\d+",
+            scale_up_setting="architecture: replication, with sentinel.enabled: true",
             budget=None,
             unsimulated=(*master.unsimulated, *unknown),
         )
@@ -174,10 +174,10 @@ def _redis_ha_files(values: Directive, release: str) -> Iterator[PodFile]:
     volume = values.at("persistentVolume", "enabled")
     pods = replace(
         pods,
-        called=rf"(?:.+-)?{pods.called}",
-        apart=(
+        name_pattern=rf"(?:.+-)?{pods.name_pattern}",
+        spread=(
             (NODE, "required" if hard is None or is_enabled(hard) else "preferred"),
-            *(pods.apart if spread is None or is_enabled(spread) else ()),
+            *(pods.spread if spread is None or is_enabled(spread) else ()),
         ),
         remedy="hardAntiAffinity: true",
         hands_over="plain",
@@ -254,7 +254,11 @@ def _bitnami_mysql_files(values: Directive, release: str) -> Iterator[PodFile]:
     first = _bitnami_pods(f"{name}-primary", primary, "", 1)
     replicas = _bitnami_pods(f"{name}-secondary", values.section("secondary"), "replicaCount", 1)
     pods = replace(
-        replicas, store="mysql", pods=(*first.pods, *replicas.pods), more="", budget=None
+        replicas,
+        store="mysql",
+        pods=(*first.pods, *replicas.pods),
+        scale_up_setting="",
+        budget=None,
     )
     yield next(pod_files.mysql_files(pods, primary.last("configuration")))
     options, source_option = values.at("secondary", "configuration"), f"master-host={first.pods[0]}"

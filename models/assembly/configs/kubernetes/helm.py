@@ -306,25 +306,25 @@ class _Chart:
                 return index(value, *end.split(".")[1:]) if end.startswith(")") else value
             piped = [value]
 
-    def _evaluate_operand(self, word: str, dot: Any, variables: ChainMap[str, Any]) -> Any:
+    def _evaluate_operand(self, token: str, dot: Any, variables: ChainMap[str, Any]) -> Any:
         """Evaluate a literal, a field such as ``.Values.name``, or a variable."""
-        if word == "nil":
+        if token == "nil":
             return None
-        if word[0] == "`":
-            return word[1:-1]
-        if word in ("list", "dict"):
-            return FUNCTIONS[word]()
-        if word[0].isalpha() and word not in ("true", "false"):
-            raise _UnsupportedError(f"the function {word}")
-        if word[0] not in ".$":
-            return json.loads(word)
-        name, *keys = word.split(".")
+        if token[0] == "`":
+            return token[1:-1]
+        if token in ("list", "dict"):
+            return FUNCTIONS[token]()
+        if token[0].isalpha() and token not in ("true", "false"):
+            raise _UnsupportedError(f"the function {token}")
+        if token[0] not in ".$":
+            return json.loads(token)
+        name, *keys = token.split(".")
         value = variables[name] if name else dot
         for key in filter(None, keys):
             is_builtin = any(
                 value is table for table in (self.root, self.root["Chart"], self.root["Release"])
             )
             if is_builtin and key not in value:
-                self.record_skipped(word)
+                self.record_skipped(token)
             value = index(value, key)
         return value

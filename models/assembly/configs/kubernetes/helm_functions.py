@@ -32,13 +32,15 @@ def load_values(text: str, name: str = "a Helm template") -> dict[str, Any]:
     return _plain_copy(values, float) if isinstance(values, dict) else {}
 
 
-def _plain_copy(value: Any, large: Callable[[Any], Any] = lambda number: number) -> Any:
-    """Deep-copy a value, converting keys to strings and large integers with ``large``."""
+def _plain_copy(value: Any, convert_large: Callable[[Any], Any] = lambda number: number) -> Any:
+    """Deep-copy a value, converting keys to strings and large integers with ``convert_large``."""
     if isinstance(value, int | float) and _SCIENTIFIC_FROM <= value < 2**53 and value % 1 == 0:
-        return large(value)
+        return convert_large(value)
     if isinstance(value, dict):
-        return {as_text(key): _plain_copy(item, large) for key, item in value.items()}
-    return [_plain_copy(item, large) for item in value] if isinstance(value, list) else value
+        return {as_text(key): _plain_copy(item, convert_large) for key, item in value.items()}
+    return (
+        [_plain_copy(item, convert_large) for item in value] if isinstance(value, list) else value
+    )
 
 
 def _dump(value: Any) -> str:

@@ -60,7 +60,7 @@ def percona_files(resource: Directive, spec: Directive, name: str) -> Iterator[P
         pods = replace(pods, pods=pod_names(pods.group, 3 if len(pods.pods) < 4 else 5))
     key = pxc.text("affinity", "antiAffinityTopologyKey") or NODE
     if key != "none" and not pxc.at("affinity", "advanced"):
-        pods = replace(pods, apart=(*pods.apart, (key, "required")))
+        pods = replace(pods, spread=(*pods.spread, (key, "required")))
     unknown = (key for section in (spec, pxc) for key in unknown_keys(section, _HARMLESS))
     haproxy, proxysql = spec.section("haproxy"), spec.section("proxysql")
     custom = (
@@ -108,7 +108,7 @@ def mariadb_files(resource: Directive, spec: Directive, name: str) -> Iterator[P
     if is_enabled(
         spec.at("affinity", "antiAffinityEnabled") or spec.at("affinity", "enableAntiAffinity")
     ):
-        pods = replace(pods, apart=(*pods.apart, (NODE, "required")))
+        pods = replace(pods, spread=(*pods.spread, (NODE, "required")))
     guess = "that clients try each Galera node (its primary Service and MaxScale are not simulated)"
     pods = replace(pods, unsimulated=unknown_keys(spec, _HARMLESS), guesses=(guess, *_RECOVERY))
     options = ";".join(

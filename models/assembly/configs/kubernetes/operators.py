@@ -77,10 +77,11 @@ def cloudnative_pg_files(resource: Directive, spec: Directive, name: str) -> Ite
     pods = replace(
         pods,
         pods=tuple(sorted(map(as_name, names), key=lambda pod: pod not in primaries)),
-        apart=(*pods.apart, *anti_affinity),
+        spread=(*pods.spread, *anti_affinity),
         remedy="affinity: {enablePodAntiAffinity: true, podAntiAffinityType: required}",
         hands_over="safely" if budget is None or is_enabled(budget) else "",
-        more=pods.more and f"{pods.more}; or, only to drain its node, enablePDB: false",
+        scale_up_setting=pods.scale_up_setting
+        and f"{pods.scale_up_setting}; or, only to drain its node, enablePDB: false",
         labels={"cnpg.io/cluster": name},
         unsimulated=enabled_paths(resource, *UNSIMULATED),
     )
@@ -141,15 +142,15 @@ def _crunchy_files(resource: Directive, spec: Directive, name: str) -> Iterator[
         name,
         pod_names(name, sum(pod_count(pod_set.last("replicas"), 1) for pod_set in sets)),
         (sets[0].last("replicas") or sets[0]).mark,
-        called=rf"{re.escape(name)}-(?!repo-host)[\w-]+-[a-z0-9]{{4}}-0",
-        apart=(
+        name_pattern=rf"{re.escape(name)}-(?!repo-host)[\w-]+-[a-z0-9]{{4}}-0",
+        spread=(
             *(pair for pod_set in sets for pair in read_spread(pod_set)),
             *(() if is_enabled(spec.last("disableDefaultPodScheduling")) else spread),
         ),
         zones=read_allowed_zones(directive(spec.mark, inside=sets))
         if all(map(read_allowed_zones, sets))
         else (),
-        more="replicas: 3",
+        scale_up_setting="replicas: 3",
         is_guess=not all((entry.text("replicas") or "1").isdecimal() for entry in sets),
         labels={"postgres-operator.crunchydata.com/cluster": name},
         budget=sets[0] if len(sets) == 1 else None,
@@ -177,7 +178,7 @@ def _spotahome_files(resource: Directive, spec: Directive, name: str) -> Iterato
     def make_pod_set(section: Directive, prefix: str) -> PodSet:
         pods = numbered_pod_set("redis", f"{prefix}-{name}", section, "replicas", 3)
         custom = () if section.last("affinity") else PREFERS_NODES
-        return replace(pods, group=name, apart=(*pods.apart, *custom))
+        return replace(pods, group=name, spread=(*pods.spread, *custom))
 
     redis, sentinel = (spec.section(key) for key in ("redis", "sentinel"))
     servers = replace(make_pod_set(redis, "rfr"), hands_over="plain")
@@ -186,7 +187,9 @@ def _spotahome_files(resource: Directive, spec: Directive, name: str) -> Iterato
         servers, [*saves, *parse_redis_lines(*redis.each("customConfig"))]
     )
     sentinel_pods = replace(
-        make_pod_set(sentinel, "rfs"), called=rf"rfs-{re.escape(name)}-\w+-\w+", more=""
+        make_pod_set(sentinel, "rfs"),
+        name_pattern=rf"rfs-{re.escape(name)}-\w+-\w+",
+        scale_up_setting="",
     )
     custom = {line.words[0]: line for line in parse_redis_lines(*sentinel.each("customConfig"))}
     down_ms, failover_ms = (1000, 3000) if custom else (5000, 10000)
@@ -209,7 +212,7 @@ def _opstree_redis_files(resource: Directive, spec: Directive, name: str) -> Ite
     pods = replace(
         numbered_pod_set("redis", name, servers, "clusterSize", 1),
         hands_over="" if sentinel is None else "plain",
-        more="a RedisReplication with clusterSize: 3, and Sentinels",
+        scale_up_setting="a RedisReplication with clusterSize: 3, and Sentinels",
         unsimulated=enabled_paths(resource, "spec.redisConfig.additionalRedisConfig"),
     )
     yield from pod_files.redis_files(pods, ())
@@ -236,7 +239,7 @@ def _opstree_sentinel_config(
         "failover-timeout": config.last("failoverTimeout") or 10000,
     }
     return pod_files.sentinel_files(
-        replace(pods, group=replication, more=""), f"{replication}-0", name, options
+        replace(pods, group=replication, scale_up_setting=""), f"{replication}-0", name, options
     )
 
 

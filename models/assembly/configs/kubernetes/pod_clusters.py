@@ -143,17 +143,17 @@ def _attach_nearest_files(workload: Workload, others: Sequence[Config]) -> Itera
 
     for config in workload.configs() if workload.kind != "Job" else ():
         assert config.instance is not None
-        loose = [
+        unassigned = [
             file
             for file in others
             if file.program is config.program
             and is_unassigned(file)
             and not _is_container_setting(file, workload)
         ]
-        best = None if config.instance.files else max(map(rank, loose), default=None)
+        best = None if config.instance.files else max(map(rank, unassigned), default=None)
         # A manifest among its files would hide the other resources in it.
         adopted = replace(config, instance=replace(config.instance, files=()))
-        for file in (file for file in reversed(loose) if rank(file) == best):
+        for file in (file for file in reversed(unassigned) if rank(file) == best):
             note = f"{file.name}: assumed to configure {workload.name}, whose file was not found"
             guess = f"that {file.name} configures {workload.name}"
             report_gap(Gap(guess, "its own file was not found", is_minor=True))
@@ -182,8 +182,8 @@ def _merge_pod_sets(workloads: Sequence[Workload], guesses: tuple[str, ...]) -> 
         sets[0],
         store=workload_store(workloads[0]),
         pods=pods,
-        called="|".join(pod_set.called for pod_set in sets),
-        apart=(*(pair for pod_set in sets for pair in pod_set.apart), *pinned),
+        name_pattern="|".join(pod_set.name_pattern for pod_set in sets),
+        spread=(*(pair for pod_set in sets for pair in pod_set.spread), *pinned),
         zones=zones if all(pod_set.zones for pod_set in sets) else (),
         hands_over=next(
             (handover for handover, signature in _HOOKS.items() if signature.search(runs)), ""
@@ -204,7 +204,9 @@ def _cluster_files(
     servers = [member for member in cluster if not is_sentinel_only(member)]
     pods = sentinel_pods = _merge_pod_sets(servers, guesses)
     if sentinel_workloads := [*filter(is_sentinel_only, cluster)]:
-        sentinel_pods = replace(_merge_pod_sets(sentinel_workloads, ()), group=pods.group, more="")
+        sentinel_pods = replace(
+            _merge_pod_sets(sentinel_workloads, ()), group=pods.group, scale_up_setting=""
+        )
     files: list[PodFile] = []
     if sentinels:
         hosts = tuple(config.hosts[0] for config in sentinels)

@@ -83,7 +83,9 @@ class Workload:
         pods = numbered_pod_set("", self.name, manifest.root.section("spec"), "replicas", 1)
         is_single = len(pods.pods) == 1 and self.kind != "StatefulSet"
         pattern = rf"{re.escape(self.name)}-(?:\d+|(?:\w+-)?\w{{5}})"
-        self.pod_set = replace(pods, pods=(self.name,) if is_single else pods.pods, called=pattern)
+        self.pod_set = replace(
+            pods, pods=(self.name,) if is_single else pods.pods, name_pattern=pattern
+        )
 
     @cached_property
     def container_marks(self) -> set[Mark]:

@@ -67,10 +67,10 @@ def numbered_pod_set(
         name,
         pod_names(name, pod_count(line, default), first),
         (line or section).mark,
-        called=rf"{re.escape(name)}-\d+",
-        apart=read_spread(section),
+        name_pattern=rf"{re.escape(name)}-\d+",
+        spread=read_spread(section),
         zones=read_allowed_zones(section),
-        more=f"{key}: 3" if line is None or line.value.isdecimal() else "",
+        scale_up_setting=f"{key}: 3" if line is None or line.value.isdecimal() else "",
         is_guess=line is not None and not line.value.isdecimal(),
     )
 

@@ -41,7 +41,7 @@ def select_first_clusters(configs: Sequence[Config]) -> tuple[list[Config], list
         pods: None
         for pods in sets
         if first.setdefault(pods.store, pods).group != pods.group
-        or chosen.setdefault((pods.store, pods.called), pods) is not pods
+        or chosen.setdefault((pods.store, pods.name_pattern), pods) is not pods
     }
     return [config for config in configs if config.pod_set not in omitted], [*omitted]
 
@@ -60,7 +60,7 @@ def _apply_zalando_settings(configs: list[Config]) -> list[Config]:
         if (pods := config.pod_set) and pods.remedy == ZALANDO_ANTI_AFFINITY
     }
     changed = {
-        pod_set: replace(pod_set, apart=(*pod_set.apart, *anti_affinity), remedy=remedy)
+        pod_set: replace(pod_set, spread=(*pod_set.spread, *anti_affinity), remedy=remedy)
         for pod_set in sets
         if is_enabled(keys.get("enable_pod_antiaffinity"))
     }
@@ -95,12 +95,14 @@ def _apply_pod_names(configs: list[Config]) -> list[Config]:
     changed: dict[PodSet | None, PodSet] = {}
     for pod_set in dict.fromkeys(config.pod_set for config in configs if config.pod_set and listed):
         by_name = {
-            server.name: server for server in listed if re.fullmatch(pod_set.called, server.name)
+            server.name: server
+            for server in listed
+            if re.fullmatch(pod_set.name_pattern, server.name)
         }
         positions = {pod: index for index, pod in enumerate(pod_set.pods)}
         pods = sorted(
             by_name,
-            key=lambda entry: (not by_name[entry].leads, positions.get(entry, len(positions))),
+            key=lambda entry: (not by_name[entry].is_primary, positions.get(entry, len(positions))),
         )
         if len(pods) == len(pod_set.pods):
             names |= zip(pod_set.pods, pods, strict=True)

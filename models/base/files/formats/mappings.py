@@ -62,11 +62,13 @@ def expanded_size(value: object, limit: int) -> int:
     return size
 
 
-def read_documents(text: str, name: str, above: int = 0, *, exact: bool = False) -> list[Directive]:
+def read_documents(
+    text: str, name: str, line_offset: int = 0, *, exact: bool = False
+) -> list[Directive]:
     """Parse the mapping of each document in a file; raises SpecError as :func:`read_yaml` does.
 
     Args:
-        above: the number of lines that precede this text in its file.
+        line_offset: the number of lines that precede this text in its file.
         exact: preserve what Compose's merging needs. A missing value becomes ``null``, and an
             empty list ``[]``. The tags ``!reset`` and ``!override`` become a directive of their
             own, before the tagged value.
@@ -77,12 +79,12 @@ def read_documents(text: str, name: str, above: int = 0, *, exact: bool = False)
     from sengu.models.base.files.syntax_errors import MAX_CHARACTERS, no_break_space_error
 
     if text.lstrip().startswith("{"):
-        return [read_hcl("\n" * above + text, name, unescape=True)]
-    top = Mark(name, above + 1, 1)
+        return [read_hcl("\n" * line_offset + text, name, unescape=True)]
+    top = Mark(name, line_offset + 1, 1)
     if len(text) > MAX_CHARACTERS:
         reason = f"has {len(text):,} characters; the limit for YAML is {MAX_CHARACTERS:,}"
         raise SpecError(name, 0, 0, reason)
-    builder = _Builder(name, above, exact=exact)
+    builder = _Builder(name, line_offset, exact=exact)
     try:
         return [
             Directive((), builder.mark(node), tuple(builder.entries(node)))
@@ -91,10 +93,10 @@ def read_documents(text: str, name: str, above: int = 0, *, exact: bool = False)
         ]
     except MarkedYAMLError as error:
         position = error.problem_mark or error.context_mark
-        mark = Mark(name, above + position.line + 1, position.column + 1) if position else top
+        mark = Mark(name, line_offset + position.line + 1, position.column + 1) if position else top
         tab = "\\t" in (error.problem or "")
         hint = "use spaces, not tabs" if tab else "check indentation, brackets and quotes"
-        space_error = no_break_space_error("\n" * above + text, name)
+        space_error = no_break_space_error("\n" * line_offset + text, name)
         raise space_error or mark.error(f"not valid YAML here; {hint}") from None
     except YAMLError:
         raise top.error("has a control character, which YAML does not allow") from None
@@ -105,8 +107,8 @@ def read_documents(text: str, name: str, above: int = 0, *, exact: bool = False)
 class _Builder:
     """A converter from YAML nodes to directives, with a limit on their number."""
 
-    def __init__(self, name: str, above: int, *, exact: bool) -> None:
-        self.name, self.offset, self.exact = name, above, exact
+    def __init__(self, name: str, line_offset: int, *, exact: bool) -> None:
+        self.name, self.offset, self.exact = name, line_offset, exact
         self.remaining = _MAX_VALUES
 
     def entries(self, node: Any) -> Iterator[Directive]:

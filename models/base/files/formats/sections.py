@@ -27,9 +27,9 @@ def read_ini(text: str, name: str) -> Directive:
     return _parse_sections(lines, name)
 
 
-def option_name(word: str) -> str:
+def option_name(name: str) -> str:
     """Normalise a MySQL option name: ``loose_Sync_Binlog`` becomes ``sync-binlog``."""
-    return word.lower().replace("_", "-").removeprefix("loose-")
+    return name.lower().replace("_", "-").removeprefix("loose-")
 
 
 def read_unit(text: str, name: str) -> Directive:
