@@ -1,1 +1,1 @@
-"""The systems, each as its real program behaves; a model imports only those below it."""
+"""Models of real systems. A model imports only the models in lower layers."""

@@ -62,7 +62,7 @@ class Application(Entity):
 
     @computed
     def is_in_rotation(self) -> bool:
-        """Whether the instance is in rotation, that is, receives any requests."""
+        """Whether the instance receives any requests."""
         return self.request_weight > 0.0
 
     @computed

@@ -51,7 +51,9 @@ class ApplicationGroupSpec(ApplicationSpec):
             raise FieldError(place, message)
         if not self.stores and not self.calls and not called:
             hint = "" if design.stores else "; add a data store, such as redis: [a, b]"
-            message = f"application '{name}' has no dependencies; it needs stores or calls{hint}"
+            message = (
+                f"application '{name}' has no dependencies; it needs 'stores' or 'calls'{hint}"
+            )
             raise FieldError(place, message)
         for store, use in self.stores.items():
             _check_store(design, (*place, "stores", store), store, use)
@@ -111,7 +113,7 @@ def _check_lookup(
             message = f"resolver '{use.resolver}' needs a consul block, such as consul: [a, b, c]"
             raise FieldError((*place, "resolver"), message)
         if design.service_of(name) is None:
-            message = f"consul has no service for '{name}'; add one, or set lookup"
+            message = f"consul has no service for '{name}'; add one, or set 'lookup'"
             raise FieldError((*place, "resolver"), message)
 
 
@@ -133,7 +135,7 @@ def _check_address(design: DesignSpec, place: Place, use: StoreUseSpec | CallSpe
     if use.lookup is None and len(addresses) != 1:
         raise FieldError(
             (*place, "resolver"),
-            f"set lookup to choose a {use.resolver} address; available: {known}",
+            f"set 'lookup' to choose a {use.resolver} address; available: {known}",
         )
     if use.lookup is not None and use.lookup not in addresses:
         message = f"unknown {use.resolver} address '{use.lookup}'; available: {known}"

@@ -284,7 +284,7 @@ def _infer_resolver_options(
     origin = draft.origin(connection.directive)
     if name := next((host for host in reached if host.endswith(".consul")), ""):
         reason = "its Consul registration is not simulated"
-        draft.guesses.append(f"that {name} ({origin}) follows the primary at once: {reason}")
+        draft.guesses.append(f"that {name} ({origin}) follows the primary immediately ({reason})")
         return {}
     ports = {address_of(word, "3306").port for word in connection.hosts}
     is_direct = servers & {*reached} and ports <= {"3306"}
@@ -311,7 +311,7 @@ def _infer_resolver_options(
             )
             draft.omitted.append(
                 f"{origin}: the driver {behaviour}. "
-                "In the simulation, it stays with the first host that responds"
+                "In the simulation, the driver stays with the first host that responds"
             )
         return {"resolver": Sourced("first-host", origin)}
     finds_primary = (

@@ -185,8 +185,8 @@ _FAILOVER: Final = "https://dev.mysql.com/doc/connector-j/en/connector-j-config-
 @rule(
     "error",
     "The driver spreads writes over read-only servers",
-    happens="With loadbalance it picks hosts regardless of their role, by default at random. Most "
-    "writes then fail, even when nothing is down. This is not simulated.",
+    happens="With loadbalance, the driver picks hosts regardless of their role, by default at "
+    "random. Most writes then fail, even when nothing is down. This is not simulated.",
     source="https://github.com/mysql/mysql-connector-j/blob/9.1.0/src/main/user-impl/java/com/mysql/cj/jdbc/ha/LoadBalancedConnectionProxy.java",
 )
 def balances_over_replicas(deployment: Deployment) -> Iterator[Breach]:
@@ -263,7 +263,7 @@ def no_connect_timeout(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "error",
     "This option in the URL makes every connection fail",
-    happens="SQLAlchemy passes it on as a string, and asyncpg needs a number.",
+    happens="SQLAlchemy passes the value on as a string, but asyncpg needs a number.",
     source="https://magicstack.github.io/asyncpg/current/api/index.html",
 )
 def timeout_as_text(deployment: Deployment) -> Iterator[Breach]:
@@ -283,7 +283,7 @@ _RECYCLE_OPTION: Final = {"sqlalchemy": "pool_recycle=300", "django": '"CONN_MAX
     "notice",
     "The application keeps its connections to a server that becomes read-only",
     happens="After a switchover, the old primary may become a replica without closing its "
-    "connections. It refuses every write, and the pool keeps using it.",
+    "connections. That server refuses every write, but the pool keeps using it.",
     source="https://docs.sqlalchemy.org/en/20/core/pooling.html#setting-pool-recycle",
 )
 def keeps_connections(deployment: Deployment) -> Iterator[Breach]:

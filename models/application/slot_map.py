@@ -95,7 +95,7 @@ class SlotMap(Entity):
         return attempt.include_login(node, wait_ns).takes_ns
 
     def _fetch(self) -> None:
-        """Refresh the slot map after a redirect, blocking the requests that wait for it."""
+        """Refresh the slot map after CLUSTERDOWN, blocking the requests that wait for it."""
         now = self.kernel.now
         if now >= self.fetch_ends_ns:
             self.fetch_ends_ns = now + self._query_nodes_ns()

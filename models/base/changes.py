@@ -241,8 +241,8 @@ def _propose_pod_changes(
                 f"hosts.{host}.site={zone}" for host, zone in moved.items() if zone != first.site
             ),
             struck=(first.site,),
-            note="the control plane and the applications must be spread too; a volume stays in "
-            "its zone, so each replica must be recreated",
+            note="the control plane and the applications must be spread too. Volumes cannot "
+            "change zones, so each replica must be recreated",
         )
 
 

@@ -1,5 +1,7 @@
 """The CloudNativePG operator, and the cluster status that all pods act on.
 
+In this module, "operator" means the Kubernetes controller, not a person.
+
 Source: CloudNativePG 1.30, ``internal/controller/replicas.go``
 (``reconcileTargetPrimaryForNonReplicaCluster``, ``evaluateQuorumCheck``).
 """
@@ -124,7 +126,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
         )
 
     def is_api_reachable(self, host: str) -> bool:
-        """Return whether an API server is reachable from ``host``, or at all if it is empty."""
+        """Return whether ``host`` reaches an API server; for ``""``, whether one works at all."""
         return is_api_reachable(self.api, host)
 
     @property
@@ -137,7 +139,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
         """The pod with the primary label; a Service includes it only while it is ready."""
         return self.current if self.target and self.pods[self.current].ready else ""
 
-    # The operator ------------------------------------------------------------------------------
+    # The Kubernetes operator -------------------------------------------------------------------
 
     @property
     def _is_leader_up(self) -> bool:
@@ -188,7 +190,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
                 else ""
             )
         if not self.target:
-            # Wait for all WAL receivers to stop, so that the old primary has no effect.
+            # Wait until no replica receives WAL from the old primary.
             return (
                 ""
                 if any(replica.receiver.primary_incarnation for replica in self.candidates)
@@ -302,7 +304,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
     # Measurement -------------------------------------------------------------------------------
 
     def would_promote(self, replica: Server, lost_host: str) -> bool:
-        """Return whether the replica is ready, and the API has a quorum without that host."""
+        """Return whether the replica is ready, and the API has a quorum without ``lost_host``."""
         if self.has_manual_failover:
             return True
         remaining = [member for host, member in self.api.members.items() if host != lost_host]
@@ -311,7 +313,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
 
     @property
     def stage(self) -> Stage:
-        """The failover stage: ``detect`` until the pod is unready, ``agree`` until it is gone."""
+        """The failover stage: ``detect`` until it starts, ``agree`` until a target is chosen."""
         if not self.is_api_reachable("") or not self.operator_up or self._is_failover_blocked:
             return "repair"
         if self.target == self.current:
@@ -354,7 +356,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
 
         return (Lane(f"cloudnative-pg/{self.store.name}", "cloudnative_pg", state),)
 
-    # For operators --------------------------------------------------------------------------------
+    # Manual actions -----------------------------------------------------------------------------
 
     @property
     def demotes_second_master(self) -> bool:

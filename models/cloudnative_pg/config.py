@@ -164,9 +164,9 @@ def _find_operator_hosts(draft: Draft, name: str, pods: list[str]) -> dict[str, 
         read_int(pod_set.at("spec", "replicas"), 1) > 1 for pod_set in sets
     ):
         draft.omitted.append(
-            "the operator's pod, which never fails in the simulation. If it fails with the "
-            "primary, there is no failover for 6 min with the default tolerations. "
-            f"To simulate this: --set cloudnative-pg.{name}.operator=[{pods[0]}]"
+            "the operator's pod, which never fails in the simulation. If that pod fails together "
+            "with the primary, there is no failover for 6 min with the default tolerations. To "
+            f"simulate this: --set cloudnative-pg.{name}.operator=[{pods[0]}]"
         )
     return {}
 

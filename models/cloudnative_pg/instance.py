@@ -168,7 +168,7 @@ class Instance(Entity):
         return "follow" if settled and self.server.primary is not cluster.primary else ""
 
     def _promotion_task(self) -> Task:
-        """Wait for the lease; older versions wait only for ``waitForWalReceiverDown``."""
+        """Return the promotion task. Versions without a lease use ``waitForWalReceiverDown``."""
         holder = self.cluster.lease_holder
         if not HAS_PRIMARY_LEASE.applies_to(self.cluster.spec.version):
             return "" if self.server.receiver.primary_incarnation else "take over"

@@ -18,6 +18,9 @@ from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
 PodStatus = Literal["unseen", "serves", "ended", "does not answer", "silent"]
+"""A pod's status. ``serves`` passes its readiness probe, ``does not answer`` fails it, ``ended``
+has exited, ``silent`` is on an unreachable node, and ``unseen`` means that the API is down.
+"""
 
 _PROBE_DELAY: Final = Uniform(0.0, 10.0)
 """The wait for the next ``readinessProbe`` or ``startupProbe``, which run every 10 s
@@ -63,7 +66,7 @@ class Pod(Entity):
 
     @computed
     def status(self) -> PodStatus:
-        """The pod's status in the API server; ``unseen`` and frozen while the API is down."""
+        """The pod's status in the API server; ``unseen`` while the API is down."""
         process, host = self.server.process, self.server.process.host
         if not self.answers(""):
             return "unseen"

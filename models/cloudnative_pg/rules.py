@@ -39,7 +39,7 @@ def no_replica_to_spare(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "Each failover is delayed by minutes",
-    happens="failoverDelay is added to the minute that it takes to detect a lost node.",
+    happens="failoverDelay is added to the minute needed to detect a lost node.",
     source=f"{_DOCS}/failover",
 )
 def failover_delayed(deployment: Deployment) -> Iterator[Breach]:
@@ -53,8 +53,8 @@ def failover_delayed(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "An instance is fenced",
-    happens="Fencing stops PostgreSQL on this instance; the simulation ignores that. If it is the "
-    "primary, writes fail and there is no failover.",
+    happens="Fencing stops PostgreSQL on this instance; the simulation ignores that. If the "
+    "instance is the primary, writes fail and there is no failover.",
     source=f"{_DOCS}/fencing",
 )
 def instance_fenced(deployment: Deployment) -> Iterator[Breach]:

@@ -46,8 +46,8 @@ def propose_shorter_delays(design: DesignSpec, system: System) -> Iterator[Propo
         if 0 < cluster.smart_shutdown_timeout < cluster.stop_delay:
             text = f"Set smartShutdownTimeout: 0 for {name}"
             price = (
-                "deleting a pod breaks its connections immediately; the Helm chart ignores this "
-                "key, so set stopDelay: 180 there"
+                "deleting a pod breaks its connections immediately. The Helm chart ignores this "
+                "key, so set stopDelay: 180 in its values instead"
             )
             settings = (f"{path}.smart-shutdown-timeout=0s",)
             yield ProposedChange(text, settings, "split_brain_s", price=price)

@@ -1,4 +1,4 @@
-"""Draft the services that Consul agents register.
+"""Add the services that Consul agents register to the draft design.
 
 A service with an HTTP check becomes an application, with an instance on each agent that registers
 it. A service whose script checks for the Redis master publishes that Redis.
@@ -168,7 +168,8 @@ def _classify_role_script(draft: Draft, command: Directive, labels: str) -> Sour
         if not re.search(r"\bexit\W*[2-9]", text):
             # A check that exits with 1 is a warning, which stays in DNS without only_passing.
             draft.guesses.append(
-                f"that {origin} exits with 2 on a replica (exit code 1 would keep it in DNS)"
+                f"that {origin} exits with 2 on a replica (exit code 1 would keep the replica in "
+                "DNS)"
             )
         return Sourced("three-conditions" if _COUNTS_MASTERS.search(text) else "role-only", origin)
     hints = f"{labels} {arguments}"

@@ -19,7 +19,8 @@ CONSUL_LOG: Final = ProgramLog(
     begins="{at:%Y-%m-%dT%H:%M:%S}.{ms}Z [{level}]  agent.server: ",
     values=lambda event_fields, context: {
         "leader": event_fields.get("member", context.host),
-        "member": f"{event_fields.get('node', context.host)} {context.address_of(event_fields.get('node', ''))}",
+        "member": f"{event_fields.get('node', context.host)} "
+        f"{context.address_of(event_fields.get('node', ''))}",
     },
     lines=(
         LogLine(

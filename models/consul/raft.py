@@ -214,7 +214,7 @@ class Server(Entity):
             self.heartbeat_timeout.disarm()
 
     def _depose(self, leader: Server) -> None:
-        """Make the leader step down by replying with a term that was raised during a partition.
+        """Make the leader step down, by replying with the higher term reached in a partition.
 
         The leader steps down without adopting the term (``handleStaleTerm``). It learns the term
         of a voter in its next election. A server without a vote is not asked, so its term becomes

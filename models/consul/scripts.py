@@ -1,4 +1,4 @@
-"""The talk's three Consul scripts: a Redis check, and two MySQL failover hooks.
+"""The case study's three Consul scripts: a Redis check, and two MySQL failover hooks.
 
 Source: "How we failed at redundancy" (kenjiskywalker, YAPC::Asia Tokyo 2015), slides 47 to 50
 (``redis-master-check.rb``), 69 (``deregister-master-db.sh``) and 70 (``register-master-db.sh``).

@@ -176,9 +176,9 @@ class DnsConfigSpec(StrictModel):
 
     kind: ClassVar[str] = "dns-config"
     other_names: ClassVar[Mapping[str, str]] = {
-        "service-ttl": "the default of 0 is assumed; remove it",
-        "node-ttl": "the default of 0 is assumed; remove it",
-        "only-passing": "a warning counts as healthy, the default; remove it",
+        "service-ttl": "the default of 0 is assumed; remove this key",
+        "node-ttl": "the default of 0 is assumed; remove this key",
+        "only-passing": "the default is assumed (a warning counts as healthy); remove this key",
     }
     allow_stale: YesNo | None = None
     """Let any server answer, even without a leader. Otherwise DNS fails while there is no leader.
@@ -252,9 +252,9 @@ class ConsulSpec(StrictModel):
     other_names: ClassVar[Mapping[str, str]] = {
         "allow-stale": "it belongs in dns-config",
         "max-stale": "it belongs in dns-config",
-        "bootstrap-expect": "the cluster is assumed to be complete; remove it",
-        "retry-join": "the cluster is assumed to be complete; remove it",
-        "leave-on-terminate": "the default is assumed (since 0.7, a client leaves); remove it",
+        "bootstrap-expect": "the cluster is assumed to be complete; remove this key",
+        "retry-join": "the cluster is assumed to be complete; remove this key",
+        "leave-on-terminate": "the default is assumed (clients leave since 0.7); remove this key",
         "performance": "put raft-multiplier directly in the consul block",
     }
     services: dict[Name, ConsulServiceSpec] = Field(default={})

@@ -28,11 +28,11 @@ CONSUL: Final = System(
     upgrade_note=(
         "To be able to roll back, first run `consul snapshot save FILE`. Upgrade servers before "
         "clients, and the leader last: `consul info` shows which server that is. "
-        "While an agent restarts, programs on its host cannot resolve names through it."
+        "While an agent restarts, programs on its host cannot resolve Consul names."
     ),
     shows_health=(
         "for h in <hosts>; do ssh $h consul info | grep -E 'state =|num_peers'; done"
-        "   # one Leader, all others Follower, and each has all others as peers"
+        "   # one Leader and the rest Follower; num_peers counts all other servers"
     ),
     lanes={"consul": {"leader": "nominal", "members failed": "recovering", "no leader": "failed"}},
     beliefs={"consul": "Consul"},

@@ -109,7 +109,10 @@ class EndpointSpec(StrictModel):
             return ""
         origin = f"as documented for {self.provider}" if self.provider else "as set in the design"
         duration = distribution_to_text(self.failover)
-        return f"a failover of {name} takes {duration}, {origin}; that time is not simulated"
+        return (
+            f"a failover of {name} takes {duration}, {origin}; this duration is an input, not a "
+            "simulation result"
+        )
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError unless it belongs to a store that has no other failover manager."""

@@ -235,7 +235,7 @@ class Member(Entity):
             self.term += 0 if self.spec.pre_vote else failed
 
     def _campaign(self) -> None:
-        """Campaign; with ``pre-vote``, only if its log is up to date for a majority.
+        """Start an election; with ``pre-vote``, only if a majority accepts this member's log.
 
         A voter that sees a higher term restarts its election timer, even if it rejects the
         candidate (``becomeFollower``, ``reset``). A member with a high term and a short log, as

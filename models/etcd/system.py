@@ -33,7 +33,7 @@ ETCD: Final = System(
         "To be able to roll back, first run `etcdctl snapshot save FILE`. "
         "Upgrade one minor release at a time: from 3.3 to 3.4 on all members, and then to 3.5. "
         "Since 3.4, etcd serves its v2 API only with enable-v2: true. A Patroni configured with "
-        "`etcd:` instead of `etcd3:` needs that API; without it, all writes stop."
+        "`etcd:` instead of `etcd3:` needs that API, or else all writes stop."
     ),
     removal_note="run `etcdctl member remove` for the old member, then `member add` for the new "
     "one",

@@ -20,7 +20,7 @@ class GaleraManager(ManagerOf[GaleraStore]):
     # Measurement -------------------------------------------------------------------------------
 
     def would_promote(self, replica: Server, lost_host: str) -> bool:
-        """Return whether the other nodes would keep a quorum if that host crashed now."""
+        """Return whether the other nodes would keep a quorum if ``lost_host`` crashed now."""
         node = self.store.servers[replica.address]
         view, members = node.member.view, self.store.cluster.members
         if view is None or node.process.host.name == lost_host:

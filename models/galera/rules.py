@@ -26,7 +26,7 @@ _DOCS: Final = "https://galeracluster.com/library/documentation"
 @rule(
     "error",
     "This node does not rejoin its cluster after a restart",
-    happens="It tries to bootstrap a new cluster. After a crash, Galera refuses that "
+    happens="The node tries to bootstrap a new cluster. After a crash, Galera refuses that "
     "(safe_to_bootstrap: 0), and the server stays down until an operator intervenes.",
     source="https://github.com/codership/galera/blob/4.x/galera/src/replicator_smm.cpp",
 )

@@ -63,7 +63,7 @@ GALERA: Final = System(
     shows_health=(
         "for h in <hosts>; do mysql -h $h -Ne \"SHOW STATUS LIKE 'wsrep_%'\" | "
         "grep -E 'cluster_size|state_comment'; done   "
-        "# the whole size, and Synced but after wsrep_desync"
+        "# the full cluster size, and Synced (except after wsrep_desync)"
     ),
     upgrade="stop",
     upgrade_note="Each node that rejoins stops all writes for 0.5 to 2.5 s.",

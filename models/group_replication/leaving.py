@@ -1,7 +1,8 @@
 """Clean shutdown of a group member: 57 s if clients were writing, otherwise about 6 s.
 
 The server stops accepting connections, leaves the group, and only then closes its port
-(``close_connections`` in ``mysqld.cc``, MySQL 8.0.40). Delays without a source are measured.
+(``close_connections`` in ``mysqld.cc``, MySQL 8.0.40). Delays with no cited source were
+measured.
 """
 
 from __future__ import annotations

@@ -27,8 +27,8 @@ def _find_explicit_setting(server: Directive, name: str) -> Directive | None:
 @rule(
     "error",
     "After a restart, this server bootstraps a second group",
-    happens="It accepts writes on its own instead of joining the existing group. Both groups have "
-    "the same name, and the writes to one of them are lost.",
+    happens="The server accepts writes on its own instead of joining the existing group. Both "
+    "groups have the same name, and the writes to one of them are lost.",
     source=f"{_MANUAL}/group-replication-bootstrap.html",
 )
 def begins_a_second_group(deployment: Deployment) -> Iterator[Breach]:
@@ -43,8 +43,8 @@ def begins_a_second_group(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "An expelled member does not rejoin automatically",
-    happens="After a partition, it rejects writes until an operator restarts Group Replication on "
-    "it. Until then, the group's fault tolerance is reduced by one.",
+    happens="After a partition, the member rejects writes until an operator restarts Group "
+    "Replication on it. Until then, the group's fault tolerance is reduced by one.",
     source=f"{_MANUAL}/group-replication-responses-failure-rejoin.html",
 )
 def never_comes_back(deployment: Deployment) -> Iterator[Breach]:
@@ -63,8 +63,8 @@ def never_comes_back(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "After a restart, this server does not rejoin its group",
-    happens="It stays out of the group until an operator starts Group Replication on it. Until "
-    "then, the group's fault tolerance is reduced by one.",
+    happens="The server stays out of the group until an operator starts Group Replication on it. "
+    "Until then, the group's fault tolerance is reduced by one.",
     source=f"{_MANUAL}/group-replication-configuring-instances.html",
 )
 def stays_out_after_restart(deployment: Deployment) -> Iterator[Breach]:
@@ -94,8 +94,8 @@ def even_number_in_group(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "A restarted member may fail to rejoin, and then accept writes outside the group",
-    happens="The group still lists the dead process, so it rejects the new one. The server gives "
-    "up after 60 s, and then accepts writes unless super_read_only is on.",
+    happens="The group still lists the dead process, so it rejects the new process. The server "
+    "gives up after 60 s, and then accepts writes unless super_read_only is on.",
     source="https://github.com/mysql/mysql-server/blob/8.4/plugin/group_replication/include/plugin.h",
 )
 def expels_too_late(deployment: Deployment) -> Iterator[Breach]:

@@ -60,8 +60,8 @@ class GroupReplicationSpec(StrictModel):
     other_names: ClassVar[Mapping[str, str]] = {
         "servers": "members",
         "hosts": "members",
-        "primary": "list it first in members",
-        "group-replication-single-primary-mode": "single-primary mode is always assumed; remove it",
+        "primary": "list the primary first in 'members'",
+        "group-replication-single-primary-mode": "single-primary mode is assumed; remove this key",
         "group-replication-member-weight": "use member-weights, such as {a: 80}",
         "member-expel-timeout": "group-replication-member-expel-timeout",
     }

@@ -1,4 +1,4 @@
-"""Read ``haproxy.cfg``, and draft the sections that route to a data store.
+"""Read ``haproxy.cfg``, and add the sections that route to a data store to the draft design.
 
 ``backends.py`` interprets the sections, and ``config_sections.py`` translates them to a design.
 """
@@ -223,11 +223,11 @@ def _is_internal(deployment: Deployment, backend: Backend) -> bool:
 
 def _bypass_reason(draft: Draft, files: Sequence[Config]) -> str:
     if proxy := max((backend.proxy for backend in backends(draft.deployment)), default=""):
-        return f"it is not simulated in front of {proxy}"
+        return f"HAProxy is not simulated in front of {proxy}"
     if draft.has_co_primaries:
-        return "it routes to several sources"
+        return "HAProxy routes to several MySQL sources"
     if any(backend.store and not backend.checked_servers for backend in backends(draft.deployment)):
-        return "it does not check the servers"
+        return "HAProxy does not check the servers"
     names = ", ".join({draft.label(config.name): None for config in files if config.root.inside})
     return (
         f"{names} routes to none of these servers"

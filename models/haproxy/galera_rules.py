@@ -27,7 +27,7 @@ def _galera_backends(deployment: Deployment) -> Iterator[Backend]:
     "error",
     "HAProxy routes clients to a node that refuses every query",
     happens="A node outside the primary component accepts logins, but answers each query with "
-    "error 1047. HAProxy considers it healthy, so the requests that it receives fail.",
+    "error 1047. HAProxy considers the node healthy, so the requests sent there fail.",
     source="https://github.com/olafz/percona-clustercheck",
 )
 def login_tells_nothing(deployment: Deployment) -> Iterator[Breach]:

@@ -56,8 +56,8 @@ def _timer(server: ServerLine, name: str, default_s: float) -> TimeSetting:
 @rule(
     "warning",
     "Patroni replaces an unresponsive leader before HAProxy detects the failure",
-    happens="There is a new leader, but HAProxy still routes clients to the old one. The length of "
-    "the outage depends on the health checks, not on the lease.",
+    happens="There is a new leader, but HAProxy still routes clients to the old leader. The "
+    "length of the outage depends on the health checks, not on the lease.",
     source=f"{_MANUAL}#4.2-timeout%20check",
 )
 def proxy_slower_than_lease(deployment: Deployment) -> Iterator[Breach]:
@@ -242,7 +242,7 @@ def servers_not_checked(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "error",
     "HAProxy uses HTTP mode for a database",
-    happens="It rejects the database protocol, so no client can connect.",
+    happens="HAProxy rejects the database protocol, so no client can connect.",
     source=f"{_MANUAL}#4.2-mode",
 )
 def database_behind_http(deployment: Deployment) -> Iterator[Breach]:

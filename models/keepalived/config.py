@@ -1,4 +1,4 @@
-"""Read ``keepalived.conf``, and draft its virtual IP.
+"""Read ``keepalived.conf``, and add its virtual IP to the draft design.
 
 ``config_instance.py`` reads one ``vrrp_instance``, and ``config_hosts.py`` finds the hosts.
 """
@@ -109,7 +109,7 @@ def _add(draft: Draft) -> None:
     if not proxy and "operator" in draft.blocks and "role:master" not in queries:
         draft.doubts.append(
             "keepalived moves the address to an unpromoted server. In the simulation, an operator "
-            "promotes it; if yours accepts writes at once, its outages are shorter"
+            "promotes that server. If yours accepts writes immediately, real outages are shorter"
         )
     other_addresses = {
         word for instance in instances(draft.deployment) for word in instance.addresses
@@ -118,8 +118,9 @@ def _add(draft: Draft) -> None:
         word for instance in sharing for word in instance.addresses
     }:
         draft.doubts.append(
-            f"Only the first vrrp_instance is simulated. Users of "
-            f"{', '.join(sorted(other_addresses))} see similar outages when its host fails"
+            "Only the first vrrp_instance is simulated. Users of "
+            f"{', '.join(sorted(other_addresses))} see similar outages when the host that holds "
+            "the address fails"
         )
     draft.blocks["keepalived"] = {"address": {**block, **draft.restart_option("keepalived")}}
     for use in (*draft.stores.values(), *draft.service_resolvers.values()):

@@ -35,8 +35,9 @@ def _find_peers(instance: Instance, candidates: list[Instance]) -> list[Instance
 @rule(
     "warning",
     "The address fails back although nopreempt is set",
-    happens="nopreempt has no effect on an instance that starts as MASTER. When its host returns "
-    "after a failure, it takes the address at once, and every connection breaks a second time.",
+    happens="nopreempt has no effect on an instance that starts as MASTER. When that host returns "
+    "after a failure, it takes the address back at once, and every connection breaks a second "
+    "time.",
     source=_MANUAL,
 )
 def nopreempt_without_effect(deployment: Deployment) -> Iterator[Breach]:
@@ -104,8 +105,8 @@ def weight_moves_nothing(deployment: Deployment) -> Iterator[Breach]:
             ):
                 highest = max(other.max_priority for other in others)
                 values = (
-                    f"{instance.name}: {weight}: priority drops to {lowest}, and the others have "
-                    f"{highest}"
+                    f"{instance.name}: {weight}: priority drops to {lowest}, and the other hosts "
+                    f"have {highest}"
                 )
             else:
                 continue
@@ -119,8 +120,8 @@ def weight_moves_nothing(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "keepalived does not check the program behind the address",
-    happens="It moves the address only when a host or its network fails. If only HAProxy or the "
-    "database dies, the address stays, and clients cannot connect.",
+    happens="keepalived moves the address only when a host or its network fails. If only HAProxy "
+    "or the database dies, the address stays, and clients cannot connect.",
     source=_MANUAL,
 )
 def nothing_tracked(deployment: Deployment) -> Iterator[Breach]:
@@ -180,8 +181,8 @@ def _script_security_advice(config: Config) -> str:
 @rule(
     "error",
     "Two hosts hold the address at the same time",
-    happens="Each ignores the other's advertisements and keeps the address. Clients reach either "
-    "host, depending on their ARP cache.",
+    happens="Each host ignores the other's advertisements and keeps the address. Clients reach "
+    "either host, depending on their ARP cache.",
     source="https://github.com/acassen/keepalived/issues/2370",
 )
 def both_have_the_address(deployment: Deployment) -> Iterator[Breach]:

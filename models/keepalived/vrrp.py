@@ -187,7 +187,7 @@ class VrrpInstance(Entity):
             self.rival_advert = self.kernel.call_at(at_ns, self.rank, lambda: self._receive(rival))
 
     def _receive(self, host: str) -> None:
-        """Yield to a higher priority. Answer a lower one at once, and send a gratuitous ARP."""
+        """Handle an advertisement: yield to a higher priority, or reply with a gratuitous ARP."""
         rival = next((peer for peer in self.rivals if peer.host == host), None)
         if rival is None:
             return

@@ -1,4 +1,4 @@
-"""Draft the Kubernetes control plane, and place pods in zones by kubectl output or manifests."""
+"""Add the Kubernetes control plane to the draft design, and assign pods to zones."""
 
 from __future__ import annotations
 
@@ -141,11 +141,13 @@ def _assume_zones(draft: Draft, sets: list[PodSet], pods: list[str], servers: li
     reason = f"For the actual placement, pass the output of {TABLES}"
     if len(together) > 1:
         draft.omitted.append(
-            f"the zones of {together[0]} and the other pods: nothing in the files "
-            f"separates them, so all are simulated in one zone. {reason}"
+            f"the zones of {together[0]} and the other pods: the files do not spread these pods, "
+            f"so all are simulated in one zone. {reason}"
         )
     elif spread and not pinned:
-        draft.omitted.append(f"whether three zones have capacity; this is assumed. {reason}")
+        draft.omitted.append(
+            f"zone capacity: all three zones are assumed to have room for the pods. {reason}"
+        )
 
 
 def _read_kubectl(text: str, name: str) -> Directive:

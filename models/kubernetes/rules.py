@@ -29,9 +29,9 @@ _SCHEDULING: Final = f"{_DOCS}/concepts/scheduling-eviction/assign-pod-node/"
 @rule(
     "warning",
     "A database with one pod is down until its node is back",
-    happens="No other pod can take over, and this one is not replaced while its node is "
+    happens="No other pod can take over, and the pod is not replaced while its node is "
     "unreachable. Draining the node blocks on the disruption budget, or causes an outage if there "
-    "is none.",
+    "is no budget.",
     source=f"{_DOCS}/tasks/run-application/force-delete-stateful-set-pod/",
 )
 def single_instance(deployment: Deployment) -> Iterator[Breach]:
@@ -46,8 +46,8 @@ def single_instance(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "No Sentinel promotes a replica",
-    happens="The replicas only serve reads. When the master's node is lost, writes fail until it "
-    "is back.",
+    happens="The replicas only serve reads. When the master's node is lost, writes fail until the "
+    "node is back.",
     source="https://github.com/redis/redis-doc/blob/master/docs/management/sentinel.md",
 )
 def pods_without_sentinel(deployment: Deployment) -> Iterator[Breach]:
@@ -67,8 +67,8 @@ def pods_without_sentinel(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "The Helm chart ignores this value",
-    happens="Its template does not pass the key on, so the cluster keeps the operator's default. "
-    "The simulation does the same.",
+    happens="The chart's template does not pass the key on, so the cluster keeps the operator's "
+    "default. The simulation does the same.",
     source="https://github.com/cloudnative-pg/charts/blob/main/charts/cluster/templates/cluster.yaml",
 )
 def chart_drops_value(deployment: Deployment) -> Iterator[Breach]:
@@ -142,8 +142,8 @@ def pods_apart_if_possible(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "All pods of this cluster are restricted to one zone",
-    happens="The loss of that zone takes down all of them. Their volumes are in that zone, so none "
-    "can start elsewhere.",
+    happens="The loss of that zone takes down all the pods. Their volumes are in that zone, so "
+    "none can start elsewhere.",
     source=_SCHEDULING,
 )
 def pods_in_one_zone(deployment: Deployment) -> Iterator[Breach]:
@@ -157,8 +157,8 @@ def pods_in_one_zone(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "All connections go through a single pooler pod",
-    happens="When its node is lost, clients are down for 6 min, until Kubernetes replaces the pod, "
-    "even if the database is healthy.",
+    happens="When that pod's node is lost, clients are down for 6 min, until Kubernetes replaces "
+    "the pod, even if the database is healthy.",
     source=f"{_DOCS}/concepts/scheduling-eviction/taint-and-toleration/",
 )
 def single_pooler(deployment: Deployment) -> Iterator[Breach]:

@@ -204,7 +204,7 @@ def routed_groups(deployment: Deployment) -> list[Directive]:
 
 
 def is_managed(deployment: Deployment) -> bool:
-    """Return whether mysqlfailover or Orchestrator runs; it needs settings or a my.cnf."""
+    """Return whether mysqlfailover or Orchestrator is present, with its settings or a my.cnf."""
     managers = [
         c for c in deployment.configs if c.program.block in ("mysqlfailover", "orchestrator")
     ]

@@ -1,4 +1,4 @@
-"""Draft a MySQL source and its replicas from their ``my.cnf`` files."""
+"""Add a MySQL source and its replicas to the draft design, from their ``my.cnf`` files."""
 
 from __future__ import annotations
 
@@ -98,7 +98,7 @@ def _report_sources(roster: Roster, source: str) -> None:
     )
     interleaves = any(step.isdecimal() and step != "1" for step in steps)
     if len(sources) > 1 and len(tops) == 1:
-        inventory.guesses.append(f"that all replicate from {source}, not in a chain")
+        inventory.guesses.append(f"that all replicas replicate from {source}, not in a chain")
     elif len(sources) > 1 or (interleaves and not sources and unknown > 1):
         simulated = f"simulated with {source} as the only source"
         inventory.uncertain.append(f"how several MySQL sources fail over ({simulated})")
@@ -213,7 +213,7 @@ def _choose_version(draft: Draft, sections: Sequence[Directive]) -> Sourced:
 
 
 def locate_peers(inventory: Inventory, block: str, members: Sequence[Member]) -> Group:
-    """Add the members of a group or Galera cluster; a single one is padded to three."""
+    """Add the members of a group or Galera cluster; assume three if only one is known."""
     if len(members) < 2:
         return inventory.add(Group(block, inventory.pad(members, "db", 3), STORE, origin=ASSUMED))
     origins = dict.fromkeys(inventory.hosts[host].partition("; ")[0] for host, *_ in members)
@@ -257,7 +257,7 @@ def net_timeout_line(server: Directive) -> Directive | None:
 
 
 def net_timeout_name(deployment: Deployment | None) -> str:
-    """Return the option's new name since 8.0.26, else the old one, which all versions accept."""
+    """Return the name of the network timeout: the new one since 8.0.26, otherwise the old one."""
     is_new = deployment is not None and deployment.older("mysql", "8.0.26") is False
     return "replica_net_timeout" if is_new else "slave_net_timeout"
 
@@ -270,14 +270,14 @@ def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iter
 
 
 def _iter_commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """Yield commands that set the timeout and the heartbeat, which is not adjusted with it.
+    """Yield commands that set the timeout and the heartbeat period, which MySQL does not adjust.
 
     Source: "CHANGE REPLICATION SOURCE TO", SOURCE_HEARTBEAT_PERIOD.
     """
     for path, value in values.items():
         if path[0] == "mysql":
             timeout_s = int(format_like(value, "", "s"))
-            yield "# on each replica; without a shorter heartbeat, it would drop an idle source"
+            yield "# on each replica; without a shorter heartbeat, an idle source would time out"
             command = (
                 f'mysql -e "SET GLOBAL {net_timeout_name(deployment)} = {timeout_s}; STOP SLAVE; '
                 f'CHANGE MASTER TO MASTER_HEARTBEAT_PERIOD = {timeout_s / 2:g}; START SLAVE"'

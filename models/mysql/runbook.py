@@ -64,7 +64,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         )
 
     def start_as_replica(self, server: Server) -> None:
-        """Start a server read-only. That alone does not make it a replica."""
+        """Start a server read-only, without configuring replication."""
         server.process.start()
         self.store.servers[server.address].set_read_only(True)
 

@@ -74,12 +74,12 @@ class MySqlSpec(StrictModel):
         },
         "primary": "master",
         "semi-sync": "rpl-semi-sync-master-enabled",
-        "log-slave-updates": "it is assumed to be on; remove it",
-        "log-replica-updates": "it is assumed to be on; remove it",
-        "relay-log-recovery": "relay logs are assumed to survive a crash; remove it",
+        "log-slave-updates": "this option is assumed to be on; remove it",
+        "log-replica-updates": "this option is assumed to be on; remove it",
+        "relay-log-recovery": "relay logs are assumed to survive a crash; remove this key",
         "slave-parallel-workers": "set the replica's lag instead: sql-thread-lag",
         "replica-parallel-workers": "set the replica's lag instead: sql-thread-lag",
-        "slave-skip-errors": "replication errors are not simulated; remove it",
+        "slave-skip-errors": "replication errors are not simulated; remove this key",
     }
     units: ClassVar[Mapping[str, str]] = {"rpl-semi-sync-master-timeout": "ms"}
     safeguards: ClassVar[tuple[Mapping[str, str], ...]] = (
@@ -164,7 +164,8 @@ class MySqlSpec(StrictModel):
         if self.version == "5.6" and self.rpl_semi_sync_master_wait_point == "AFTER_SYNC":
             raise FieldError(
                 ("rpl_semi_sync_master_wait_point",),
-                "MySQL 5.6 has no AFTER_SYNC, which needs 5.7.2; use AFTER_COMMIT or remove it",
+                "MySQL 5.6 has no AFTER_SYNC, which needs 5.7.2; use AFTER_COMMIT or remove this "
+                "key",
             )
         if self.version == "5.6" and self.super_read_only:
             raise FieldError(

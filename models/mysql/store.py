@@ -103,7 +103,7 @@ class MySqlStore(StoreOf[MySqlServer]):
 
     @property
     def consul_node(self) -> str | None:
-        """The name under which the talk's scripts publish the master in Consul."""
+        """The name under which the case study's scripts publish the master in Consul."""
         return self.spec.published.master_name if self.spec.published is not None else None
 
     def in_sync_replicas(self, master: Server) -> list[MySqlServer]:

@@ -47,7 +47,7 @@ def propose_orchestrator(design: DesignSpec, system: System) -> Iterator[Propose
                 f"Add Orchestrator on a new host {describe_location(design, site)} "
                 f"to fail over {name}",
                 (host_setting, f"orchestrator.{name}={block}", *needed),
-                note="it needs GTIDs, and read_only in each my.cnf",
+                note="Orchestrator needs GTIDs, and read_only in each my.cnf",
             )
 
 
@@ -74,7 +74,7 @@ def propose_semi_sync(design: DesignSpec, system: System) -> Iterator[ProposedCh
         # "Semisynchronous Replication Installation": MySQL does not start with the options alone.
         note = "each my.cnf must also load the semi-sync plugins with plugin_load_add"
         if group.rpl_semi_sync_master_timeout != "infinite":
-            note += "; without replicas, a master accepts writes again after the semi-sync timeout"
+            note += ". Without replicas, a master accepts writes again after the semi-sync timeout"
         yield ProposedChange(text, settings, "writes_lost", (), slower_ns, note=note)
 
 

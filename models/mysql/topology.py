@@ -92,7 +92,7 @@ def topology_lines(deployment: Deployment, *words: str) -> list[Directive]:
 
 
 def _server_lists(deployment: Deployment, store: str) -> Iterator[list[Server]]:
-    """Return the server lists, sources last, as a script may make a source its own replica."""
+    """Return the server lists. Sources come last, as a script may also list them as replicas."""
     lists: dict[tuple[bool, str], list[Server]] = {}
     for line in topology_lines(deployment, "server") if store == "mysql" else ():
         first = {"first": True, "other": False}.get(line.value)

@@ -35,6 +35,6 @@ def command_for_version(command: str, version: str) -> str:
 
 MAJOR_UPGRADE_WARNING: Final = (
     "To undo an upgrade to a new major release, you must restore a backup. Before the upgrade, "
-    "run util.checkForServerUpgrade() in MySQL Shell: it lists what you must change first."
+    "run util.checkForServerUpgrade() in MySQL Shell, which lists what you must change first."
 )
 """Source: "Downgrading MySQL" and "Preparing Your Installation for Upgrade" in the manual."""

@@ -67,7 +67,9 @@ def _add(draft: Draft) -> None:
     if not files:
         return
     if (line := next(fixed_routes(draft.deployment), None)) and STORE in draft.stores:
-        reason = "MySQL Router is left out; clients use the first server that responds, as it would"
+        reason = (
+            "MySQL Router is left out; clients use the first server that responds, as Router would"
+        )
         draft.doubts.append(f"{draft.place(line)}: {reason}")
         draft.stores[STORE] = {"resolver": Sourced("first-host", draft.origin(line))}
         return

@@ -16,8 +16,8 @@ if TYPE_CHECKING:
 @rule(
     "error",
     "MySQL Router does not know which member is the primary",
-    happens="With a static list, it routes to the first server that accepts the connection. After "
-    "a failover that may be a secondary, which rejects every write.",
+    happens="With a static list, Router routes to the first server that accepts the connection. "
+    "After a failover that may be a secondary, which rejects every write.",
     source="https://dev.mysql.com/doc/mysql-router/8.0/en/"
     "mysql-router-configuration-file-example.html",
 )

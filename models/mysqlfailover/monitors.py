@@ -152,7 +152,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         """
         new, others = master.process.host.name, sorted(self.store.on_hosts)
         slaves = ",".join(host for host in others if host != new)
-        instruction = f"--master={new} --slaves={slaves}, and {new} not among the --candidates"
+        instruction = f"set --master={new} --slaves={slaves}, and remove {new} from --candidates"
         return tuple(
             f"ssh {'-t ' if 'edit' in action else ''}{tool.process.host.name} systemctl {action}"
             for tool in self.programs
@@ -174,7 +174,7 @@ def _can_fail_over(tool: MysqlFailover) -> bool:
 
 
 def _create_hooks(monitor: MonitorSpec, spec: HooksSpec, api: HttpApi) -> Hooks:
-    """Create the talk's two scripts, which run on the monitor's host (slides 69 and 70)."""
+    """Create the case study's two hooks on the monitor's host (slides 69 and 70)."""
 
     def before(old: MySqlServer, new: MySqlServer | None, done: Callable[[int], object]) -> None:
         deregister_master_db(api, spec, done)

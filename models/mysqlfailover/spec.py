@@ -155,9 +155,13 @@ class MysqlFailoverSpec(StrictModel):
             raise FieldError(("master",), f"{self.master} is also among its slaves or candidates")
         if self.master_fail_retry is not None:
             if self.version != "1.6.5":
-                raise FieldError(("master_fail_retry",), "needs MySQL Utilities 1.6.4 or later")
+                raise FieldError(
+                    ("master_fail_retry",), "this option needs MySQL Utilities 1.6.4 or later"
+                )
             if self.daemon:
-                raise FieldError(("master_fail_retry",), "has no effect in a daemon; remove it")
+                raise FieldError(
+                    ("master_fail_retry",), "this option has no effect in a daemon; remove it"
+                )
         return self
 
     @property
@@ -232,7 +236,7 @@ class MonitorSpec(MysqlFailoverSpec):
             # FailoverConsole.unregister_slaves (failover_console.py): DROP TABLE on each slave.
             raise FieldError(
                 (*place, "of"),
-                f"mysqlfailover drops a table on each replica at start, which super-read-only of "
+                "mysqlfailover drops a table on each replica at start, which super-read-only in "
                 f"mysql '{self.of}' forbids; use read-only instead",
             )
         if not watched.gtid_mode:

@@ -148,13 +148,13 @@ class Orchestrators(ManagerOf[MySqlStore]):
 
     @computed
     def source(self) -> MySqlServer:
-        """The most recently promoted server; if clients write to a replica, that one's source."""
+        """The most recently promoted server or, if clients write to a replica, its source."""
         server = self.store.authoritative or self.store.first_master
         return server.master or server
 
     @property
     def blocker(self) -> str:
-        """The reason why it would not fail over now; empty if it would."""
+        """The reason why Orchestrator would not fail over now, or an empty string."""
         if not self.spec.recover_master_cluster_filters:
             return "no-filter-matches"
         if self.paused:

@@ -54,8 +54,8 @@ def _monitored_servers(deployment: Deployment) -> list[Directive]:
 @rule(
     "error",
     "Orchestrator promotes no replica",
-    happens="It detects the dead source and waits for an operator, because it recovers only the "
-    "clusters in RecoverMasterClusterFilters.",
+    happens="Orchestrator detects the dead source but waits for an operator, because it recovers "
+    "only the clusters in RecoverMasterClusterFilters.",
     source=f"{_DOCS}/configuration-recovery.md",
 )
 def no_cluster_is_recovered(deployment: Deployment) -> Iterator[Breach]:
@@ -70,8 +70,8 @@ def no_cluster_is_recovered(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "error",
     "The replica that Orchestrator promotes refuses writes",
-    happens="Orchestrator repoints the other replicas to it but leaves it read-only, and no hook "
-    "finishes the promotion.",
+    happens="Orchestrator repoints the other replicas but leaves the new source read-only, and no "
+    "hook finishes the promotion.",
     source=f"{_DOCS}/configuration-recovery.md",
 )
 def promotion_not_applied(deployment: Deployment) -> Iterator[Breach]:
@@ -86,8 +86,8 @@ def promotion_not_applied(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "error",
     "Orchestrator cannot repoint these replicas to a new source",
-    happens="Without GTIDs it cannot determine where each replica must resume. It promotes one, "
-    "and the others stop replicating.",
+    happens="Without GTIDs, Orchestrator cannot determine where each replica must resume. It "
+    "promotes one replica, and the others stop replicating.",
     source=f"{_DOCS}/topology-recovery.md",
 )
 def failover_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
@@ -111,7 +111,7 @@ def failover_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
     "warning",
     "After a failover, the new source has no replica",
     happens="A replica that does not log what it applies cannot serve the others. Orchestrator "
-    "promotes one, and leaves the rest attached to the dead source. This is not simulated.",
+    "promotes one replica, and leaves the rest attached to the dead source. This is not simulated.",
     source="https://github.com/percona/orchestrator/blob/master/go/inst/instance_topology.go",
 )
 def replica_cannot_be_a_source(deployment: Deployment) -> Iterator[Breach]:
@@ -127,8 +127,8 @@ def replica_cannot_be_a_source(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "After a failover, the old source returns and accepts writes",
-    happens="Orchestrator tries only once to make it read-only, while it is still down. ProxySQL, "
-    "or any router that follows read_only, then writes to both servers.",
+    happens="Orchestrator tries only once to make the old source read-only, while that server is "
+    "still down. ProxySQL, or any router that follows read_only, then writes to both servers.",
     source=f"{_DOCS}/topology-recovery.md",
 )
 def old_source_starts_writable(deployment: Deployment) -> Iterator[Breach]:
@@ -143,8 +143,8 @@ def old_source_starts_writable(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "An unresponsive source is replaced only after a minute or more",
-    happens="Orchestrator waits until all replicas have lost their source. They detect a lost host "
-    "or a hung server only after replica_net_timeout.",
+    happens="Orchestrator waits until all replicas have lost their source. Replicas detect a lost "
+    "host or a hung server only after replica_net_timeout.",
     source=f"{_DOCS}/configuration-failure-detection.md",
 )
 def replicas_notice_late(deployment: Deployment) -> Iterator[Breach]:

@@ -28,7 +28,7 @@ def propose_advised_settings(design: DesignSpec, system: System) -> Iterator[Pro
             yield ProposedChange(f"Set slave_net_timeout to 4 s on the replicas of {name}", quick)
         starts_writable = servers.read_only is not True and not servers.super_read_only
         makes_writable = f"{own}.recover-non-writeable-master=yes"
-        price = "after Orchestrator has made a source writable, it does not fail over for a while"
+        price = "making a source writable blocks automatic failovers for a while"
         if starts_writable:
             text = f"Start each server of {name} read-only"
             settings = (f"mysql.{name}.read-only=yes", makes_writable)

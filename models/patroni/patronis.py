@@ -63,7 +63,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
     # Measurement -------------------------------------------------------------------------------
 
     def would_promote(self, replica: Server, lost_host: str) -> bool:
-        """Return whether Patroni or an operator could promote ``replica`` without that host."""
+        """Return whether Patroni or an operator could promote ``replica`` without ``lost_host``."""
         if self.has_manual_failover:
             return True
         is_eligible = self.of(replica).process.running and self.may_promote(replica)

@@ -63,7 +63,7 @@ class Rewind(Entity):
 
     @property
     def starts_server(self) -> bool:
-        """Whether a rewind is pending or has succeeded, so Patroni starts the server if paused."""
+        """Whether a paused Patroni starts the server, as a rewind is pending or has succeeded."""
         return self.is_needed or self.status == "success"
 
     @property

@@ -73,8 +73,8 @@ def lease_shorter_than_loop(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "A timer is below Patroni's minimum",
-    happens="Patroni 3.2.0 and later use the minimum instead. Older versions use the value as it "
-    "is, and fail over although nothing is broken.",
+    happens="Patroni 3.2.0 and later use the minimum instead. Older versions use the value "
+    "unchanged, which causes unnecessary failovers.",
     source=f"{_DOCS}/dynamic_configuration.html",
 )
 def time_below_least(deployment: Deployment) -> Iterator[Breach]:
@@ -114,7 +114,7 @@ def session_too_short_for_consul(deployment: Deployment) -> Iterator[Breach]:
     "When Patroni dies, its primary keeps accepting writes",
     happens="Nothing stops a PostgreSQL whose Patroni has crashed or hangs. When the lease "
     "expires, another host is promoted. Two primaries then accept writes, and the writes to the "
-    "old one are lost.",
+    "old primary are lost.",
     source="https://github.com/patroni/patroni/blob/master/docs/watchdog.rst",
 )
 def no_watchdog(deployment: Deployment) -> Iterator[Breach]:

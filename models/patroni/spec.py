@@ -204,7 +204,7 @@ class PatroniSpec(StrictModel):
         if self.watchdog.mode == "required" and not self.watchdog.device:
             raise FieldError(
                 ("watchdog",),
-                "mode 'required' needs a device; without one, no server can be promoted",
+                "mode 'required' needs a device, or no server can be promoted",
             )
         return self
 

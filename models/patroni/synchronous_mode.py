@@ -75,7 +75,7 @@ class SynchronousMode:
     def _select_standbys(
         self, eligible: Iterable[str], present: Collection[str] = ()
     ) -> tuple[str, ...]:
-        """Rank the standbys: promotable ones first, then the current ones; return the best.
+        """Return the best standbys, preferring promotable ones and then the current ones.
 
         Source: ``SyncHandler.current_state`` of Patroni 3.0.2 and 4.1.4.
         """

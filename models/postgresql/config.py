@@ -1,4 +1,4 @@
-"""Read ``postgresql.conf``, and draft streaming replication without a failover manager.
+"""Read ``postgresql.conf``, for streaming replication without a failover manager.
 
 Where Patroni or an operator manages PostgreSQL, their files are used instead. Source: "Parameter
 Interaction via the Configuration File" and "Setting Up a Standby Server" in the manual.

@@ -18,8 +18,8 @@ if TYPE_CHECKING:
 @rule(
     "error",
     "ProxySQL sends writes to a replica",
-    happens="It treats every server that is not read-only as a writer, and two of these start "
-    "writable. Writes to the replica never reach the source.",
+    happens="ProxySQL treats every server that is not read-only as a writer, and two of these "
+    "servers start writable. Writes to the replica never reach the source.",
     source="https://github.com/sysown/proxysql/blob/v2.7/lib/MySQL_HostGroups_Manager.cpp",
 )
 def replica_is_a_writer(deployment: Deployment) -> Iterator[Breach]:
@@ -39,8 +39,8 @@ def replica_is_a_writer(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "error",
     "ProxySQL does not follow a new writer",
-    happens="Its monitor checks no server, so writes go to the old one after a failover. The "
-    "simulation assumes that the monitor runs.",
+    happens="ProxySQL's monitor checks no server, so writes go to the old writer after a "
+    "failover. The simulation assumes that the monitor runs.",
     source="https://github.com/sysown/proxysql/blob/v2.7/lib/MySQL_Monitor.cpp",
 )
 def monitor_disabled(deployment: Deployment) -> Iterator[Breach]:

@@ -136,13 +136,13 @@ class RedisGroupSpec(RedisSpec):
         "sentinels": "Sentinels are defined in the top-level block sentinel",
         "replicaof": "list the hosts in 'master' and 'replicas' instead",
         "slaveof": "list the hosts in 'master' and 'replicas' instead",
-        "repl-backlog-ttl": "the simulated backlog never expires; remove it",
-        "client-output-buffer-limit": "replicas are assumed to keep up; remove it",
-        "maxmemory": "memory is assumed to suffice; remove it",
-        "no-appendfsync-on-rewrite": "the disk is assumed to keep up; remove it",
-        "stop-writes-on-bgsave-error": "snapshots are assumed to succeed; remove it",
-        "replica-serve-stale-data": "replicas are assumed to serve stale data; remove it",
-        "slave-serve-stale-data": "replicas are assumed to serve stale data; remove it",
+        "repl-backlog-ttl": "the simulated backlog never expires; remove this key",
+        "client-output-buffer-limit": "replicas are assumed to keep up; remove this key",
+        "maxmemory": "memory is assumed to suffice; remove this key",
+        "no-appendfsync-on-rewrite": "the disk is assumed to keep up; remove this key",
+        "stop-writes-on-bgsave-error": "snapshots are assumed to succeed; remove this key",
+        "replica-serve-stale-data": "replicas are assumed to serve stale data; remove this key",
+        "slave-serve-stale-data": "replicas are assumed to serve stale data; remove this key",
     }
     master: Name = Field(examples=["a"])
     """The host of the initial master."""
@@ -183,8 +183,8 @@ class RedisGroupSpec(RedisSpec):
         if self.min_replicas_to_write > len(self.replicas):
             raise FieldError(
                 (*place, "min-replicas-to-write"),
-                f"needs {self.min_replicas_to_write} replicas, but there are {len(self.replicas)}: "
-                "no write could ever be accepted",
+                f"{self.min_replicas_to_write} replicas are required, but there are "
+                f"{len(self.replicas)}: no write could ever be accepted",
             )
         require_distinct_hosts(self.replicas, (*place, "replicas"))
         known = design.consul.external_nodes if design.consul is not None else {}

@@ -146,8 +146,8 @@ def _locate(inventory: Inventory) -> None:
         line = file.root.section("cluster-enabled")
         if not inventory.groups_of("redis"):
             raise line.mark.error(
-                "a Redis Cluster node, but no file lists the other nodes; add the script that "
-                "creates the cluster, or: redis-cli CLUSTER NODES > nodes.txt"
+                "this is a Redis Cluster node, but no file lists the other nodes; add the script "
+                "that creates the cluster, or run: redis-cli CLUSTER NODES > nodes.txt"
             )
         report_left_out(inventory, file, line, "Redis Cluster, but no file lists its other nodes")
 

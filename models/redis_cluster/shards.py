@@ -158,7 +158,7 @@ class ShardManager(ManagerOf[Shard]):
         cli, comment = f"redis-cli -h {host}", ""
         if sum(node.server.process.host.name == host for node in self.bus.nodes) > 1:
             cli += " -p PORT"
-            comment = f"   # PORT: of its replica of a master on {old}, see CLUSTER NODES"
+            comment = f"   # PORT: the replica whose master is on {old} (see CLUSTER NODES)"
         return f"{cli} {command}{comment}", f"{cli} ROLE | head -1   # until it prints master"
 
 

@@ -45,12 +45,12 @@ class RedisClusterSpec(RedisSpec):
     short_form: ClassVar[tuple[str, ...] | None] = ("shards",)
     tunable: ClassVar[Mapping[str, tuple[str, str]]] = {"cluster_node_timeout": ("1s", "1min")}
     other_names: ClassVar[Mapping[str, str]] = {
-        "masters": "use shards, each with the hosts of its master and of its replicas",
+        "masters": "use 'shards', and list the hosts of each shard's master and replicas",
         "cluster-slave-validity-factor": "cluster-replica-validity-factor",
         "cluster-slave-no-failover": "cluster-replica-no-failover",
         "min-slaves-to-write": "min-replicas-to-write",
         "min-slaves-max-lag": "min-replicas-max-lag",
-        "cluster-enabled": "redis-cluster implies it; remove it",
+        "cluster-enabled": "redis-cluster implies this option; remove it",
     }
     shards: tuple[Annotated[tuple[Name, ...], Field(min_length=1)], ...] = Field(
         min_length=1, examples=[[["a", "b"], ["b", "c"], ["c", "a"]]]
@@ -107,6 +107,6 @@ class RedisClusterSpec(RedisSpec):
         if self.min_replicas_to_write > fewest:
             raise FieldError(
                 (*place, "min-replicas-to-write"),
-                f"{self.min_replicas_to_write} replicas are required, but a shard has {fewest}:"
-                " it could never accept a write",
+                f"{self.min_replicas_to_write} replicas are required, but a shard has {fewest}, "
+                "so it could never accept a write",
             )

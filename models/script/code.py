@@ -185,6 +185,6 @@ def missing_code_error(script: str, code: Code | None) -> str:
         names = ", ".join(name for source in available for name in source.functions) or "none"
         return f"{available[0].file} has no function {function}(host); it has {names}"
     return (
-        "its code is missing, because designs do not contain code; "
-        f"pass its function {function}(host) with --script FILE.py, or scripts= in Python"
+        "the script's code is missing, because designs do not contain code; pass the function "
+        f"{function}(host) with --script FILE.py, or scripts= in Python"
     )

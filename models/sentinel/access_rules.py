@@ -35,8 +35,8 @@ def _passwords_differ(first: Directive, second: Directive) -> bool:
 @rule(
     "error",
     "After a failover, the old master cannot replicate from the new one",
-    happens="The other servers require a password, and this one has none or the wrong one. It "
-    "falls behind, which leaves no replica for the next failover.",
+    happens="The other servers require a password, and this server's masterauth is missing or "
+    "wrong. It falls behind, which leaves no replica for the next failover.",
     source=f"{_DOCS}/sentinel.md#configuring-sentinel-instances-with-authentication",
 )
 def master_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
@@ -58,8 +58,8 @@ def master_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "error",
     "Sentinel cannot authenticate with Redis",
-    happens="Redis rejects its PING, so it considers a healthy master down, discovers no replica, "
-    "and never promotes one.",
+    happens="Redis rejects the PING, so Sentinel considers a healthy master down, discovers no "
+    "replica, and never promotes one.",
     source=f"{_DOCS}/sentinel.md#configuring-sentinel-instances-with-authentication",
 )
 def sentinel_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
@@ -79,8 +79,8 @@ def sentinel_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "error",
     "Redis or Sentinel listens only on loopback",
-    happens="Replicas and Sentinels on other hosts cannot reach it, so it takes no part in "
-    "replication or failover.",
+    happens="Replicas and Sentinels on other hosts cannot reach the process, so it takes no part "
+    "in replication or failover.",
     source="https://github.com/redis/redis/blob/7.0/redis.conf",
 )
 def listens_at_localhost(deployment: Deployment) -> Iterator[Breach]:
@@ -132,8 +132,9 @@ def protected_mode_refuses_peers(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "error",
     "Several Sentinels have the same ID",
-    happens="Each mistakes the others' hello messages for its own, so they never discover each "
-    "other and cannot reach their quorum. This happens when a file is copied after a first start.",
+    happens="Each Sentinel mistakes the others' hello messages for its own, so they never "
+    "discover each other and cannot reach their quorum. This happens when a file is copied after "
+    "a first start.",
     source="https://github.com/redis/redis/issues/5742",
 )
 def same_sentinel_id(deployment: Deployment) -> Iterator[Breach]:
@@ -146,7 +147,7 @@ def same_sentinel_id(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "error",
     "Sentinel does not start with a host name for the master",
-    happens="From Redis 6.2 on, it accepts only IP addresses unless resolve-hostnames is on.",
+    happens="From Redis 6.2 on, Sentinel accepts only IP addresses unless resolve-hostnames is on.",
     source="https://github.com/redis/redis/blob/6.2.0/src/sentinel.c",
 )
 def hostname_not_resolved(deployment: Deployment) -> Iterator[Breach]:

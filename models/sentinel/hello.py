@@ -96,6 +96,7 @@ class HelloChannel(Entity):
         return self.published_ns if last_silence is None else self._last_publish_ns(last_silence[1])
 
     def _last_publish_ns(self, at_or_before_ns: int) -> int:
+        """Return the time of the last hello up to the given time, in ns."""
         tick = self.publish.grid.last_tick_at_or_before(at_or_before_ns)
         # A timer that has restarted since then has no tick that early.
         if tick is None or tick > at_or_before_ns:

@@ -52,8 +52,8 @@ def too_few_sentinels_left(deployment: Deployment) -> Iterator[Breach]:
     "error",
     "Sentinel announces a loopback address as the master",
     happens="Clients and Sentinels on other hosts connect to their own 127.0.0.1 and do not find "
-    "the master. Only the Sentinels on the master's host can reach it, and they fail together with "
-    "it.",
+    "the master. Only the Sentinels on the master's host can reach the master, and they are lost "
+    "if that host fails.",
     source=f"{_DOCS}/sentinel.md#obtaining-the-address-of-the-current-master",
 )
 def master_at_localhost(deployment: Deployment) -> Iterator[Breach]:
@@ -71,7 +71,8 @@ def master_at_localhost(deployment: Deployment) -> Iterator[Breach]:
     "warning",
     "An isolated master keeps accepting writes",
     happens="The other side promotes a replica while clients near the old master still write to "
-    "it. Every write that it acknowledged during the partition is lost when the network recovers.",
+    "it. Every write that the old master acknowledged during the partition is lost when the "
+    "network recovers.",
     source=f"{_DOCS}/sentinel.md#example-2-basic-setup-with-three-boxes",
 )
 def cut_off_master_takes_writes(deployment: Deployment) -> Iterator[Breach]:

@@ -190,7 +190,7 @@ class Sentinels(ManagerOf[RedisStore]):
         return master.address in answers
 
     def request_switchover(self, replica: Server) -> bool:
-        """Send SENTINEL FAILOVER. Sentinel picks the replica, and would undo a manual promotion."""
+        """Send SENTINEL FAILOVER, which picks the replica; Sentinel undoes manual promotions."""
         for sentinel in self.group.members:
             if sentinel.process.running and sentinel.failover.force():
                 break

@@ -70,7 +70,7 @@ class SentinelSpec(StrictModel):
     other_names: ClassVar[Mapping[str, str]] = {
         "down-after": "use down-after-milliseconds",
         "monitor": "the master comes from the redis block of the same name; set only quorum here",
-        "notification-script": "notification scripts are not simulated; remove it",
+        "notification-script": "notification scripts are not simulated; remove this key",
         "client-reconfig-script": "set published in the redis block of the same name",
     }
     restart: SupervisorDelay = None
@@ -79,7 +79,8 @@ class SentinelSpec(StrictModel):
     def _check_version(self) -> SentinelSpec:
         if self.master_reboot_down_after_period and not KNOWS_LOADING.applies_to(self.version):
             raise FieldError(
-                ("master_reboot_down_after_period",), "needs Redis 7.0 or later; remove it"
+                ("master_reboot_down_after_period",),
+                "this option needs Redis 7.0 or later; remove it",
             )
         return self
 

@@ -27,7 +27,7 @@ def propose_majority_quorum(design: DesignSpec, system: System) -> Iterator[Prop
 
 
 def propose_third_sentinel(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose three Sentinels, with a quorum of two so that one alone starts no failover."""
+    """Propose three Sentinels with a quorum of two, so that no single one starts a failover."""
     for change in propose_more_voters(design, system):
         path = ".".join(change.settings[-1].split(".")[:2])
         if design.sentinel[path.partition(".")[2]].quorum == 1:
@@ -54,13 +54,14 @@ SENTINEL: Final = System(
     unit="redis-sentinel",
     shows_health=(
         "for h in <hosts>; do redis-cli -h $h -p 26379 SENTINEL slaves <store> | grep -A1 flags; "
-        "done   # from each: slave, without s_down"
+        "done   # from every Sentinel: slave, without s_down"
     ),
     upgrade="package",
     # sentinelGetLeader counts every Sentinel that was ever seen. See "Adding or removing Sentinels"
     # in the manual.
     removal_note=(
-        "then run SENTINEL RESET on each other Sentinel, 30 s apart, so they forget the old one"
+        "then run SENTINEL RESET on each other Sentinel, 30 s apart, so that they forget the old "
+        "Sentinel"
     ),
     # Debian 12: redis-server and redis-sentinel both need the same version of redis-tools.
     upgraded_with="redis",

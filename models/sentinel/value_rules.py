@@ -46,8 +46,8 @@ def _lines(deployment: Deployment) -> Iterator[Directive]:
 @rule(
     "error",
     "Redis rejects this line and does not start",
-    happens="It exits on an unknown option or a wrong number of arguments. A comment needs its own "
-    "line: a # after a value counts as more arguments.",
+    happens="Redis exits on an unknown option or a wrong number of arguments. A comment needs its "
+    "own line: a # after a value counts as more arguments.",
     source=f"{_SOURCE}/config.c",
 )
 def refused_line(deployment: Deployment) -> Iterator[Breach]:
@@ -78,7 +78,7 @@ def refused_line(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "error",
     "Sentinel truncates this number",
-    happens="It reads the leading digits and ignores the rest: 5s is 5 ms, and 1e4 is 1 ms. "
+    happens="Sentinel reads the leading digits and ignores the rest: 5s is 5 ms, and 1e4 is 1 ms. "
     "Masters are then constantly marked down, or Sentinel does not start.",
     source=f"{_SOURCE}/sentinel.c",
 )

@@ -60,7 +60,7 @@ def _add(draft: Draft) -> None:
 
 
 def _endpoints(draft: Draft, roots: list[Directive]) -> dict[str, Sourced]:
-    """Return the etcd members that it queries, unless that is only the local one."""
+    """Return the etcd members that vip-manager queries, unless it queries only the local one."""
     members = draft.blocks["etcd"]["members"].value if "etcd" in draft.blocks else []
     endpoints: dict[str, None] = {}
     for root in roots:
@@ -74,7 +74,7 @@ def _endpoints(draft: Draft, roots: list[Directive]) -> dict[str, Sourced]:
 
 
 def _leader_key(draft: Draft, roots: list[Directive], store: str) -> Sourced:
-    """Return the leader key, and report files that watch another one."""
+    """Return the leader key, and report files that watch a different key."""
     wanted = f"/service/{store}/leader"
     lines = [line for root in roots if (line := root.last("trigger-key"))]
     for line in lines:
@@ -82,7 +82,7 @@ def _leader_key(draft: Draft, roots: list[Directive], store: str) -> Sourced:
         if not is_placeholder(line.value) and scope != store:
             draft.doubts.append(
                 f"{draft.place(line)} watches {line.value}, but Patroni's scope is {store}, "
-                "so no host ever gets the address. The simulation uses the right key"
+                "so no host ever gets the address. The simulation uses the correct key"
             )
     return Sourced(wanted, draft.origin(*lines) if lines else ASSUMED)
 

@@ -292,7 +292,7 @@ class _Service(ContainerPrograms):
         if not count.isdecimal() or count in ("0", "1"):
             return configs
         if len(count) > 9 or int(count) > MAX_HOSTS:
-            raise entry.mark.error(f"has {count} replicas; the limit is {MAX_HOSTS}")
+            raise entry.mark.error(f"the service has {count} replicas; the limit is {MAX_HOSTS}")
         names = [f"{self.names[0]}-{number}" for number in range(1, int(count) + 1)]
         return [replace(config, hosts=(name,)) for name in names for config in configs]
 

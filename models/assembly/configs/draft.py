@@ -177,7 +177,7 @@ class Draft(Inventory):
         return {"restart": Sourced(delay or "100ms", self.origin(*filter(None, (restart, wait))))}
 
     def add_operator(self, store: str, monitor: str) -> None:
-        """Add an assumed operator, who restores redundancy and, without a monitor, fails over."""
+        """Add an assumed operator, who restores redundancy and fails over if no monitor does."""
         operator = self.blocks.setdefault("operator", {"alert-after": Sourced("2min", ASSUMED)})
         if monitor not in self.blocks:
             origin = f"{ASSUMED}, as no file configures {monitor}"

@@ -95,7 +95,7 @@ class Inventory:
         self.errors: list[SpecError] = []
         self.placeable: set[str] = set()
         self.guesses = [
-            f"that the first cluster is the intended one, not {pods.group} ({pods.mark.source})"
+            f"that the first cluster is the one to simulate, not {pods.group} ({pods.mark.source})"
             for pods in other_clusters[:3]
             if pods.mark not in {config.pod_set.mark for config in configs if config.pod_set}
         ]
@@ -126,7 +126,10 @@ class Inventory:
         for name, mark in {pods.group: pods.mark for pods in other_clusters}.items():
             reason = f"{name} is a different cluster; pass it separately to simulate it"
             if name in first:
-                reason = f"{name} is defined again; for a patch, use kubectl kustomize"
+                reason = (
+                    f"{name} is defined twice; if one is a patch, pass the output of kubectl "
+                    "kustomize"
+                )
             yield f"{mark.source}:{mark.line}: {reason}"
 
     def run(self, steps: Iterable[Callable[[Self], None]]) -> None:
@@ -179,7 +182,9 @@ class Inventory:
         address = self._nodes.get(address, address)
         name = "host1" if is_generic_host(address) else as_name(self.machines.name(address))
         if len(self.hosts) > MAX_HOSTS:
-            message = f"needs more than {MAX_HOSTS} hosts; check the counts in the files"
+            message = (
+                f"the deployment needs more than {MAX_HOSTS} hosts; check the counts in the files"
+            )
             raise SpecError(self.deployment.configs[0].name, 0, 0, message)
         if self.hosts.get(name, ASSUMED) == ASSUMED:
             self.hosts[name] = origin

@@ -52,7 +52,7 @@ def describe_non_config(text: str, name: str) -> str:
     if text.count("\ufffd", 0, _SAMPLE_CHARACTERS) > _SAMPLE_CHARACTERS // 10:
         return "this is a binary file"
     if name.lower().endswith((".csv", ".tsv")) or _is_table(lines):
-        return f"this is a CSV file; {_EXPECTED_INPUT}; for a list of outages: sengu learn FILE"
+        return f"this is a CSV file; {_EXPECTED_INPUT}. For a list of outages, run sengu learn FILE"
     if _is_redis_reply(lines):
         return "this is the output of redis-cli; pass redis.conf or sentinel.conf instead"
     if 2 * sum(_TIMESTAMP.match(line) is not None for line in lines) > len(lines):

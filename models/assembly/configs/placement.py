@@ -1,6 +1,6 @@
-"""Match declared instances with loose files, so that each server is counted once.
+"""Match declared instances with unassigned files, so that each server is counted once.
 
-A file is *loose* if no container, pod or Ansible host is known to read it.
+A file is *unassigned* if no container, pod or Ansible host is known to read it.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ _DEFAULT_STEMS: Final = ("compose", "docker-compose")
 
 
 def place_files(configs: Sequence[Config]) -> list[Config]:
-    """Drop the loose copies of files that an instance already reads. This is idempotent."""
+    """Drop unassigned files that duplicate one already assigned to an instance. Idempotent."""
     if not any(config.instance for config in configs):
         return [*configs]
     assigned = {os.path.realpath(file) for config in configs for file in _instance_files(config)}
@@ -165,7 +165,7 @@ def _select_deployment(configs: list[Config]) -> list[Config]:
 
 
 def _drop_unused_files(configs: list[Config]) -> list[Config]:
-    """Drop the loose files, such as old copies, of programs whose instances all have their own."""
+    """Drop a program's unassigned files, such as old copies, if each instance has a file."""
     declared = [config for config in configs if config.instance and config.hosts]
     complete = {config.program for config in declared if config.program.images}
     complete -= {
@@ -188,7 +188,7 @@ def _rank(file: str) -> tuple[bool, int, bool, str]:
 
 
 def _attach_unassigned_files(configs: list[Config]) -> list[Config]:
-    """Assign a program's only loose file to the instances that have no configuration file."""
+    """Assign a program's only unassigned file to the instances that have no file."""
     for program in dict.fromkeys(config.program for config in configs if config.instance):
         of_program = [config for config in configs if config.program is program]
         unassigned = [

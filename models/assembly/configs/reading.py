@@ -155,7 +155,7 @@ def read_configs(
     ):
         raise ForeignFileError(path, 0, 0, POSTGRESQL_HINT)
     if not configs and program_of(text, path) is APPLICATION_FILES:
-        raise ForeignFileError(path, 0, 0, "has no connection to a supported data store")
+        raise ForeignFileError(path, 0, 0, "the file has no connection to a supported data store")
     if not configs and not may_be_design_or_profile(text, path):
         raise ForeignFileError(path, 0, 0, f"{UNKNOWN}; {SUPPORTED}")
     return configs
@@ -168,7 +168,7 @@ def parse_configs(
     if (lines := text.count("\n")) > MAX_LINES:
         is_known = program_of(text[:MAX_LINES], name) or IS_MANIFEST.search(text)
         kind = SpecError if is_known else ForeignFileError
-        raise kind(name, 0, 0, f"has {lines:,} lines; the limit is {MAX_LINES:,}")
+        raise kind(name, 0, 0, f"the file has {lines:,} lines; the limit is {MAX_LINES:,}")
     if fenced := _FENCE.fullmatch(text):
         text = f"\n{fenced[1]}\n"
     is_structured = is_yaml(name) or name.endswith(".json") or is_stream(name)

@@ -39,7 +39,7 @@ def read_text(path: Path) -> str:
     """Read a file in any encoding and normalise its newlines. Raises SpecError if that fails."""
     data = read_bytes(path, MAX_BYTES)
     if is_yaml(path.name) and len(data) > MAX_YAML_BYTES and b"\nkind:" not in data:
-        raise size_error(str(path), f"has {len(data):,} bytes", MAX_YAML_BYTES)
+        raise size_error(str(path), f"the file has {len(data):,} bytes", MAX_YAML_BYTES)
     if data[:2].count(b"\0") == 1:  # UTF-16 without a byte order mark
         data = data.decode("utf-16-be" if data[0] == 0 else "utf-16-le", "replace").encode()
     try:

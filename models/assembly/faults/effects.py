@@ -32,7 +32,7 @@ _LOSSY: Final = "each packet is lost with probability `p-loss`, which delays rep
     "kill",
     "process",
     during="the process is killed (SIGKILL); its memory is lost and its port refuses connections",
-    after="its supervisor restarts it after a delay; without a supervisor, it stays down",
+    after="the supervisor restarts the process after a delay; an unsupervised process stays down",
 )
 def kill(fault: FaultContext) -> Effect:
     """Send SIGKILL. A supervisor may restart the process."""
@@ -43,8 +43,8 @@ def kill(fault: FaultContext) -> Effect:
     "kill-backend",
     "process",
     during="one backend is killed, as by the OOM killer; the server terminates all others",
-    after="the server recovers on its own (`restart_after_crash`); under CloudNativePG, it is "
-    "restarted as after `kill`",
+    after="the server recovers on its own (`restart_after_crash`). Under CloudNativePG, the "
+    "server is restarted as after `kill`",
 )
 def kill_backend(fault: FaultContext) -> Effect:
     """Send SIGKILL to one backend process of a server."""
@@ -57,7 +57,8 @@ def kill_backend(fault: FaultContext) -> Effect:
     "restart",
     "process",
     during="the process is killed and stays down; its port refuses connections",
-    after="it starts immediately, without its in-memory state; PostgreSQL is started by Patroni",
+    after="the process starts immediately, without its in-memory state. PostgreSQL is started by "
+    "Patroni",
 )
 def restart(fault: FaultContext) -> Effect:
     """Send SIGKILL, and start the process when the fault ends, regardless of its supervisor.
@@ -71,7 +72,8 @@ def restart(fault: FaultContext) -> Effect:
     "down",
     "process",
     during="the process is stopped cleanly (SIGTERM) and stays down; its port refuses connections",
-    after="it starts immediately, without its in-memory state; PostgreSQL is started by Patroni",
+    after="the process starts immediately, without its in-memory state. PostgreSQL is started by "
+    "Patroni",
 )
 def stop_process(fault: FaultContext) -> Effect:
     """Stop the process cleanly, and start it when the fault ends."""
@@ -112,7 +114,7 @@ def _keep_stopped(fault: FaultContext, *, crash: bool) -> Effect:
     "down",
     "host",
     during="the host is powered off and does not respond; its processes lose their memory",
-    after="it boots; each process starts after its boot delay, without its in-memory state",
+    after="the host boots; each process starts after its boot delay, without its in-memory state",
 )
 def power_off_host(fault: FaultContext) -> Effect:
     """Power the host off, and boot it when the fault ends."""
@@ -179,7 +181,8 @@ def _site_effect(fault: FaultContext, host_effect: Callable[[FaultContext], Effe
     "hang",
     "process",
     during="the process is frozen (SIGSTOP); the kernel still accepts connections and queues data",
-    after="it resumes with its memory and reads the queued data, unless it has been restarted",
+    after="the process resumes with its memory intact and reads the queued data, unless it was "
+    "restarted meanwhile",
 )
 def hang_process(fault: FaultContext) -> Effect:
     """Send SIGSTOP, and later SIGCONT unless the process has been restarted in between."""
@@ -203,7 +206,7 @@ def hang_process(fault: FaultContext) -> Effect:
     "hang",
     "host",
     during="the machine is paused and does not respond; packets to it are lost",
-    after="it resumes with its memory and connections intact",
+    after="the machine resumes with its memory and connections intact",
 )
 def pause(fault: FaultContext) -> Effect:
     """Pause and resume the machine, as a hypervisor does."""
@@ -215,14 +218,14 @@ def pause(fault: FaultContext) -> Effect:
     "host",
     during="the host responds, but work takes `factor` times as long, and `fsync` is added to "
     "the duration of each fsync",
-    after="it runs at normal speed, unless another slowdown is active",
+    after="the host runs at normal speed, unless another slowdown is active",
 )
 @register_effect(
     "starve",
     "host",
     during="the host is starved of I/O: work takes `factor` times as long, and `fsync` is added "
     "to the duration of each fsync",
-    after="it runs at normal speed, unless another slowdown is active",
+    after="the host runs at normal speed, unless another slowdown is active",
 )
 def slow(fault: FaultContext) -> Effect:
     """Slow down work by a factor, add time to each fsync, or both (a starved host)."""
@@ -251,7 +254,7 @@ def slow(fault: FaultContext) -> Effect:
     "disk-stall",
     "host",
     during="the host responds, but each fsync is delayed by the duration of the stall (30 s if "
-    "that is open-ended)",
+    "the stall has no end time)",
     after="fsync returns to its normal speed",
 )
 def stall_disk(fault: FaultContext) -> Effect:
@@ -459,7 +462,8 @@ def refuse_logins(fault: FaultContext) -> Effect:
 @register_effect(
     "disk-full",
     "process",
-    during="the server has no space for its log: a primary exits, and can only run as a replica",
+    during="the server has no space for its log: a primary exits, and can then run only as a "
+    "replica",
     after="the server can write again",
 )
 def disk_full(fault: FaultContext) -> Effect:

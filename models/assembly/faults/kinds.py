@@ -146,11 +146,11 @@ def resolve_target(kind: str, text: str, names: TargetNames) -> Target:
         raise ValueError(f"{kind} applies only to {programs} processes, not to '{target.text}'")
     if kind in POD_KINDS and target.text not in names.pods:
         raise ValueError(
-            f"{kind} applies only to pods, but '{target.text}' does not have pod: yes; use reboot"
+            f"{kind} applies only to pods, but '{target.text}' is not marked 'pod: yes'; use reboot"
         )
     if kind == "rolling-update" and not names.runs_in_pods(target.text):
         raise ValueError(
-            f"{kind} replaces pods, but the hosts of '{target.text}' do not have pod: yes; "
+            f"{kind} replaces pods, but the hosts of '{target.text}' are not marked 'pod: yes'; "
             "use sengu plan to simulate an upgrade of ordinary hosts"
         )
     if kind == "swap" and target.text not in names.swapped:

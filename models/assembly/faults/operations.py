@@ -28,8 +28,8 @@ _POLL_NS: Final = from_seconds(1)
 @register_effect(
     "shutdown",
     "host",
-    during="the host's programs are stopped cleanly (SIGTERM), and then it is powered off",
-    after="it boots; each process starts after its boot delay, without its in-memory state",
+    during="the host stops its programs cleanly (SIGTERM), and then powers off",
+    after="the host boots; each process starts after its boot delay, without its in-memory state",
 )
 def shut_down(fault: FaultContext) -> Effect:
     """Shut the host down cleanly, and boot it when the fault ends."""
@@ -39,9 +39,9 @@ def shut_down(fault: FaultContext) -> Effect:
 @register_effect(
     "reboot",
     "host",
-    during="the host's programs are stopped cleanly (SIGTERM), and it does not respond until it "
-    "has booted; without `for`, that takes its `boot` time. The node of a pod is drained first",
-    after="its programs start, without their in-memory state",
+    during="the host stops its programs cleanly (SIGTERM), and is unreachable until it has "
+    "booted. The duration defaults to the host's `boot` time. A pod's node is drained first",
+    after="the programs start, without their in-memory state",
 )
 def reboot(fault: FaultContext) -> Effect:
     """Reboot the host cleanly. Its programs start when the fault ends."""
@@ -55,7 +55,7 @@ def reboot(fault: FaultContext) -> Effect:
     "stop-all",
     "store",
     during="all hosts or pods of the store are shut down cleanly at the same time",
-    after="they all boot at the same time, once the last one is off",
+    after="all hosts boot at the same time, once the last of them is off",
 )
 def stop_all(fault: FaultContext) -> Effect:
     """Shut down every host of a data store, as before an announced power cut."""
@@ -253,7 +253,7 @@ def _shut_down(fault: FaultContext, *, includes_boot: bool, waits: bool = False)
     "process",
     during="not a fault: the program reloads its configuration, and assumes that all servers "
     "are healthy",
-    after="it has checked its servers again; connections stay open",
+    after="the program has checked its servers again; connections stay open",
 )
 def reload(fault: FaultContext) -> Effect:
     """Make a program reload its configuration."""
@@ -282,8 +282,8 @@ def swap(fault: FaultContext) -> Effect:
     "store",
     during="not a fault: the failover manager is asked to switch over (`patronictl switchover`, "
     "`SENTINEL FAILOVER`); without a manager, an operator performs the switchover",
-    after="a replica has become the master; with `fenced`, writes were stopped first, and "
-    "connections that remain on the old master are closed",
+    after="a replica has become the master; with `fenced`, writes are stopped first, and the "
+    "remaining connections to the old master are closed",
 )
 def switchover(fault: FaultContext) -> Effect:
     """Ask a store's manager for a switchover. Without a manager, an operator performs it."""

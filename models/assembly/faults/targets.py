@@ -154,7 +154,7 @@ class TargetNames:
         ends = [self.resolve(end, ("host", "site")).text for end in text.split(",")]
         hosts = sorted({host for end in ends for host in self.hosts_of(end)})
         if self.site_of.keys() <= {*hosts, PUBLIC}:
-            raise ValueError(f"'{text}' leaves no host on the other side; name one side only")
+            raise ValueError(f"'{text}' leaves no host on the other side; name only one side")
         return Target("group", ",".join(ends), tuple(hosts))
 
     def _find_process(self, text: str) -> Target | None:

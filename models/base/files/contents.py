@@ -54,27 +54,27 @@ def read_bytes(path: Path, max_bytes: int) -> bytes:
     try:
         if is_stream(name):
             if len(data := _read_stream(name)) > max_bytes:
-                raise size_error(name, "has too many bytes", max_bytes)
+                raise size_error(name, "the input has too many bytes", max_bytes)
             return data
         status = path.stat()
     except FileNotFoundError:
         raise SpecError(name, 0, 0, f"no such file{_suggest_names(path)}") from None
     except (OSError, ValueError) as error:
-        raise SpecError(name, 0, 0, f"cannot be read: {_describe_os_error(error)}") from None
+        raise SpecError(name, 0, 0, f"cannot read the file: {_describe_os_error(error)}") from None
     if stat.S_ISDIR(status.st_mode):
-        raise SpecError(name, 0, 0, "is a directory; name one YAML file in it")
+        raise SpecError(name, 0, 0, "this is a directory; name one YAML file in it")
     # A named pipe or a device would block or never end.
     if not stat.S_ISREG(status.st_mode):
-        raise SpecError(name, 0, 0, "is not a regular file")
+        raise SpecError(name, 0, 0, "not a regular file")
     if status.st_size > max_bytes:
-        raise size_error(name, f"has {status.st_size:,} bytes", max_bytes)
+        raise size_error(name, f"the file has {status.st_size:,} bytes", max_bytes)
     try:
         with path.open("rb") as file:
             data = file.read(max_bytes + 1)
     except OSError as error:
-        raise SpecError(name, 0, 0, f"cannot be read: {_describe_os_error(error)}") from None
+        raise SpecError(name, 0, 0, f"cannot read the file: {_describe_os_error(error)}") from None
     if len(data) > max_bytes:
-        raise size_error(name, "grew while it was being read", max_bytes)
+        raise size_error(name, "the file grew while it was being read", max_bytes)
     return data
 
 

@@ -1,4 +1,4 @@
-"""Entries of the inventory: the instances of one program, each with its evidence."""
+"""Entries of the inventory: the instances of one program, each with its file and line."""
 
 from __future__ import annotations
 

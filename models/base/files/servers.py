@@ -176,8 +176,9 @@ class Roster:
             )
             self.inventory.guesses.append(f"that {names[0]} is {names[1]}")
             self.inventory.doubts.append(
-                f"No file says whether {first} is {second}; sengu assumes so. To confirm it, "
-                "add a file like /etc/hosts, with all names of a host on one line"
+                f"No file says whether {first} is {second}, so sengu assumes that they are the "
+                "same host. To confirm this, add a file like /etc/hosts, with all names of a "
+                "host on one line"
             )
 
     def members(self, prefix: str) -> Iterator[Member]:
@@ -195,7 +196,8 @@ class Roster:
             self.inventory.guesses.append("that each server has a host of its own")
             self.inventory.doubts.append(
                 f"Your files name only ports, not hosts ({', '.join(sorted(ports))}). If these "
-                "servers share a host, they fail together. The design gives each its own host"
+                "servers share a host, they fail together. In the design, each server has its "
+                "own host"
             )
         named = {as_name(self.inventory.machine(server.aliases)) for server in self.servers}
         for number, entry in enumerate(sorted(self.servers, key=_role_sort_key), 1):
@@ -211,7 +213,8 @@ class Roster:
                     f"that each server has a host of its own (the files put several on {host})"
                 )
                 self.inventory.doubts.append(
-                    f"{host} has several servers in your files. The design gives each its own host"
+                    f"{host} has several servers in your files. In the design, each server has "
+                    "its own host"
                 )
             if not host or host in used:
                 (host,) = self.inventory.further(prefix, named | used, 1, number)

@@ -70,9 +70,11 @@ def syntax_error(error: Exception, last: Mark, text: str) -> SpecError:
     mark = getattr(error, "problem_mark", None) or getattr(error, "context_mark", None)
     if isinstance(error, OverflowError) or str(error).startswith("chr()"):
         # Python's message for this differs between versions.
-        return last.error("not valid YAML after this: \\U is not followed by a valid code point")
+        return last.error(
+            "invalid YAML after this position: \\U is not followed by a valid code point"
+        )
     if not isinstance(error, MarkedYAMLError) or mark is None:
-        return last.error(f"not valid YAML after this: {_collapse_whitespace(str(error))}")
+        return last.error(f"invalid YAML after this position: {_collapse_whitespace(str(error))}")
     context, problem = error.context or "", error.problem or ""
     message = _describe_problem(problem)
     line = text.splitlines()[mark.line] if "\\t" in problem else ""

@@ -45,7 +45,7 @@ class OnCall(NamedTuple):
         name: str = "",
         verify_first: bool = True,
     ) -> None:
-        """Add an alert that pages the crew, who then call ``act``, if ``is_firing()`` stays true.
+        """Add an alert: if ``is_firing()`` stays true, the crew is paged and calls ``act``.
 
         ``act`` returns whether to check again later, in case it did not help. With
         ``verify_first``, the job is dropped if the alert has cleared when the operator responds.

@@ -142,7 +142,7 @@ class RunbookOf(Entity, Generic[D_co]):
         raise NotImplementedError
 
     def reconfigure(self) -> None:
-        """Reconfigure all servers that :meth:`misconfigured` reports."""
+        """Reconfigure all servers that :meth:`misconfigured_servers` reports."""
         raise NotImplementedError
 
 

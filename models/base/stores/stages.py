@@ -37,7 +37,7 @@ STAGES: Final[dict[Stage, str]] = {
     "path": "a network partition separates clients from a service that they need",
     "backend": "requests still go to an instance or proxy that is dead, hung or overloaded",
     "planned-swap": "a planned switchover is in progress",
-    "stuck": "the name points to the new master, but clients stay on the read-only old one",
+    "stuck": "the name points to the new master, but clients stay on the read-only old master",
 }
 """The description of each stage, in the order used by figures and tables."""
 

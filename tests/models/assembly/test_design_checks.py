@@ -200,7 +200,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ),
     ("'sessions' has no endpoint", (f"{STORES}.sessions={USE}endpoint}}",)),
     (
-        "set lookup to choose a keepalived address",
+        "set 'lookup' to choose a keepalived address",
         (
             "keepalived.b=[db01, db02]",
             f"{STORES}.shop-db={USE}keepalived}}",

@@ -250,7 +250,7 @@ def test_the_choice_among_clusters_is_reported(tmp_path: Path) -> None:
     """Examples in several directories would be merged into one cluster."""
     sharded = workload("db", 3, REDIS.format("--cluster-enabled, 'yes'"))
     programs, guesses, _ = read(tmp_path, PAIR | {"sharded/a.yaml": sharded})
-    assert programs == {"Redis Cluster": THREE} and "intended one, not cache-master" in guesses
+    assert programs == {"Redis Cluster": THREE} and "to simulate, not cache-master" in guesses
 
 
 def test_independent_pods_are_only_guessed_to_be_replicas(tmp_path: Path) -> None:
@@ -311,4 +311,4 @@ def test_a_redis_without_a_role_is_not_a_replica(tmp_path):
     text = "".join(workload(name, 1, REDIS.format(flags)) for name, flags in roles.items())
     hosts, guesses, _ = read(tmp_path, {"all.yaml": text})
     assert hosts["Redis"] == "cache-primary-0 cache-replica-0"
-    assert "intended one, not cache " in guesses
+    assert "to simulate, not cache " in guesses

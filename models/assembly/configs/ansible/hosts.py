@@ -184,7 +184,7 @@ def read_hosts(
     # The test inventory of a role has only localhost.
     hosts = [host for host in inventory.marks if not is_generic_host(host)]
     if len(hosts) > _MAX_HOSTS:
-        reason = f"it has {len(hosts):,} hosts; the limit is {_MAX_HOSTS:,}"
+        reason = f"the inventory has {len(hosts):,} hosts; the limit is {_MAX_HOSTS:,}"
         report_gap(
             Gap(f"the hosts of {file}", reason, "pass an inventory of the data store's hosts")
         )

@@ -285,7 +285,7 @@ class Scope(Mapping[str, Any]):
 
 
 def taint_lines_with_value(lines: Text, gap: Gap) -> Text:
-    """Attach a variable's gap to the lines that contain its value, or else to all lines."""
+    """Attach a variable's gap to the lines that contain its value, or to all if none does."""
     word = re.compile(rf"(?<![\w.]){re.escape(gap.value)}(?![\w.])")
     uses = {line for line in lines if gap.value and word.search(line.text)}
     return tuple(

@@ -268,7 +268,7 @@ def _bitnami_mysql_files(values: Directive, release: str) -> Iterator[PodFile]:
 def _refuse_without_failover(values: Directive, release: str) -> Iterator[PodFile]:
     raise values.mark.error(
         "this chart has no automatic failover: if the primary's node or zone is lost, "
-        "writes fail until it is back or an operator intervenes"
+        "writes fail until the primary is back or an operator intervenes"
     )
 
 

@@ -94,7 +94,7 @@ def expand_pods(configs: Sequence[Config], files: Sequence[str] = ()) -> list[Co
         pod_configs[0] = replace(
             pod_configs[0], instance=replace(pod_configs[0].instance, unread=unread)
         )
-    # Drop the loose files of programs that pods run, except for their notes.
+    # Drop the unassigned files of programs that pods run, except for their notes.
     placed = {config.program for config in pod_configs}
     sources = {manifest.name for manifest in manifests}
     has_store = any(config.pod_set for config in (*pod_configs, *others))
@@ -135,7 +135,7 @@ def _find_workloads(manifests: Sequence[Manifest], files: Sequence[str]) -> Iter
 
 
 def _attach_nearest_files(workload: Workload, others: Sequence[Config]) -> Iterator[Config]:
-    """Yield a workload's configurations, using the nearest loose files where one is missing."""
+    """Yield a workload's configurations, filling gaps with the nearest unassigned files."""
 
     def rank(file: Config) -> tuple[int, int]:
         roles = {*ROLE.findall(workload.name)} & {*ROLE.findall(file.name)}
@@ -156,14 +156,14 @@ def _attach_nearest_files(workload: Workload, others: Sequence[Config]) -> Itera
         for file in (file for file in reversed(unassigned) if rank(file) == best):
             note = f"{file.name}: assumed to configure {workload.name}, whose file was not found"
             guess = f"that {file.name} configures {workload.name}"
-            report_gap(Gap(guess, "its own file was not found", is_minor=True))
+            report_gap(Gap(guess, "the workload's own file was not found", is_minor=True))
             root = overlay_settings(file.root, adopted.root)
             adopted = replace(adopted, root=root, unread=(*adopted.unread, note))
         yield adopted
 
 
 def _is_container_setting(file: Config, workload: Workload) -> bool:
-    """Return whether a loose configuration comes from a container's command or environment."""
+    """Return whether a configuration comes from a container's command or environment."""
     return file.root.mark in workload.container_marks
 
 

@@ -108,7 +108,7 @@ def _can_fail_over(cluster: Sequence[Workload]) -> bool:
 def choose_clusters(
     clusters: Sequence[list[Workload]], others: Sequence[Config]
 ) -> Iterator[tuple[list[Workload], tuple[str, ...]]]:
-    """Choose one cluster of each data store; yield it with a guess if there were alternatives.
+    """Yield one cluster of each data store, with a note if there were alternatives.
 
     Clusters that can fail over come first. A single server is left out, unless it is the only store
     and a StatefulSet. The output of a running Redis takes precedence over its manifests.
@@ -131,7 +131,7 @@ def choose_clusters(
         names = [
             f"{cluster[0].name} ({cluster[0].source})" for cluster in (first, *alternatives[:3])
         ]
-        guess = f"that {names[0]} is the intended one, not {', '.join(names[1:])}"
+        guess = f"that {names[0]} is the cluster to simulate, not {', '.join(names[1:])}"
         yield first, (guess,) if alternatives else ()
 
 

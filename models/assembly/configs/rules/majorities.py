@@ -16,10 +16,10 @@ _LEASE_STORES: Final = ("etcd", "consul", "zookeeper", "raft")
 
 @rule(
     "warning",
-    "An even number of members tolerates no more failures than one member fewer",
-    happens="A majority must be up. With two members, losing either stops the store; "
-    "with four, losing any two does. It then rejects writes, and Patroni makes "
-    "every PostgreSQL read-only.",
+    "An even number of members adds no fault tolerance",
+    happens="A majority must be up. With two members, losing either stops the store; with four, "
+    "losing any two does. The store then rejects writes, and Patroni makes every PostgreSQL "
+    "server read-only.",
     source="https://github.com/patroni/patroni/blob/master/docs/ha_multi_dc.rst",
 )
 def even_number_of_members(deployment: Deployment) -> Iterator[Breach]:
@@ -33,9 +33,9 @@ def even_number_of_members(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "Patroni's consensus store has only one member",
-    happens="When it fails, Patroni makes every PostgreSQL read-only, and no replica takes over. "
-    "If there are other members, list them too: otherwise Patroni cannot start while this one "
-    "is down.",
+    happens="When that member fails, Patroni makes every PostgreSQL server read-only, and no "
+    "replica takes over. If there are other members, list them too: otherwise Patroni cannot "
+    "start while this one is down.",
     source="https://patroni.readthedocs.io/en/latest/dcs_failsafe_mode.html",
 )
 def single_member(deployment: Deployment) -> Iterator[Breach]:

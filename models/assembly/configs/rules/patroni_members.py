@@ -46,7 +46,7 @@ def _haproxy_write_servers(deployment: Deployment) -> list[str]:
 @rule(
     "error",
     "No replica is allowed to take over",
-    happens="Patroni promotes none of them. If the primary fails, writes fail until it is back.",
+    happens="Patroni promotes no replica. If the primary fails, writes fail until it is back.",
     source=f"{_DOCS}/yaml_configuration.html#tags",
 )
 def nobody_may_take_over(deployment: Deployment) -> Iterator[Breach]:
@@ -92,7 +92,7 @@ def server_at_localhost(deployment: Deployment) -> Iterator[Breach]:
     for config in deployment.of(PATRONI_FILES) if len(remote_servers) > 1 else ():
         address = config.root.at("postgresql", "connect_address")
         if address is not None and is_local(address.value):
-            values = f"connect_address {address.value}, and HAProxy has other hosts"
+            values = f"connect_address {address.value}, but HAProxy lists servers on other hosts"
             yield Breach(address.mark, values, "the address by which other hosts reach this one")
 
 

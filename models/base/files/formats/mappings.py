@@ -82,7 +82,7 @@ def read_documents(
         return [read_hcl("\n" * line_offset + text, name, unescape=True)]
     top = Mark(name, line_offset + 1, 1)
     if len(text) > MAX_CHARACTERS:
-        reason = f"has {len(text):,} characters; the limit for YAML is {MAX_CHARACTERS:,}"
+        reason = f"the file has {len(text):,} characters; the limit for YAML is {MAX_CHARACTERS:,}"
         raise SpecError(name, 0, 0, reason)
     builder = _Builder(name, line_offset, exact=exact)
     try:
@@ -99,9 +99,9 @@ def read_documents(
         space_error = no_break_space_error("\n" * line_offset + text, name)
         raise space_error or mark.error(f"not valid YAML here; {hint}") from None
     except YAMLError:
-        raise top.error("has a control character, which YAML does not allow") from None
+        raise top.error("the file has a control character, which YAML does not allow") from None
     except RecursionError:
-        raise top.error("is nested too deeply") from None
+        raise top.error("the file is nested too deeply") from None
 
 
 class _Builder:

@@ -20,7 +20,7 @@ def read_persisted(text: str, name: str) -> Directive:
         variables = [*_values(json.loads(text))]
     except (json.JSONDecodeError, RecursionError) as error:
         line = getattr(error, "lineno", 1)
-        raise SpecError(name, line, 1, "is not valid JSON") from None
+        raise SpecError(name, line, 1, "not valid JSON") from None
     options = []
     for variable, value in variables:
         before = text[: text.index(json.dumps(variable))]

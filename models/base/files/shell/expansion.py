@@ -99,7 +99,7 @@ def compile_pattern(pattern: str, *, extended: bool = True) -> re.Pattern[str] |
 
 
 def _trim(value: str, action: str, pattern: str) -> str:
-    """Remove the shortest matching prefix (``#``) or suffix (``%``); if doubled, the longest."""
+    """Remove a matching prefix (``#``) or suffix (``%``); ``##`` and ``%%`` remove the longest."""
     lengths = range(min(len(value), MAX_WORDS) + 1)
     for length in reversed(lengths) if action in ("##", "%%") else lengths:
         if action.startswith("#"):
