@@ -183,7 +183,7 @@ def read(text: str, name: str) -> list[Connection]:
 
 @pytest.mark.parametrize("case", CASES)
 def test_the_client_and_its_options_are_recognised(case: str) -> None:
-    """An application would be judged by the defaults of another client, or by none."""
+    """Each connection gets the defaults of the client that it really uses."""
     name, text, client, hosts, values = CASES[case]
     (connection,) = read(text, name)
     assert (connection.name, connection.hosts) == (client, hosts)
@@ -192,7 +192,7 @@ def test_the_client_and_its_options_are_recognised(case: str) -> None:
 
 @pytest.mark.parametrize("case", CASES)
 def test_no_password_is_stored(case: str) -> None:
-    """The password would appear in a finding or a design, which users share."""
+    """If this fails, the password would appear in a finding or a design, which users share."""
     name, text, *_ = CASES[case]
     assert SECRET not in repr(read(text, name))
 
@@ -208,7 +208,7 @@ def test_no_password_is_stored(case: str) -> None:
     ],
 )
 def test_an_unescaped_password_is_not_read_as_a_host(url: str) -> None:
-    """Passwords that are pasted into URLs unescaped would leak as host names."""
+    """If this fails, passwords that are pasted into URLs unescaped would leak as host names."""
     assert SECRET not in repr(parse_configs(f"DATABASE_URL={url}", "x.env"))
 
 
@@ -221,7 +221,7 @@ def test_an_unescaped_password_is_not_read_as_a_host(url: str) -> None:
     ],
 )
 def test_monitoring_and_replication_urls_are_ignored(line: str) -> None:
-    """A monitor that hangs would be reported as an outage."""
+    """If this fails, a monitor that hangs would be reported as an outage."""
     assert not read(f"OTHER=redis://r1/0\n{line}", "x.env")[1:]
 
 
@@ -232,7 +232,7 @@ def stores(**files: str) -> dict[str, StoreUseSpec]:
 
 
 def test_a_design_has_the_client_and_its_values() -> None:
-    """`sengu faults` would show an application that reconnects immediately."""
+    """If this fails, `sengu faults` would show an application that reconnects immediately."""
     store = stores(settings=DJANGO)["postgresql"]
     assert (store.client, store.resolver) == ("django", "hosts")
     assert (store.connect_timeout, store.max_lifetime) == (5_000_000_000, 300_000_000_000)
@@ -241,7 +241,7 @@ def test_a_design_has_the_client_and_its_values() -> None:
 
 
 def test_only_a_remote_pooler_counts_as_the_client() -> None:
-    """A pooler on each database host would be mistaken for the application's client."""
+    """A pooler on a database host is not mistaken for the application's client."""
     pooler = "[databases]\n* = host={}\n[pgbouncer]\nserver_lifetime = 60\n"
     url = "URL=postgresql+psycopg://pooler/shop"
     assert stores(pooler=pooler.format("db1"), url=url)["postgresql"].client == "pgbouncer"
@@ -250,7 +250,7 @@ def test_only_a_remote_pooler_counts_as_the_client() -> None:
 
 @pytest.mark.parametrize("client", ["psycopg", "sqlalchemy", "node-postgres", "pgx", "npgsql"])
 def test_the_reported_hang_matches_the_simulated_client(client: str) -> None:
-    """A finding would report a different time from `sengu faults` and the page on clients."""
+    """A finding reports the same hang time as `sengu faults` and the page on clients."""
     (config,) = assign_clients(parse_configs("URL=postgres://db1/shop", "x.env"), [client])
     (connection,) = connections(Deployment([config]))
     one_worker = Case("", "", "silent", "one", 0.5).request_options
@@ -271,7 +271,7 @@ def test_the_reported_hang_matches_the_simulated_client(client: str) -> None:
     ],
 )
 def test_an_option_counts_only_for_its_client(url: str, client: str, waits: bool) -> None:
-    """No problem would be reported, although the application would hang for 15 min."""
+    """An option of another client does not hide that the application hangs for 15 min."""
     (config,) = assign_clients(parse_configs(f"URL={url}", "x.env"), [client])
     (connection,) = connections(Deployment([config]))
     assert connection.lacks_read_timeout is waits
@@ -279,7 +279,7 @@ def test_an_option_counts_only_for_its_client(url: str, client: str, waits: bool
 
 @pytest.mark.parametrize("word", ["host=", "postgres://", "a@", "${a:", "maxLifetime=1 "])
 def test_a_long_line_is_parsed_quickly(word: str) -> None:
-    """Parsing would hang on a file with packed data in one line."""
+    """If this fails, parsing would hang on a file with packed data in one line."""
     started_s = time.perf_counter()
     parse_configs(f"URL=postgres://db1/shop {word * 20_000}", "x.env")
     assert time.perf_counter() - started_s < 4

@@ -173,7 +173,7 @@ LAYOUTS = {
 
 @pytest.mark.parametrize("layout", LAYOUTS)
 def test_programs_run_where_tasks_put_them(layout: str, tmp_path: Path) -> None:
-    """Hosts would be guessed from names, or a correct reading would be called inconclusive."""
+    """Hosts come from the tasks, not from their names, and a correct reading is conclusive."""
     files, hosts = LAYOUTS[layout]
     summary = summarise(read(tmp_path, files))
     assert {name: " ".join(group.hosts) for name, group in summary.programs} == hosts
@@ -181,7 +181,7 @@ def test_programs_run_where_tasks_put_them(layout: str, tmp_path: Path) -> None:
 
 
 def test_settings_follow_facts_and_edits(tmp_path: Path) -> None:
-    """A value that a task computes or replaces would be the default, or cite the wrong line."""
+    """A value that a task computes or replaces is used, and cites the correct line."""
     files = tasks("""\
   - set_fact: {wait: "{{ wait | default(0) | int + item }}"}
     loop: [3000, 4000]
@@ -198,7 +198,7 @@ def test_settings_follow_facts_and_edits(tmp_path: Path) -> None:
 
 
 def test_an_unknown_number_of_hosts_is_reported(tmp_path: Path) -> None:
-    """Assumed servers, or the few that a Vagrantfile lists, would be mistaken for the real ones."""
+    """Assumed servers, or the few that a Vagrantfile lists, are reported as a guess."""
     machines = "c.vm.define \"db#{i}\"\nc.vm.define 'lb'\nc.vm.define 'web'\n"
     files = {"my.cnf.j2": GALERA, "site.yml": INSTALL, "Vagrantfile": machines}
     summary = summarise(read(tmp_path, files))
@@ -206,35 +206,35 @@ def test_an_unknown_number_of_hosts_is_reported(tmp_path: Path) -> None:
 
 
 def test_a_choice_on_the_command_line_is_reported(tmp_path: Path) -> None:
-    """A branch that depends on ``-e mode=...`` would be taken silently."""
+    """If this fails, a branch that depends on ``-e mode=...`` would be taken silently."""
     files = CLUSTER | {"site.yml": INSTALL + "    when: mode == 'galera'\n"}
     (guess,) = summarise(read(tmp_path, files)).uncertain
     assert guess == "that each condition on mode is true (no file defines it)"
 
 
 def test_alternative_playbooks_are_reported(tmp_path: Path) -> None:
-    """With two kinds of cluster for the same hosts, one would be chosen silently."""
+    """If this fails, with two kinds of cluster for the same hosts, one would be chosen silently."""
     files = {"other.j2": GALERA, "two.yml": INSTALL.replace("my.cnf.j2", "other.j2")}
     summary = summarise(read(tmp_path, CLUSTER | files))
     assert summary.uncertain == ("that two.yml runs last (it overwrites /etc/my.cnf)",)
 
 
 def test_a_missing_template_is_reported(tmp_path: Path) -> None:
-    """The settings of a server would be left out silently."""
+    """If this fails, the settings of a server would be left out silently."""
     site = INSTALL + "  - template: src=gone.j2 dest=/etc/mysql/conf.d/z.cnf\n"
     (guess,) = summarise(read(tmp_path, CLUSTER | {"site.yml": site})).uncertain
     assert guess.startswith("what /etc/mysql/conf.d/z.cnf does on a, b, c")
 
 
 def test_aliases_of_one_machine_are_reported(tmp_path: Path) -> None:
-    """Three servers on one machine would silently survive its loss."""
+    """If this fails, three servers on one machine would silently survive its loss."""
     hosts = "[db]\n" + "".join(f"{name} ansible_host=192.0.2.1\n" for name in "abc")
     guesses = summarise(read(tmp_path, CLUSTER | {"hosts": hosts})).guesses
     assert "that the 3 hosts at 192.0.2.1 are separate machines" in guesses
 
 
 def test_aliases_with_different_programs_share_a_host(tmp_path: Path) -> None:
-    """A proxy on a database's machine would survive the loss of that machine."""
+    """If this fails, a proxy on a database's machine would survive the loss of that machine."""
     play = "- hosts: lb\n  tasks:\n  - template: src=proxy.j2 dest=/etc/haproxy/haproxy.cfg\n"
     hosts = HOSTS + "[lb]\nfront ansible_host=192.0.2.1\n"
     files = CLUSTER | {"hosts": hosts, "proxy.j2": PROXY, "site.yml": INSTALL + play}
@@ -242,7 +242,7 @@ def test_aliases_with_different_programs_share_a_host(tmp_path: Path) -> None:
 
 
 def test_an_unsupported_failover_manager_makes_it_inconclusive(tmp_path: Path) -> None:
-    """Its cluster would be evaluated as if it had manual failover."""
+    """If this fails, the cluster would be evaluated as if it had manual failover."""
     files = CLUSTER | {"roles/replication_manager/templates/cluster.toml": "[cluster]\n"}
     assert (
         "replication-manager is irrelevant" in summarise(read(tmp_path, files)).inconclusive_reason
@@ -250,7 +250,7 @@ def test_an_unsupported_failover_manager_makes_it_inconclusive(tmp_path: Path) -
 
 
 def test_a_missing_role_is_reported(tmp_path: Path) -> None:
-    """A proxy from Galaxy would vanish, and a refusal would blame the inventory."""
+    """If this fails, a proxy from Galaxy would vanish, and a refusal would blame the inventory."""
     site = INSTALL + "- hosts: lb\n  roles: [acme.haproxy]\n"
     guesses = summarise(read(tmp_path / "proxy", CLUSTER | {"site.yml": site})).guesses
     assert "what acme.haproxy does on front (it was not found)" in guesses
@@ -259,7 +259,7 @@ def test_a_missing_role_is_reported(tmp_path: Path) -> None:
 
 
 def test_endless_includes_are_cut_short(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Reading would hang, or a partial reading be called complete."""
+    """If this fails, reading would hang, or a partial reading be called complete."""
     monkeypatch.setattr(plays, "_MAX_WORK", 500)
     files = {"site.yml": INSTALL + "  - include: x.yml\n", "x.yml": "- include: x.yml\n" * 3}
     assert "too long" in summarise(read(tmp_path, CLUSTER | files)).uncertain[0]
@@ -279,13 +279,13 @@ def test_endless_includes_are_cut_short(tmp_path: Path, monkeypatch: pytest.Monk
     ],
 )
 def test_a_broken_task_does_not_stop_the_others(task: str, tmp_path: Path) -> None:
-    """One malformed task would cause a traceback."""
+    """If this fails, one malformed task would cause a traceback."""
     summary = summarise(read(tmp_path, CLUSTER | {"site.yml": f"{INSTALL}  - {task}\n"}))
     assert summary.programs[0][1].hosts == ["a", "b", "c"]
 
 
 def test_an_external_role_installs_the_program_it_is_named_after(tmp_path):
-    """A repository with only Galaxy roles would be refused, although it lists all hosts."""
+    """A repository that has only Galaxy roles is accepted if it lists all hosts."""
     site = "- hosts: db\n  roles: [acme.mariadb-galera]\n- hosts: lb\n  roles: [acme.haproxy]\n"
     summary = summarise(read(tmp_path, {"hosts": CLUSTER["hosts"], "site.yml": site}))
     assert summary.read == ["Galera on a, b, c (hosts)", "HAProxy on front (hosts)"]
@@ -293,7 +293,7 @@ def test_an_external_role_installs_the_program_it_is_named_after(tmp_path):
 
 
 def test_the_database_virtual_ip_takes_precedence(tmp_path):
-    """The database would get the virtual IP of other hosts, which are not simulated."""
+    """The database does not get the virtual IP of other hosts, which are not simulated."""
     vrrp = "vrrp_instance a {{\n virtual_ipaddress {{\n 192.0.2.{}\n }}\n}}\n"
     play = "- hosts: {0}\n  tasks:\n  - template: src={0}.j2 dest=/etc/keepalived.conf\n"
     files = CLUSTER | {"web.j2": vrrp.format(8), "db.j2": vrrp.format(9)}
@@ -303,7 +303,7 @@ def test_the_database_virtual_ip_takes_precedence(tmp_path):
 
 
 def test_regex_replace_keeps_its_group_references(tmp_path):
-    """A list of members would consist of control characters."""
+    """If this fails, a list of members would consist of control characters."""
     members = r"groups.db | map('regex_replace', '^(.*)$', '\1:4567') | join"
     template = GALERA.replace("groups.db | join", members)
     deployment = read(tmp_path, CLUSTER | {"my.cnf.j2": template})
@@ -311,7 +311,7 @@ def test_regex_replace_keeps_its_group_references(tmp_path):
 
 
 def test_a_condition_on_an_unknown_host_name_is_reported(tmp_path: Path) -> None:
-    """The settings of a host whose real name is not in the inventory would be dropped silently."""
+    """The settings of a host that is missing from the inventory are not dropped silently."""
     condition = (
         "{% if ansible_hostname == 'prod-1' %}\nwsrep_provider_options=pc.weight=2\n{% endif %}\n"
     )
@@ -320,7 +320,7 @@ def test_a_condition_on_an_unknown_host_name_is_reported(tmp_path: Path) -> None
 
 
 def test_a_rescue_section_sets_hosts_up(tmp_path: Path) -> None:
-    """Roles that install a program only if its check fails would install nothing."""
+    """If this fails, roles that install a program only if its check fails would install nothing."""
     block = "  - block: [{command: mysqladmin ping}]\n    rescue:\n"
     install = "    - template: src=my.cnf.j2 dest=/etc/my.cnf\n"
     summary = summarise(read(tmp_path, CLUSTER | tasks(block + install)))
@@ -329,7 +329,7 @@ def test_a_rescue_section_sets_hosts_up(tmp_path: Path) -> None:
 
 
 def test_a_template_may_strip_the_indentation_of_its_tags(tmp_path: Path) -> None:
-    """Indented tags would shift the next line, and break the YAML of Patroni."""
+    """If this fails, indented tags would shift the next line, and break the YAML of Patroni."""
     template = (
         "#jinja2: lstrip_blocks: True\nscope: shop\nname: {{ inventory_hostname }}\nbootstrap:\n"
         "  dcs:\n    loop_wait: 5\n    {% if true %}\n    ttl: 45\n    {% endif %}\n"

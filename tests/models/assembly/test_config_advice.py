@@ -28,7 +28,7 @@ ELSEWHERE |= {kubernetes.__name__}
 
 @pytest.mark.parametrize("name", TRIALS)
 def test_a_fix_removes_its_finding(name: str) -> None:
-    """The suggested fix would have no effect, or cause another finding."""
+    """If this fails, the suggested fix would have no effect, or cause another finding."""
     rule, trial = name.partition(",")[0], TRIALS[name]
     before, after = trial.breaches(trial.files), trial.breaches(trial.followed)
     remedy = before[rule].instead
@@ -50,7 +50,7 @@ def places() -> set[tuple[str, int]]:
 
 
 def test_every_remedy_is_tried(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A rule could suggest a setting that the real program rejects."""
+    """If this fails, a rule could suggest a setting that the real program rejects."""
     covered = set()
 
     def noted(*values: object) -> Breach:
@@ -66,7 +66,7 @@ def test_every_remedy_is_tried(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_every_value_that_tune_writes_is_tested() -> None:
-    """A patch could contain a value that the program rejects, such as `inter 1min`."""
+    """If this fails, a patch may set a value that is rejected, such as `inter 1min`."""
     assert {*TUNED} == {*PROGRAMS}
     for name, tuned in TUNED.items():
         patched = Tuned(tuned.followed, tuned.values)
@@ -74,7 +74,7 @@ def test_every_value_that_tune_writes_is_tested() -> None:
 
 
 def test_the_current_fixes_were_tried_with_real_programs() -> None:
-    """A fix could change without being tried again."""
+    """If this fails, a fix could change without being tried again."""
     with TABLE.open(encoding="utf-8") as file:
         tried = {row["trial"]: row["remedy"] for row in csv.DictReader(file)}
     advice = {name: trial.breaches(trial.files) for name, trial in TRIALS.items()}

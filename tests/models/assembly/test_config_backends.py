@@ -109,13 +109,13 @@ def section(lines: str, **files: str) -> Backend:
     ],
 )
 def test_a_section_belongs_to_the_store_it_checks(lines: str, store: str, passes: str) -> None:
-    """Writes would use the readers' section, or Galera would be advised to check Patroni."""
+    """Writes do not use the readers' section, and Galera is not advised to check Patroni."""
     actual = section(lines, patroni=PATRONI, sentinel=SENTINEL, mysql=MYSQL, galera=GALERA)
     assert (actual.store, actual.check.passes) == (store, passes)
 
 
 def test_default_server_lines_accumulate() -> None:
-    """``default-server`` options would apply to the wrong servers, or be lost."""
+    """If this fails, ``default-server`` options would apply to the wrong servers, or be lost."""
     first, last, template = section(
         "default-server check inter 3s\nserver check a:1\ndefault-server inter 5s rise 4\n"
         "server b b:1 no-check rise 5\nserver-template c 2-4 c.example:1"
@@ -130,7 +130,7 @@ def test_default_server_lines_accumulate() -> None:
 
 
 def test_an_unreachable_backend_is_ignored() -> None:
-    """An unreachable backend would be checked, and simulated as the path of writes."""
+    """An unreachable backend is neither checked nor simulated as the path of writes."""
     text = "frontend f\n{way}\nbackend old\nserver a a:1\nbackend new\nserver a a:1"
     for way, names in {
         "default_backend new": ["backend new"],

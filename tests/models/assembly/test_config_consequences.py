@@ -52,7 +52,7 @@ def harm_s(fault: str, drafted: sengu.Design, inputs: tuple[str, ...] = ()) -> f
 
 @pytest.mark.parametrize("name", one_in(3, ADVICE))
 def test_advice_prevents_the_harm(name: str) -> None:
-    """Following the advice would have no effect, or cause another outage."""
+    """If this fails, following the advice would have no effect, or cause another outage."""
     rule, advice = name.partition(",")[0], ADVICE[name]
     followed = {**advice.files, **advice.write}
     before, after = findings(advice.files), findings(followed)
@@ -69,7 +69,7 @@ def test_advice_prevents_the_harm(name: str) -> None:
 
 @pytest.mark.slow
 def test_without_a_unit_file_redis_is_back_before_a_failover() -> None:
-    """A crash would seem harmless, but Debian's Redis restarts at once from its last snapshot."""
+    """A crash is not harmless: Debian's Redis restarts at once from its last snapshot."""
     drafted = design({"watch": WATCH, "server": "save 900 1"})
     result = sengu.inject(drafted, f"kill redis@{A} at 60s", until="5min").milestones.iloc[0]
     assert result["failover"] == 0
@@ -78,7 +78,7 @@ def test_without_a_unit_file_redis_is_back_before_a_failover() -> None:
 
 @pytest.mark.filterwarnings("ignore:Patroni requires")
 def test_a_short_lease_fails_on_a_short_silence() -> None:
-    """``lease-shorter-than-loop`` would demand a longer outage for no benefit."""
+    """If this fails, ``lease-shorter-than-loop`` would demand a longer outage for no benefit."""
     moved = {}
     for ttl in (20, 30):
         old = design({"db": patroni(f"ttl: {ttl}", "automatic")}, {"patroni": "3.0.2"})
@@ -89,7 +89,7 @@ def test_a_short_lease_fails_on_a_short_silence() -> None:
 
 
 def test_an_unsynced_log_makes_replicas_diverge() -> None:
-    """``log-not-synced`` would demand slower writes for no benefit."""
+    """If this fails, ``log-not-synced`` would demand slower writes for no benefit."""
     alone_s = {}
     for synced in (0, 1):
         server = f"[mysqld]\nlog-bin = b\nreport-host = {A}\nsync_binlog = {synced}"
@@ -107,7 +107,7 @@ def test_an_unsynced_log_makes_replicas_diverge() -> None:
 
 
 def test_a_failover_loses_unacknowledged_writes() -> None:
-    """``nobody-acknowledges`` would demand slower commits for no benefit."""
+    """If this fails, ``nobody-acknowledges`` would demand slower commits for no benefit."""
     lost = {}
     for acknowledges in (False, True):
         group = {
@@ -133,7 +133,7 @@ def test_a_failover_loses_unacknowledged_writes() -> None:
 
 @pytest.mark.slow
 def test_an_old_sentinel_may_never_notice() -> None:
-    """``sentinel-forgets-to-ping`` would demand an upgrade for no benefit."""
+    """If this fails, ``sentinel-forgets-to-ping`` would demand an upgrade for no benefit."""
     missed = {}
     for version, trials in (("3.0.6", 60), ("7.0", 15)):
         drafted = design({"watch": WATCH, "server": "appendonly yes"}, {"redis": version})
@@ -143,7 +143,7 @@ def test_an_old_sentinel_may_never_notice() -> None:
 
 
 def test_servers_outside_their_group_accept_writes() -> None:
-    """``writes-without-a-group`` would demand an option for no benefit."""
+    """If this fails, ``writes-without-a-group`` would demand an option for no benefit."""
     alone = {}
     for value in ("OFF", "ON"):
         files = {"my.cnf": group(super_read_only=value)}
@@ -155,7 +155,7 @@ def test_servers_outside_their_group_accept_writes() -> None:
 
 
 def test_a_design_with_a_monitor_needs_gtids() -> None:
-    """``monitor-needs-gtids`` would be an error in a file, but not in its design."""
+    """If this fails, ``monitor-needs-gtids`` would be an error in a file, but not in its design."""
     files = {
         "monitor": f"mysqlfailover --master={A} --slaves={B}",
         "server": "[mysqld]\ngtid_mode={}",
@@ -195,7 +195,7 @@ POD_KINDS = {
 
 @pytest.mark.parametrize("rule", POD_KINDS)
 def test_advice_on_pods_prevents_the_harm(rule: str) -> None:
-    """The suggested change to a manifest would have no effect."""
+    """If this fails, the suggested change to a manifest would have no effect."""
     *texts, fault = POD_KINDS[rule]
     assert [rule in findings({"db.yaml": text}) for text in texts] == [True, False]
     harms_s = []
@@ -266,6 +266,6 @@ NOT_SIMULATED = {
 
 
 def test_the_advice_of_each_rule_is_tried() -> None:
-    """A rule could be added without a test of its advice."""
+    """If this fails, a rule could be added without a test of its advice."""
     tried = {name.partition(",")[0] for name in ADVICE}
     assert tried | ELSEWHERE | {*chain(*NOT_SIMULATED.values())} == {rule.name for rule in RULES}

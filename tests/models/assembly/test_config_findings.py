@@ -176,7 +176,7 @@ RIGHT = {
 @pytest.mark.filterwarnings("ignore:.*using its default")
 @pytest.mark.parametrize("name", RIGHT)
 def test_correct_files_get_no_finding(name: str) -> None:
-    """A false positive would fail a build, and users would change correct settings."""
+    """If this fails, a false positive breaks a build, and users change correct settings."""
     assert find_rule_names(**{"patroni": PATRONI, **RIGHT[name]}) == set()
 
 
@@ -292,13 +292,13 @@ TRAPS = {
 
 @pytest.mark.parametrize("name", TRAPS)
 def test_a_pitfall_is_found(name: str) -> None:
-    """The problem would go unnoticed until an outage."""
+    """If this fails, the problem would go unnoticed until an outage."""
     rule, files = TRAPS[name]
     assert rule in find_rule_names(**files)
 
 
 def test_hosts_without_a_priority_share_the_default() -> None:
-    """Two of three hosts would take the address at the same moment."""
+    """If this fails, two of three hosts would take the address at the same moment."""
     texts = {"one": "priority 150", "two": "", "three": ""}
     configs = [
         entry for name, extra in texts.items() for entry in parse_configs(address(extra), name)
@@ -308,14 +308,14 @@ def test_hosts_without_a_priority_share_the_default() -> None:
 
 
 def test_defaults_depend_on_the_version() -> None:
-    """MySQL before 5.7.7 would seem to sync its binary log, as later ones do."""
+    """If this fails, MySQL before 5.7.7 would seem to sync its binary log, as later ones do."""
     server = "[mysqld]\nlog-bin = b"
     assert find_rule_names(server=server) == set()
     assert find_rule_names({"mysql": "5.6.51"}, server=server) == {"log-not-synced"}
 
 
 def test_advice_uses_the_option_names_of_the_version() -> None:
-    """Redis before 5 would exit with "Bad directive" after the advice is applied."""
+    """If this fails, Redis before 5 would exit with "Bad directive" after the advice is applied."""
     configs = [*parse_configs(WATCH, "watch"), *parse_configs("appendonly yes", "redis")]
     for version, word in {
         "3.0.6": "min-slaves-to-write 1",
@@ -330,14 +330,14 @@ def test_advice_uses_the_option_names_of_the_version() -> None:
 
 
 def test_an_invalid_value_is_reported_once() -> None:
-    """Several rules read the value, and each would repeat the same note."""
+    """If this fails, several rules read the value, and each would repeat the same note."""
     with pytest.warns(UserWarning, match="'ttl' is not a time") as noted:
         find_rule_names(patroni="scope: a\nttl: ${TTL}\nconsul: {host: a}", haproxy=HAPROXY)
     assert len(noted) == 1
 
 
 def test_a_name_cannot_inject_terminal_escapes(tmp_path: Path) -> None:
-    """An untrusted file could inject terminal escape sequences."""
+    """If this fails, an untrusted file could inject terminal escape sequences."""
     path = tmp_path / "sentinel.conf"
     path.write_text(WATCH.replace("shop", "\x1b[31mshop").replace(" 2\n", " 3\n", 1))
     output = str(sengu.check(path))
@@ -346,7 +346,7 @@ def test_a_name_cannot_inject_terminal_escapes(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("net", ["192.0.2.", "fd00:1::"])
 def test_a_site_with_the_majority_is_found_by_any_address(net: str) -> None:
-    """The finding would be reported only for IPv4 addresses."""
+    """If this fails, the finding would be reported only for IPv4 addresses."""
     servers = ", ".join(f'"{net}{number}"' for number in (11, 12, 21))
     agent = f"server = true\nbootstrap_expect = 3\nretry_join = [{servers}]\n"
     sites = {f"{net}1*": "east", f"{net}2*": "west"}

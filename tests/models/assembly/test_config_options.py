@@ -303,7 +303,7 @@ def block(spec: DesignSpec, path: tuple[str, ...]) -> Any:
 
 @pytest.mark.parametrize("name", FILES)
 def test_each_option_round_trips(name: str) -> None:
-    """A setting would be ignored silently, and a default would decide the outcome."""
+    """If this fails, a setting is ignored silently, and a default decides the outcome."""
     files, tables = FILES[name]
     configs = [entry for file, text in files.items() for entry in parse_configs(text, file)]
     text = draft_yaml(Deployment(configs))
@@ -320,7 +320,7 @@ def test_each_option_round_trips(name: str) -> None:
 
 
 def test_a_backup_server_stays_a_backup() -> None:
-    """Applications would use it from the start, and its failure would count."""
+    """If this fails, applications would use it from the start, and its failure would count."""
     files = {"patroni.yml": PATRONI, "haproxy.cfg": HAPROXY}
     text = draft_yaml(Deployment([parse_configs(text, file)[0] for file, text in files.items()]))
     section = sengu.parse_design(text).spec.haproxy["proxy"].listen["shop"]
@@ -328,7 +328,7 @@ def test_a_backup_server_stays_a_backup() -> None:
 
 
 def test_unsupported_options_are_reported() -> None:
-    """Users would trust a design that lacks some of their settings."""
+    """If this fails, users would trust a design that lacks some of their settings."""
     files = {"my.cnf": MYSQL, "monitor.sh": f"{MONITOR.rstrip()} --daemon=start --exec-after=/x"}
     text = draft_yaml(Deployment([parse_configs(text, file)[0] for file, text in files.items()]))
     unsimulated = text.partition("not-simulated:")[2]
@@ -373,7 +373,7 @@ _HOSTGROUPS = "mysql_galera_hostgroups = ({ writer_hostgroup = 1, %s })\n"
 def test_options_that_change_a_failover_are_reported(
     file: str, text: str, reported: list[str]
 ) -> None:
-    """An option would be treated as harmless because it resembles harmless ones."""
+    """If this fails, an option would be treated as harmless because it resembles harmless ones."""
     (config,) = parse_configs(text, file)
     assert config.program.known_options
     unaccounted = config.program.known_options.unaccounted(config.root, ())
@@ -468,7 +468,7 @@ _FILE_TEMPLATES = {
 def test_only_significant_values_are_reported(
     file: str, template: str, significant: str, harmless: str
 ) -> None:
-    """A wildcard would hide an option that changes a failover, a lookup or the lost writes."""
+    """No wildcard hides an option that changes a failover, a lookup or the lost writes."""
     for value, count in ((significant, 1), (harmless, 0)):
         (config,) = parse_configs(_FILE_TEMPLATES[file] % (template % value), file)
         assert config.program.known_options
@@ -485,5 +485,5 @@ def test_only_significant_values_are_reported(
     ],
 )
 def test_chart_values_that_are_not_read_are_reported(values: str, reported: str) -> None:
-    """A chart's defaults would silently replace the user's own configuration."""
+    """If this fails, a chart's defaults would silently replace the user's own configuration."""
     assert reported in draft_yaml(Deployment(parse_configs(f"{values}\n", "values.yaml")))

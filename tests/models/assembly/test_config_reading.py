@@ -47,7 +47,7 @@ def embedded_configs(text, name):
     ids=["windows", "utf-16", "little endian", "big endian", "japanese", "markdown", "line ends"],
 )
 def test_a_file_is_read_in_any_encoding(data: bytes, tmp_path: Path) -> None:
-    """A comment in another encoding would stop sengu with a traceback."""
+    """If this fails, a comment in another encoding would stop sengu with a traceback."""
     (config,) = read(tmp_path, "patroni.yml", data)
     name = config.root.last("name")
     assert name is not None
@@ -76,7 +76,7 @@ def test_a_file_is_read_in_any_encoding(data: bytes, tmp_path: Path) -> None:
 def test_a_program_is_detected_from_its_file(
     name: str, text: str, program: str, tmp_path: Path
 ) -> None:
-    """A known program's file would be rejected as an invalid design or an unknown file."""
+    """A known program's file is not rejected as an invalid design or an unknown file."""
     assert [config.program.name for config in read(tmp_path, name, text)] == [program]
 
 
@@ -99,13 +99,13 @@ def test_a_program_is_detected_from_its_file(
     ],
 )
 def test_an_unreadable_file_gets_a_specific_error(text: str, message: str, tmp_path: Path) -> None:
-    """The message would blame a missing bracket or an arbitrary line."""
+    """If this fails, the message would blame a missing bracket or an arbitrary line."""
     with pytest.raises(SpecError, match=message):
         read(tmp_path, "file", text)
 
 
 def test_a_file_of_another_program_is_left_out(tmp_path: Path) -> None:
-    """One unknown file would prevent drafting a design from the others."""
+    """If this fails, one unknown file would prevent drafting a design from the others."""
     for name, text in {"nginx.conf": "worker_processes 1;\n", "patroni.yml": PATRONI}.items():
         (tmp_path / name).write_text(text)
     text = draft(tmp_path / "nginx.conf", tmp_path / "patroni.yml")
@@ -136,7 +136,7 @@ data:
 
 
 def test_files_in_a_config_map_keep_their_line_numbers() -> None:
-    """Kubernetes users would have to extract the files from the ConfigMap first."""
+    """If this fails, Kubernetes users would have to extract the files from the ConfigMap first."""
     (config,) = embedded_configs(MANIFEST, "redis.yaml")
     (monitor,) = config.root.each("sentinel")
     assert (config.program.name, monitor.mark.source, monitor.mark.line) == (
@@ -147,7 +147,7 @@ def test_files_in_a_config_map_keep_their_line_numbers() -> None:
 
 
 def test_a_secret_is_decoded() -> None:
-    """Base64 text would not be recognised as configuration."""
+    """If this fails, base64 text would not be recognised as configuration."""
     embedded = b64encode(b"scope: shop\nname: db1\n").decode()
     secret = f"apiVersion: v1\nkind: Secret\ndata: {{patroni.yml: {embedded}}}\n"
     assert [config.program.name for config in embedded_configs(secret, "a.yml")] == ["Patroni"]
@@ -176,7 +176,7 @@ services:
 
 
 def test_containers_have_their_settings_in_docker_compose() -> None:
-    """Patroni's variables and Redis' command-line options would be ignored."""
+    """If this fails, Patroni's variables and Redis' command-line options would be ignored."""
     configs = Deployment(parse_configs(COMPOSE, "docker-compose.yml")).configs
     patroni, redis, proxy, sentinel = configs
     assert (proxy.program.name, proxy.hosts) == ("HAProxy", ("proxy",))
@@ -203,19 +203,19 @@ def test_containers_have_their_settings_in_docker_compose() -> None:
     ],
 )
 def test_a_file_without_settings_gets_a_specific_error(text: str, message: str) -> None:
-    """The message would describe a design with 220 unknown keys."""
+    """If this fails, the message would describe a design with 220 unknown keys."""
     with pytest.raises(SpecError, match=message):
         parse_configs(text, "cluster.yaml")
 
 
 def test_a_patroni_file_is_not_mistaken_for_chart_values() -> None:
-    """A section named after Pgpool would cause the whole file to be rejected."""
+    """If this fails, a section named after Pgpool would cause the whole file to be rejected."""
     text = "scope: a\nrestapi: {listen: b}\npostgresql: {listen: b}\npgpool: {replicaCount: 1}\n"
     assert [config.program.name for config in parse_configs(text, "patroni.yml")] == ["Patroni"]
 
 
 def test_each_document_of_a_file_is_read() -> None:
-    """The second of two servers would be lost, or the whole file rejected."""
+    """If this fails, the second of two servers would be lost, or the whole file rejected."""
     configs = parse_configs("---\nscope: shop\nname: db1\n---\nscope: shop\nname: db2\n", "a.yml")
     assert [config.root.values("name") for config in configs] == [("db1",), ("db2",)]
 
@@ -235,7 +235,7 @@ restapi:
 
 
 def test_only_unconditional_template_lines_are_read() -> None:
-    """A conditional value would be shown as a fact, or the file rejected as invalid YAML."""
+    """A template is valid input, and its conditional values are not shown as facts."""
     (config,) = parse_configs(TEMPLATE, "patroni.yml.j2")
     assert config.root.last("etcd3") is None
     assert config.root.values("bootstrap", "dcs", "ttl") == ("40",)
@@ -259,19 +259,19 @@ def test_only_unconditional_template_lines_are_read() -> None:
     ids=["Helm", "Puppet", "one value", "the end", "Terraform", "Mustache", "Perl", "two"],
 )
 def test_templates_of_all_kinds(text: str, left: str) -> None:
-    """Only Ansible's templates would be supported, or line numbers would be wrong."""
+    """Templates of all supported kinds are read, with correct line numbers."""
     assert strip_template(text).text == left
 
 
 def test_an_invalid_template_is_reported_as_a_template() -> None:
-    """Users would look for a missing bracket in a file whose brackets are balanced."""
+    """If this fails, users look for a missing bracket although the brackets are balanced."""
     text = '{"server": true, "retry_join":\n{% if a %}\n["b"],\n{% endif %}\n"ui": true}'
     with pytest.raises(SpecError, match="a template that is invalid or has too many unknowns"):
         parse_configs(text, "consul.json.j2")
 
 
 def test_keepalived_variables_are_expanded() -> None:
-    """Each host's priority would appear to be a placeholder."""
+    """If this fails, each host's priority would appear to be a placeholder."""
     (config,) = parse_configs("$P=90\nvrrp_instance a {\n priority $P\n nopreempt ${Q}\n}", "a")
     assert config.root.values("vrrp_instance", "priority") == ("90",)
     assert config.root.values("vrrp_instance", "nopreempt") == ("${Q}",)
@@ -282,12 +282,12 @@ def test_keepalived_variables_are_expanded() -> None:
     ["192.0.2.11", "db1.example", "x1.example", "%h", "3000", "a$b", "[::1]:5432", "[fe80::a]"],
 )
 def test_ordinary_words_are_not_placeholders(word: str) -> None:
-    """A host or number that the file states would be marked as assumed."""
+    """If this fails, a host or number that the file states would be marked as assumed."""
     assert not is_placeholder(word)
 
 
 def test_an_include_never_matches_an_unrelated_file(tmp_path: Path) -> None:
-    """The design would get its master from an unrelated file in the same directory."""
+    """The design does not get its master from an unrelated file in the same directory."""
     (tmp_path / "other.conf").write_text("replicaof 192.0.2.99 6379\n")
     (config,) = read(tmp_path, "redis.conf", "appendonly yes\ninclude /nowhere/conf.d/*.conf\n")
     assert [entry.words[0] for entry in config.root.inside] == ["appendonly"]
@@ -295,7 +295,7 @@ def test_an_include_never_matches_an_unrelated_file(tmp_path: Path) -> None:
 
 
 def test_includes_resolve_inside_a_copied_directory(tmp_path: Path) -> None:
-    """The include would resolve to this machine's files, or to none."""
+    """If this fails, the include would resolve to this machine's files, or to none."""
     folder = tmp_path / "db1/etc/mysql"
     (folder / "conf.d").mkdir(parents=True)
     (folder / "conf.d/a.cnf").write_text("[mysqld]\nserver_id = 5\n")
@@ -304,7 +304,7 @@ def test_includes_resolve_inside_a_copied_directory(tmp_path: Path) -> None:
 
 
 def test_the_files_in_a_directory_are_one_server() -> None:
-    """A server with its settings in three files would be three servers."""
+    """If this fails, a server with its settings in three files would be three servers."""
     texts = {
         "a/mysql.conf.d/mysqld.cnf": "[mysqld]\nserver_id = 1\n",
         "a/mysql.conf.d/group.cnf": "[mysqld]\nserver_id = 2\n",
@@ -327,7 +327,7 @@ def test_persisted_variables_are_read() -> None:
 
 
 def test_includes_are_bounded(tmp_path: Path) -> None:
-    """Two files that include each other, or a whole directory, would take minutes."""
+    """Files that include each other, or a whole directory, are read quickly."""
     (tmp_path / "b.conf").write_text("include a.conf\nport 2\n")
     (config,) = read(tmp_path, "a.conf", "appendonly yes\ninclude b.conf\n")
     assert [entry.words for entry in config.root.inside] == [("appendonly", "yes"), ("port", "2")]
@@ -347,13 +347,13 @@ def test_includes_are_bounded(tmp_path: Path) -> None:
     ],
 )
 def test_deep_nesting_gives_a_one_line_error(name: str, text: str) -> None:
-    """Five hundred braces would end in a traceback."""
+    """If this fails, five hundred braces would end in a traceback."""
     with pytest.raises(SpecError, match="nested more than 50 deep"):
         parse_configs(text, name)
 
 
 def test_trim_blocks_moves_indentation_to_the_next_line() -> None:
-    """Templates that Ansible renders correctly would be rejected for their indentation."""
+    """Templates that Ansible renders correctly are not rejected for their indentation."""
     text = """\
 scope: shop
 bootstrap:
@@ -404,7 +404,7 @@ bootstrap:
 def test_logs_and_tables_get_a_specific_error(
     name: str, text: str, message: str, tmp_path: Path
 ) -> None:
-    """A user who passes a log would get a list of programs instead of the next step."""
+    """A user who passes a log is told the next step, instead of getting a list of programs."""
     file = tmp_path / name
     file.write_text(text, encoding="utf-8")
     with pytest.raises(SpecError, match=message):
@@ -412,7 +412,7 @@ def test_logs_and_tables_get_a_specific_error(
 
 
 def test_an_empty_file_is_reported_as_empty(tmp_path: Path) -> None:
-    """Users would look for an error in a design that does not exist."""
+    """If this fails, users would look for an error in a design that does not exist."""
     (tmp_path / "a.yaml").touch()
     (tmp_path / "redis.conf").write_text("appendonly yes\n", encoding="utf-8")
     text = draft(tmp_path / "a.yaml", tmp_path / "redis.conf")

@@ -33,7 +33,7 @@ def find_violations(texts: Mapping[str, str]) -> dict[str, str]:
     ],
 )
 def test_the_pool_may_set_the_driver_timeouts(options: str) -> None:
-    """An application would be advised to set what it already sets."""
+    """If this fails, an application would be advised to set what it already sets."""
     url = "jdbcUrl=jdbc:postgresql://db1/shop"
     assert "no-socket-timeout" not in find_violations(
         {"application": f"#{url}\n{url}\n{options}\n"}
@@ -43,19 +43,19 @@ def test_the_pool_may_set_the_driver_timeouts(options: str) -> None:
 
 @pytest.mark.parametrize("name", CASES)
 def test_a_rule_reports_a_violation(name: str) -> None:
-    """A file that causes the outage which the rule warns of would pass the check."""
+    """If this fails, a file that causes the outage which the rule warns of would pass the check."""
     assert find_violations(CASES[name].bad).get(name) == CASES[name].values
 
 
 @pytest.mark.parametrize("name", CASES)
 def test_a_rule_accepts_correct_files(name: str) -> None:
-    """Users would change correct settings, and soon stop reading the findings."""
+    """If this fails, users would change correct settings, and soon stop reading the findings."""
     assert name not in find_violations(CASES[name].good)
 
 
 @pytest.mark.parametrize("name", CASES)
 def test_a_conditional_line_may_satisfy_a_rule(name: str) -> None:
-    """A template would be advised to set an option that it sets conditionally."""
+    """If this fails, a template would be advised to set an option that it sets conditionally."""
     for file, text in CASES[name].good.items():
         lines = text.split("\n")
         for place, line in enumerate(lines):
@@ -68,7 +68,7 @@ def test_a_conditional_line_may_satisfy_a_rule(name: str) -> None:
 @pytest.mark.filterwarnings("ignore:.*using its default")
 @pytest.mark.parametrize("name", CASES)
 def test_a_placeholder_is_not_a_value(name: str) -> None:
-    """A finding would blame a default, at a line that sets something else."""
+    """If this fails, a finding would blame a default, at a line that sets something else."""
     for file, text in CASES[name].bad.items():
         lines = text.split("\n")
         for place, line in enumerate(lines):
@@ -85,5 +85,5 @@ _SETTING = re.compile(r"(\s*(?!listen|requirepass)[\w.-]+[ :=]+)[^\s{}:,]+")
 
 
 def test_every_rule_is_tried() -> None:
-    """A rule could be added that never fires, or always does."""
+    """If this fails, a rule could be added that never fires, or always does."""
     assert {rule.name for rule in RULES} == {*CASES}

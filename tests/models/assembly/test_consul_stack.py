@@ -58,7 +58,7 @@ def structure(design: DesignSpec, client: str) -> dict[str, object]:
 
 
 def test_the_talks_files_give_the_baseline() -> None:
-    """The system that sengu was written for would be drafted only in part."""
+    """If this fails, the system that sengu was written for would be drafted only in part."""
     draft = sengu.parse_design(sengu.draft(TALK, versions=VERSIONS)).spec
     assert structure(draft, "app") == structure(sengu.design(BASELINE).spec, "web")
     provenance = draft.provenance
@@ -68,7 +68,7 @@ def test_the_talks_files_give_the_baseline() -> None:
 
 @pytest.mark.slow
 def test_the_draft_and_the_baseline_agree_in_a_partition() -> None:
-    """A bug in a reader would look like noise, because the outage lasts either 5 or 14 minutes.
+    """The outage lasts either 5 or 14 minutes, so a bug in a reader could look like noise.
 
     The names of instances and checks seed the random streams, so the draft gets the baseline's.
     """
@@ -89,7 +89,7 @@ def test_the_draft_and_the_baseline_agree_in_a_partition() -> None:
 
 
 def test_without_a_hosts_file_clients_ask_consul(tmp_path: Path) -> None:
-    """``*.service.consul`` would be treated as an address that follows the master at once."""
+    """``*.service.consul`` is looked up in Consul, not assumed to follow the master at once."""
     root = copy_talk_without(tmp_path, "hosts.ctmpl", "consul-template.hcl")
     design = sengu.parse_design(sengu.draft(root))
     uses = [(use.resolver, use.lookup) for use in design.spec.applications["app"].stores.values()]
@@ -102,21 +102,21 @@ def test_without_a_hosts_file_clients_ask_consul(tmp_path: Path) -> None:
 
 
 def test_a_missing_check_script_is_a_guess(tmp_path: Path) -> None:
-    """An assumed script would be mistaken for one that was read."""
+    """If this fails, an assumed script would be mistaken for one that was read."""
     design = draft_design(copy_talk_without(tmp_path, "redis-master-check.sh"))
     assert design.consul.services["cache"].check.script == "role-only"
     assert "passes only on the master" in str(design.provenance.guessed)
 
 
 def test_a_client_of_sentinel_does_not_use_the_service(tmp_path: Path) -> None:
-    """The service would override what the application's own file says."""
+    """If this fails, the service would override what the application's own file says."""
     root = copy_talk_without(tmp_path, "web.conf")
     write(root, {"app.conf": "REDIS_URL=redis://192.0.2.11:26379/0\n"})
     assert draft_design(root).applications["app"].stores["cache"].resolver == "sentinel"
 
 
 def test_the_one_line_dnsmasq_conf_is_recognised() -> None:
-    """It would be read as the file of a Consul agent, or not at all."""
+    """If this fails, the file would be read as a Consul agent's, or not at all."""
     assert program_of("server=/consul/127.0.0.1#8600\n", "10-consul").name == "dnsmasq"
     assert program_of("server=true\n", "server.hcl").name == "Consul"
 
@@ -131,7 +131,7 @@ LOGIN_PATHS = (
 
 @pytest.mark.parametrize(("script", "master"), [(LOGIN_PATHS + MONITOR, "db2"), (MONITOR, "db1")])
 def test_a_login_path_is_not_a_server(tmp_path: Path, script: str, master: str) -> None:
-    """Two servers would be read as four, with a login path as the master."""
+    """If this fails, two servers would be read as four, with a login path as the master."""
     design = draft_design(write(tmp_path, {**SERVERS, "db2/start.sh": f"#!/bin/sh\n{script}"}))
     assert (design.mysql["mysql"].master, len(design.mysql["mysql"].hosts)) == (master, 2)
     assert design.mysqlfailover["monitor"].host == "db2"
@@ -139,7 +139,7 @@ def test_a_login_path_is_not_a_server(tmp_path: Path, script: str, master: str) 
 
 
 def test_options_in_a_unit_reach_the_server(tmp_path: Path) -> None:
-    """``--wsrep-new-cluster`` in ``ExecStart=`` would pass the check, or count for all nodes."""
+    """``--wsrep-new-cluster`` in ``ExecStart=`` is reported, and only for its own node."""
     cluster = "[mysqld]\nwsrep_on=ON\nwsrep_cluster_address=gcomm://n1,n2,n3\nwsrep_node_address="
     files = {f"{node}/my.cnf": cluster + node for node in ("n1", "n2", "n3")}
     files["n2/mariadb.service"] = "[Service]\nExecStart=/usr/sbin/mariadbd --wsrep-new-cluster\n"

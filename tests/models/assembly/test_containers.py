@@ -96,7 +96,7 @@ SENTINELS = {
 
 @pytest.mark.parametrize("kind", SENTINELS)
 def test_a_sentinel_has_the_settings_that_its_container_gives_it(kind, tmp_path):
-    """A timer would silently keep its default of 30 s."""
+    """If this fails, a timer would silently keep its default of 30 s."""
     deployment = read_deployment([write(tmp_path, SENTINELS[kind])])
     assert programs(deployment) == {"Redis": "main copy", "Sentinel": "watch-1 watch-2 watch-3"}
     sentinel = design_of(tmp_path).sentinel["shop"]
@@ -131,20 +131,20 @@ PAIRS = [["n1", "n4"], ["n2", "n5"], ["n3", "n6"]]
     ],
 )
 def test_redis_cluster_shards_come_from_the_create_command(files, shards, is_guess, tmp_path):
-    """It would be rejected for lack of CLUSTER NODES, or its shards would be guessed silently."""
+    """A cluster without CLUSTER NODES output is accepted, and guessed shards are reported."""
     write(tmp_path, {"compose.yaml": NODES} | files)
     assert [[*shard] for shard in design_of(tmp_path).redis_cluster["cache"].shards] == shards
     assert ("3 masters and 3 replicas" in str(summarise(read_deployment([tmp_path])))) == is_guess
 
 
 def test_a_replica_is_not_on_the_host_of_its_master():
-    """Two nodes on each of three hosts would lose a whole shard with one host."""
+    """If this fails, two nodes on each of three hosts would lose a whole shard with one host."""
     hosts = [*map(node_host, cluster_nodes([*"aabbcc"], 3, Mark("up.sh", 1, 1)).inside)]
     assert hosts == [*"abcbca"]
 
 
 def test_unread_parts_of_a_container_are_reported(tmp_path):
-    """A proxy that is a single point of failure, or a variable of the image, would go unnoticed."""
+    """An unread proxy (a single point of failure) or image variable is reported."""
     compose = SERVERS.replace("6379}", "6379, environment: [SYNC_MODE=strict, TZ=UTC]}")
     compose += "  front: {image: nginx, volumes: ['./nginx.conf:/etc/nginx/nginx.conf']}\n"
     compose += "  web: {image: nginx}\n"
@@ -174,12 +174,12 @@ VERSION_1 = {
 
 @pytest.mark.parametrize("files", [SUPERVISED, VERSION_1])
 def test_each_declared_server_is_counted(files, tmp_path):
-    """With supervisord, or with version 1 of the Compose format, only the seed would be found."""
+    """All servers are found, also with supervisord or with version 1 of the Compose format."""
     assert programs(read_deployment([write(tmp_path, files)])) == {"Galera": "a b c"}
 
 
 def test_a_variant_of_the_compose_file_is_left_out(tmp_path):
-    """Its proxy and its servers would be added to those of the main file."""
+    """The variant's proxy and servers are not added to those of the main file."""
     variant = "services:\n  copy: {image: redis, command: redis-server --port 1}\n"
     variant += "  front: {image: haproxy}\n"
     files = {"compose.yaml": SERVERS, "compose-dev.yaml": variant, "a.conf": "appendonly yes\n"}
@@ -189,7 +189,7 @@ def test_a_variant_of_the_compose_file_is_left_out(tmp_path):
 
 
 def test_numbered_servers_without_settings_count(tmp_path):
-    """Servers that only a script outside the Compose file joins would be dropped."""
+    """If this fails, servers that only a script outside the Compose file joins would be dropped."""
     compose = "services:\n" + "".join(f"  db{n}: {{image: 'mysql:8.4'}}\n" for n in (1, 2, 3))
     files = {"compose.yaml": compose, "up.js": "dba.createCluster('shop')\n"}
     assert programs(read_deployment([write(tmp_path, files)])) == {
@@ -198,7 +198,7 @@ def test_numbered_servers_without_settings_count(tmp_path):
 
 
 def test_a_single_cache_is_not_a_cluster(tmp_path):
-    """It would get an invented replica, and make the reading of the database inconclusive."""
+    """A lone cache gets no invented replica, and leaves the database's reading conclusive."""
     compose = "services:\n  cache: {image: redis, command: redis-server --appendonly yes}\n"
     compose += "".join(f"  db{n}: {{image: mysql, command: --server-id={n}}}\n" for n in (1, 2))
     deployment = read_deployment([write(tmp_path, {"compose.yaml": compose})])
@@ -207,7 +207,7 @@ def test_a_single_cache_is_not_a_cluster(tmp_path):
 
 
 def test_a_refused_deployment_is_inconclusive(tmp_path, capsys):
-    """`check` would print "no findings" for a cluster of which it knows one node."""
+    """If this fails, `check` would print "no findings" for a cluster of which it knows one node."""
     assert main(["check", str(write(tmp_path, {"redis.conf": "cluster-enabled yes\n"}))]) == 0
     output = capsys.readouterr().out
     assert "inconclusive: sengu cannot simulate" in output
@@ -232,19 +232,19 @@ def test_a_refused_deployment_is_inconclusive(tmp_path, capsys):
     ],
 )
 def test_evidence_against_a_reading_is_reported(files, guess, tmp_path):
-    """A timer in an unread file, or an extra server, would go unreported."""
+    """If this fails, a timer in an unread file, or an extra server, would go unreported."""
     assert guess in str(summarise(read_deployment([write(tmp_path, files)])))
 
 
 def test_each_directory_with_the_same_service_is_a_host(tmp_path):
-    """The proxies of two hosts would be merged into a single point of failure."""
+    """If this fails, the proxies of two hosts would be merged into a single point of failure."""
     proxy = "services: {front: {image: haproxy}}\n"
     files = {"compose.yaml": SERVERS, "lb1/compose.yaml": proxy, "lb2/compose.yaml": proxy}
     assert programs(read_deployment([write(tmp_path, files)]))["HAProxy"] == "lb1 lb2"
 
 
 def test_argo_cd_takes_values_from_the_repository(tmp_path):
-    """The chart's defaults, which have no Sentinel, would replace the values of the release."""
+    """The release's values replace the chart's defaults, which have no Sentinel."""
     application = (
         "apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: redis}\n"
         "spec: {sources: [{chart: redis, helm: {valueFiles: [$values/redis/own.yaml]}}]}\n"
@@ -256,14 +256,14 @@ def test_argo_cd_takes_values_from_the_repository(tmp_path):
 
 @pytest.mark.parametrize(("other", "is_found"), [("mysqld", False), ("mysqld {0}", True)])
 def test_a_conditional_bootstrap_is_not_an_error(other, is_found, tmp_path):
-    """The usual first-start check of Galera would be reported as a new cluster at each start."""
+    """Galera's usual first-start check is not reported as a new cluster at each start."""
     script = f"if first_start; then mysqld {{0}}; else {other}; fi".format("--wsrep-new-cluster")
     files = SUPERVISED | {"Dockerfile": f"FROM mariadb\nCOPY galera.cnf /etc/\nCMD {script}\n"}
     assert ("begins-a-new-cluster" in rules(write(tmp_path, files))) == is_found
 
 
 def test_the_etcd_of_another_cluster_has_no_vote(tmp_path):
-    """Three members plus that of a standby cluster would be reported as an even number."""
+    """The etcd member of a standby cluster does not turn three members into an even number."""
     peers = ",".join(f"{name}=http://{name}:2380" for name in "abc")
     lists = dict.fromkeys("abc", peers) | {"d": "d=http://d:2380"}
     compose = (
@@ -277,14 +277,14 @@ def test_the_etcd_of_another_cluster_has_no_vote(tmp_path):
 
 
 def test_a_control_character_in_yaml_is_a_syntax_error():
-    """A template that renders one would end in a traceback."""
+    """If this fails, a template that renders one would end in a traceback."""
     with pytest.raises(SpecError, match="control character"):
         read_yaml("scope: \x01\n", "patroni.yml")
 
 
 @pytest.mark.parametrize("pattern", ["*.cnf", "my*", "**.cnf"])
 def test_copy_expands_a_wildcard_anywhere_in_a_name(pattern, tmp_path):
-    """The image would lack its configuration file, or reading the Dockerfile would crash."""
+    """A wildcard in COPY gives the image its configuration file, and causes no crash."""
     write(tmp_path, {"Dockerfile": f"FROM mysql\nCOPY {pattern} /etc/\n", "my.cnf": GALERA})
     image = read_dockerfile(tmp_path / "Dockerfile", tmp_path, {})
     assert image.files.paths() == ["/etc/my.cnf"]
@@ -324,12 +324,12 @@ SPRING = "spring:\n  redis:\n    cluster:\n      nodes: ['localhost:7000']\n"
     ],
 )
 def test_only_real_servers_are_counted(files, hosts, tmp_path):
-    """A wildcard address, spare container, client setting or sample would count as a server."""
+    """A wildcard address, spare container, client setting or sample is not a server."""
     assert programs(read_deployment([write(tmp_path, files)])) == hosts
 
 
 def test_scripts_inside_a_vagrantfile_are_read(tmp_path):
-    """A repository whose only file is a Vagrantfile would be refused."""
+    """If this fails, a repository whose only file is a Vagrantfile would be refused."""
     vagrantfile = """$setup = <<-SCRIPT
 cat > /etc/mysql/conf.d/galera.cnf <<EOF
 [mysqld]
@@ -344,7 +344,7 @@ Vagrant.configure("2") { |config| config.vm.provision "shell", inline: $setup }
 
 
 def test_a_longer_member_list_makes_the_reading_inconclusive(tmp_path):
-    """Two of three nodes would be treated as the whole cluster if the third file is missing."""
+    """If the third node's file is missing, two nodes are not taken for the whole cluster."""
     command = "--wsrep-cluster-address=gcomm://a,b,c"
     nodes = "".join(f"  {name}: {{image: mariadb, command: '{command}'}}\n" for name in "ab")
     summary = summarise(read_deployment([write(tmp_path, {"compose.yaml": f"services:\n{nodes}"})]))
@@ -352,7 +352,7 @@ def test_a_longer_member_list_makes_the_reading_inconclusive(tmp_path):
 
 
 def test_each_replica_keeps_its_priority_under_the_old_name(tmp_path):
-    """Sentinel would promote a replica that must never be promoted."""
+    """If this fails, Sentinel would promote a replica that must never be promoted."""
     replica = "  {}: {{image: redis, command: --slaveof main 6379 --slave-priority {}}}\n"
     replicas = replica.format("near", 10) + replica.format("far", 0)
     folder = write(tmp_path, {"compose.yaml": f"services:\n  main: {{image: redis}}\n{replicas}"})
@@ -360,14 +360,14 @@ def test_each_replica_keeps_its_priority_under_the_old_name(tmp_path):
 
 
 def test_prometheus_targets_are_not_an_application(tmp_path):
-    """Its URLs would trigger a warning about timeouts, and replace the assumed application."""
+    """Prometheus' URLs cause no timeout warning, and do not replace the assumed application."""
     targets = "scrape_configs:\n- static_configs:\n  - targets:\n    - redis://main:6379\n"
     folder = write(tmp_path, {"compose.yaml": SERVERS, "prometheus.yml": targets})
     assert "no-answer-timeout" not in rules(folder)
 
 
 def test_one_variable_may_hold_address_and_port(tmp_path):
-    """A valid line would be refused, and two templates judged as a cluster of two Sentinels."""
+    """The line is accepted, and two templates are not read as a cluster of two Sentinels."""
     line = "sentinel monitor shop $MASTER 2\n"
     folder = write(tmp_path, {"on-master.conf": line, "on-replica.conf": line})
     assert design_of(folder).sentinel["shop"].quorum == 2
@@ -376,7 +376,7 @@ def test_one_variable_may_hold_address_and_port(tmp_path):
 
 @pytest.mark.parametrize(("tag", "tries"), [("8.0.16", 0), ("8.0.21", 3), ("8.0", 3)])
 def test_an_old_group_has_the_defaults_of_its_version(tag, tries, tmp_path):
-    """A member would rejoin in the simulation, while ``check`` says that it never does."""
+    """A member does not rejoin in the simulation if ``check`` says that it never does."""
     entry = f"{{image: 'mysql:{tag}', command: '--group-replication-group-seeds=a:1,b:1,c:1'}}"
     compose = "services:\n" + "".join(f"  {name}: {entry}\n" for name in "abc")
     group = design_of(write(tmp_path, {"compose.yaml": compose})).group_replication["mysql"]
@@ -385,7 +385,7 @@ def test_an_old_group_has_the_defaults_of_its_version(tag, tries, tmp_path):
 
 
 def test_a_shell_script_is_not_reported_as_invalid_python(tmp_path):
-    """A variable with the name of Django's setting would give "not valid Python here"."""
+    """A variable named like Django's setting does not cause "not valid Python here"."""
     script = "DATABASES=$(psql -Atc 'select 1')\nfor name in $DATABASES; do echo; done\n"
     folder = write(tmp_path, {"compose.yaml": SERVERS, "backup.sh": script})
     (note,) = read_deployment([folder]).unread

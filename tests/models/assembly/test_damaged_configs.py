@@ -26,7 +26,7 @@ def damage_text(text: str, random: Random) -> str:
 
 @pytest.mark.filterwarnings("ignore:.*using its default")
 def test_damaged_files_cause_no_traceback() -> None:
-    """A typo would hide the findings in all other files, or exhaust memory."""
+    """If this fails, a typo would hide the findings in all other files, or exhaust memory."""
     random = Random(1)
     sets = [entry for case in CASES.values() for entry in (case.bad, case.good)]
     read = 0

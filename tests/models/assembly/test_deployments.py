@@ -54,7 +54,7 @@ PODS = {"CloudNativePG": "shop-1 shop-2 shop-3"}
 def test_inventory_rules_and_design_agree(
     name: str, hosts: dict[str, str], expected: set[str]
 ) -> None:
-    """Servers would be miscounted, or the rules would check a different system from the design."""
+    """Servers are counted correctly, and the rules check the same system as the design."""
     deployment = read_deployment([DATA / name])
     assert (programs(deployment), summarise(deployment).uncertain) == (hosts, ())
     assert rules(DATA / name) == expected
@@ -76,7 +76,7 @@ def test_inventory_rules_and_design_agree(
 def test_a_guessed_store_is_inconclusive(
     name: str, guess: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A system that sengu invented would get "no findings"."""
+    """If this fails, a system that sengu invented would get "no findings"."""
     assert main(["check", str(DATA / name)]) == 0
     out = capsys.readouterr().out
     assert out.startswith("Read as: ") and "no findings" not in out
@@ -95,14 +95,14 @@ def test_a_guessed_store_is_inconclusive(
     ],
 )
 def test_guesses_are_named(name: str, guess: str) -> None:
-    """A guess that determines the result would go unreported."""
+    """If this fails, a guess that determines the result would go unreported."""
     assert guess in str(summarise(read_deployment([DATA / name]))).partition("Guessed: ")[2]
 
 
 def test_a_saved_design_records_its_guesses(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A reader of the YAML alone would mistake its numbers for those of the real system."""
+    """If this fails, a reader of the YAML mistakes guessed numbers for the real system's."""
     saved = write(tmp_path, {"saved.yaml": sengu.draft(DATA / "one-proxy")}) / "saved.yaml"
     for source in (saved, DATA / "one-proxy"):
         assert main(["inject", str(source), "--fault", "down front at 5s", "--until", "10s"]) == 0
@@ -112,7 +112,7 @@ def test_a_saved_design_records_its_guesses(
 
 
 def test_provenance_reaches_the_json(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """A script would get the numbers without the guesses, or brackets would be read as a range."""
+    """The JSON has the guesses beside the numbers, and brackets are not read as a range."""
     text = "[mysqld]\nserver_id = 1\nlog_bin = binlog\ninnodb_doublewrite = 0\n"
     draft = sengu.draft(write(tmp_path, {"my[1].cnf": text}))
     saved = write(tmp_path, {"saved.yaml": draft}) / "saved.yaml"
@@ -125,14 +125,14 @@ def test_provenance_reaches_the_json(tmp_path: Path, capsys: pytest.CaptureFixtu
 
 
 def test_downtime_of_assumed_parts_is_separated() -> None:
-    """Outages of an application that sengu made up would count against the user's database."""
+    """Outages of an assumed application do not count against the user's database."""
     design = design_of(DATA / "one-proxy")
     (process, *_) = (name for name in design.processes_of(APPLICATION) if name.endswith("@app2"))
     assert assumed_targets(design) & {"app1", process, "ga", "front"} == {"app1", process}
 
 
 def test_compose_gives_options_and_versions() -> None:
-    """A container's command and image tag would not reach the design."""
+    """If this fails, a container's command and image tag would not reach the design."""
     group = design_of(DATA / "options-in-command").group_replication["mysql"]
     assert (group.version, group.group_replication_member_expel_timeout) == ("8.0", 12 * 10**9)
     assert design_of(DATA / "new-cluster-at-each-start").galera["mysql"].begins_alone == ("ga",)
@@ -141,7 +141,7 @@ def test_compose_gives_options_and_versions() -> None:
 
 
 def test_rules_use_the_version_and_members_of_the_design() -> None:
-    """A rule would report a minute where the trial waits an hour, or point a node at itself."""
+    """Rules use the same timeout as the trial (an hour), and never point a node at itself."""
     (late,) = (
         finding for finding in sengu.check(DATA / "mysql-5.6") if "notice-late" in finding.rule.name
     )
@@ -152,19 +152,19 @@ def test_rules_use_the_version_and_members_of_the_design() -> None:
 
 
 def test_the_writer_is_the_node_that_proxysql_chooses() -> None:
-    """The headline and the runbook would name Galera's first member."""
+    """If this fails, the headline and the runbook would name Galera's first member."""
     assert [*hosts_of_masters(design_of(DATA / "galera-writer"))] == ["db3"]
 
 
 def test_sites_come_from_own_files_and_networks() -> None:
-    """A shared file would move a server to another zone, and Consul would have a single site."""
+    """A shared file moves no server to another zone, and Consul keeps its separate sites."""
     hosts = design_of(DATA / "orchestrator-raft").hosts
     assert [hosts[f"db{number}"].site for number in (1, 2, 3)] == ["zone-a", "zone-b", "zone-c"]
     assert len(design_of(DATA / "consul-two-sites").sites) == 2
 
 
 def test_a_shared_file_is_patched_once_and_compose_never() -> None:
-    """`tune` would write a line of my.cnf into compose.yaml, or three times into one file."""
+    """`tune` patches a shared my.cnf once, and writes none of its lines into compose.yaml."""
     path = ("mysql", "mysql", "slave-net-timeout")
     shared = build_patch(
         find_timeout_edits(read_deployment([DATA / "one-file-for-three"]), path, "8s")
@@ -232,7 +232,7 @@ COMPOSED = {
 
 @pytest.mark.parametrize("kind", COMPOSED)
 def test_containers_are_counted_by_what_they_run(kind: str, tmp_path: Path) -> None:
-    """A set-up job or an unrelated cache would be a server, or a real one would be missed."""
+    """Every real server is counted, but a set-up job or an unrelated cache is not."""
     files, hosts = COMPOSED[kind]
     deployment = read_deployment([write(tmp_path, files)])
     assert (programs(deployment), summarise(deployment).uncertain) == (hosts, ())
@@ -241,14 +241,14 @@ def test_containers_are_counted_by_what_they_run(kind: str, tmp_path: Path) -> N
 
 
 def test_the_rules_count_the_sentinels_of_compose(tmp_path: Path) -> None:
-    """Two containers with a quorum of two would pass, because their file lists no peers."""
+    """Two containers with a quorum of two are reported, although their file lists no peers."""
     files = COMPOSED["Dockerfile and replicas"][0]
     write(tmp_path, files | {"compose.yaml": files["compose.yaml"].replace("s: 3", "s: 2")})
     assert "too-few-sentinels-left" in rules(tmp_path)
 
 
 def test_a_development_database_is_not_a_cluster(tmp_path: Path) -> None:
-    """An application with a MySQL and a test database would be treated as a cluster."""
+    """An application's MySQL and its test database are not treated as a cluster."""
     text = (
         "services:\n  db: {image: mysql, command: --max-connections=9}\n  test: {image: mysql}\n"
         "  web: {image: shop, environment: ['URL=mysql://db/shop']}\n"
@@ -287,7 +287,7 @@ postgresql:
 
 
 def test_ansible_renders_templates_for_the_hosts_of_their_play(tmp_path: Path) -> None:
-    """One etcd and two PostgreSQL would become three of each, which hides the weak point."""
+    """One etcd and two PostgreSQL servers do not become three of each, hiding the weak point."""
     deployment = read_deployment([write(tmp_path, ANSIBLE)])
     assert programs(deployment) == {"Patroni": "pg1 pg2", "etcd": "192.0.2.9"}
     assert "ttl: 40s" in (text := draft_yaml(deployment)) and "patroni.yml.j2:14" in text
@@ -298,7 +298,7 @@ def test_ansible_renders_templates_for_the_hosts_of_their_play(tmp_path: Path) -
 
 
 def test_a_template_that_cannot_be_rendered_keeps_its_hosts(tmp_path: Path) -> None:
-    """A template that fails in the sandbox would stop the command, or lose the inventory."""
+    """A template that fails in the sandbox neither stops the command nor loses the inventory."""
     template = "[mysqld]\nwsrep_on = ON\nport = {{ 1 // 0 }}\n"
     files = {"hosts": "[galera]\nga\ngb\ngc\n", "templates/my.cnf.j2": template}
     assert programs(read_deployment([write(tmp_path, files)])) == GALERA
@@ -316,7 +316,7 @@ CLUSTER = "apiVersion: postgresql.cnpg.io/v1\nkind: Cluster\nmetadata: {name: sh
     ],
 )
 def test_the_production_overlay_is_applied(patch: str, tmp_path: Path) -> None:
-    """The base or the overlay for development would be simulated in place of production."""
+    """The production overlay is simulated, not the base or the overlay for development."""
     files = {
         "base/kustomization.yaml": "resources: [cluster.yaml]\n",
         "base/cluster.yaml": f"{CLUSTER}  instances: 1\n  failoverDelay: 7\n",
@@ -331,7 +331,7 @@ def test_the_production_overlay_is_applied(patch: str, tmp_path: Path) -> None:
 
 
 def test_helm_conditions_follow_the_values(tmp_path: Path) -> None:
-    """A conditional cluster would get the wrong pods, or an unknown count would go unreported."""
+    """A conditional cluster gets the right pods, and an unknown count is reported."""
     template = (
         f"{CLUSTER}  {{{{- if .Values.ha }}}}\n  instances: {{{{ .Values.pods | default 3 }}}}\n"
         "  {{- else }}\n  instances: 1\n  {{- end }}\n"
@@ -367,7 +367,7 @@ ORDINARY = {
 def test_an_option_is_reported_unless_it_is_used_or_harmless(
     name: str, line: str, reported: str, tmp_path: Path
 ) -> None:
-    """An unforeseen option would be dropped silently, or buried among harmless ones."""
+    """An unforeseen option is neither dropped silently nor buried among harmless options."""
     assert list_not_simulated(read_deployment([write(tmp_path, {name: ORDINARY[name]})])) == []
     write(tmp_path, {name: f"{ORDINARY[name]}{line}\n"})
     assert list_not_simulated(read_deployment([tmp_path])) == [f"{name}: {reported}"]
@@ -381,18 +381,18 @@ def test_an_option_is_reported_unless_it_is_used_or_harmless(
     ],
 )
 def test_settings_behind_reported_outages_are_named(name: str, reported: str) -> None:
-    """The result would look as certain as one that takes the setting into account."""
+    """If this fails, a result that ignores such a setting looks as certain as any other."""
     assert reported in "\n".join(list_not_simulated(read_deployment([DATA / name])))
 
 
 def test_a_decimal_number_is_read() -> None:
-    """``"InstancePollSeconds": 2.0`` would be dropped, and the default of 5 s simulated."""
+    """``"InstancePollSeconds": 2.0`` is simulated, instead of the default of 5 s."""
     orchestrator = design_of(DATA / "number-with-a-point").orchestrator["mysql"]
     assert orchestrator.instance_poll_seconds == 2 * 10**9
 
 
 def test_a_single_declared_sentinel_stays_single(tmp_path: Path) -> None:
-    """Two more would be assumed, and an old image would crash the rule that checks its version."""
+    """No further Sentinels are assumed, and an old image does not crash the version rule."""
     files = COMPOSED["Dockerfile and replicas"][0] | {".env": "TAG=3.2.1\n"}
     files["compose.yaml"] = files["compose.yaml"].replace("s: 3", "s: 1")
     files["watch/Dockerfile"] = files["watch/Dockerfile"].replace("QUORUM 2", "QUORUM 1")
@@ -404,7 +404,7 @@ def test_a_single_declared_sentinel_stays_single(tmp_path: Path) -> None:
 
 
 def test_sentinels_below_their_quorum(tmp_path: Path) -> None:
-    """A chart's three Sentinels would become seven; a lone file would lose its failover."""
+    """A chart's three Sentinels do not become seven, and a lone file keeps its failover."""
     chart = write(tmp_path / "chart", {"values.yaml": "sentinel: {enabled: true, quorum: 4}\n"})
     assert "too-few-sentinels-left" in rules(chart) and not design_of(chart).sentinel
     assert len(programs(read_deployment([chart]))["Sentinel"].split()) == 3
@@ -415,7 +415,7 @@ def test_sentinels_below_their_quorum(tmp_path: Path) -> None:
 
 
 def test_a_service_template_implies_consul_template() -> None:
-    """The design would lack consul-template, which exits while Consul is unavailable."""
+    """The design includes consul-template, which exits while Consul is unavailable."""
     design = design_of(DATA / "consul-template")
     assert design.names and design.names.consul_template.restart is None
     assert design.applications["app"].calls["api"].resolver == "system"
@@ -423,14 +423,14 @@ def test_a_service_template_implies_consul_template() -> None:
 
 @pytest.mark.parametrize("name", ["spare-slots", "proxy-before-proxy"])
 def test_haproxy_without_database_servers_adds_none(name: str) -> None:
-    """A floating address would become a server, and ProxySQL an application."""
+    """If this fails, a floating address would become a server, and ProxySQL an application."""
     design = design_of(DATA / name)
     assert (design.haproxy, [*design.applications]) == ({}, ["app"])
     assert "192.0.2.50" not in design.hosts
 
 
 def test_check_lists_unused_options(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """Users who only run `check` would never learn that sengu ignores an option."""
+    """If this fails, users who only run `check` would never learn that sengu ignores an option."""
     text = "appendonly yes\nrepl-timeout 30\nmaxclients 9\nrepl-backlog-tll 1\n"
     assert main(["check", str(write(tmp_path, {"redis.conf": text}))]) == 0
     assert "not simulated: redis.conf: repl-backlog-tll\n" in capsys.readouterr().err
@@ -447,7 +447,7 @@ _STRANGERS = {
 
 
 def test_other_files_of_a_repository_change_nothing(tmp_path: Path) -> None:
-    """A translation file would be read as Patroni's, and an old example add servers."""
+    """A translation file is not read as Patroni's, and an old example adds no servers."""
     folder = write(Path(shutil.copytree(DATA / "one-proxy", tmp_path / "repo")), _STRANGERS)
     assert str(summarise(read_deployment([folder]))) == str(
         summarise(read_deployment([DATA / "one-proxy"]))
@@ -475,12 +475,12 @@ def test_other_files_of_a_repository_change_nothing(tmp_path: Path) -> None:
 def test_hints_in_a_repository_are_reported_as_guesses(
     files: dict[str, str], guess: str, tmp_path: Path
 ) -> None:
-    """A program without a readable file, or templates counted as servers, would go unreported."""
+    """A program without a readable file, and templates counted as servers, are reported."""
     assert summarise(read_deployment([write(tmp_path, files)])).uncertain == (guess,)
 
 
 def test_compose_files_of_single_hosts_add_no_nodes(tmp_path: Path) -> None:
-    """Each host's Compose file and its bootstrap variant would count as two nodes."""
+    """A host's Compose file and its bootstrap variant count as one node."""
     service = "services: {db: {image: mariadb, command: '--wsrep-cluster-address=gcomm://a,b,c'}}\n"
     names = [f"compose-{host}{variant}.yml" for host in "abc" for variant in ("", "-first")]
     deployment = read_deployment([write(tmp_path, dict.fromkeys(names, service))])
@@ -562,27 +562,27 @@ _MEMBER = "[mysqld]\nserver_id = ${ID}\ngroup_replication_group_name = a\n"
 def test_programs_run_where_they_are_deployed(
     files: dict[str, str], hosts: dict[str, str], tmp_path: Path
 ) -> None:
-    """A single proxy would run on all hosts, or declared servers be missed."""
+    """If this fails, a single proxy would run on all hosts, or declared servers be missed."""
     summary = summarise(read_deployment([write(tmp_path, files)]))
     assert {name: " ".join(group.hosts) for name, group in summary.programs} == hosts
 
 
 def test_two_sentinels_on_one_host_are_both_counted() -> None:
-    """The rules would count one Sentinel fewer than the design has."""
+    """If this fails, the rules would count one Sentinel fewer than the design has."""
     values = [finding.breach.values for finding in sengu.check("deck-redis", "sentinel-2-hosts")]
     assert any("3 known - 2 on a02" in text for text in values)
     assert any("Sentinels of foo: 3 - 2 at west" in text for text in values)
 
 
 def test_assumed_hosts_are_marked_in_the_design() -> None:
-    """A reader of the YAML could not distinguish real hosts from those that sengu added."""
+    """A reader of the YAML can distinguish real hosts from those that sengu added."""
     lines = sengu.draft(DATA / "one-proxy").splitlines()
     marked = [line.split(":")[0].strip() for line in lines if "no file names this host" in line]
     assert marked == ["app1", "app2"]
 
 
 def test_different_image_tags_are_a_guess(tmp_path: Path) -> None:
-    """One container's version would silently apply to all."""
+    """If this fails, one container's version would silently apply to all."""
     folder = write(tmp_path, COMPOSED["Dockerfile and replicas"][0])
     guesses = summarise(read_deployment([folder])).guesses
     assert "that all servers run Redis 7.2.4 (compose.yaml:2)" in guesses

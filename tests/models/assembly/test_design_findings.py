@@ -22,7 +22,7 @@ the steady state, and its Router always asks the group."""
 
 @pytest.mark.parametrize("name", [name for name in ADVICE if not name.startswith(OF_FILES_ALONE)])
 def test_a_design_has_the_weak_points_of_its_files(name: str) -> None:
-    """The same two Sentinels would be an error in sentinel.conf, and fine in its design."""
+    """Two Sentinels that are an error in sentinel.conf are also an error in its design."""
     rule, advice = name.partition(",")[0], ADVICE[name]
     before = {finding.rule.name for finding in check_design(design(advice.files))}
     after = {
@@ -33,7 +33,7 @@ def test_a_design_has_the_weak_points_of_its_files(name: str) -> None:
 
 
 def test_a_finding_names_the_line_of_the_design() -> None:
-    """Users could not tell which of several groups a finding refers to."""
+    """If this fails, users could not tell which of several groups a finding refers to."""
     found = [
         finding
         for finding in sengu.check("deck-full")
@@ -44,7 +44,7 @@ def test_a_finding_names_the_line_of_the_design() -> None:
 
 
 def test_durations_in_a_design_keep_their_unit() -> None:
-    """An interval of one second would be read as 11 days, and trigger a false warning."""
+    """An interval of one second is not read as 11 days, and triggers no false warning."""
     files = {
         "patroni.yml": "scope: shop\netcd3: {hosts: 'a:2379,b:2379,c:2379'}\n",
         "haproxy.cfg": "defaults\n timeout connect 4s\n timeout check 3s\nlisten shop\n"
@@ -57,7 +57,7 @@ def test_durations_in_a_design_keep_their_unit() -> None:
 
 @pytest.mark.filterwarnings("ignore:Patroni requires", "ignore:advert-int")
 def test_any_design_can_be_checked() -> None:
-    """An option or a system that the rules do not know would end the check with an error."""
+    """An option or a system that the rules do not know does not abort the check."""
     checked = 0
     for seed in range(60):
         try:

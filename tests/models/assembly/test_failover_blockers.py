@@ -65,7 +65,7 @@ def draft_design(root: Path, version: str = "7.0.15") -> sengu.Design:
 def test_a_blocker_is_an_error_and_the_draft_has_no_failover(
     tmp_path: Path, rule: str, version: str, bad: dict[str, str], good: dict[str, str]
 ) -> None:
-    """A fast failover would be predicted for Sentinels that never perform one."""
+    """If this fails, a fast failover would be predicted for Sentinels that never perform one."""
     for lines, is_blocked in ((bad, True), (good, False)):
         three_hosts(tmp_path, **lines)
         findings, design = breaches(tmp_path, version), draft_design(tmp_path, version)
@@ -95,12 +95,12 @@ def test_a_blocker_is_an_error_and_the_draft_has_no_failover(
 def test_other_versions_are_not_blocked(
     tmp_path: Path, version: str, lines: dict[str, str]
 ) -> None:
-    """A working deployment would be drafted without its Sentinels."""
+    """If this fails, a working deployment would be drafted without its Sentinels."""
     assert draft_design(three_hosts(tmp_path, **lines), version).spec.sentinel
 
 
 def test_restrictive_acls_are_reported(tmp_path: Path) -> None:
-    """An ACL that denies the commands that Sentinel needs would go unreported."""
+    """If this fails, an ACL that denies the commands that Sentinel needs would go unreported."""
     for rules, is_reported in (("+@all", False), ("+@all -config", True)):
         three_hosts(tmp_path, redis=f"user default on nopass ~* {rules}")
         assert ("user" in str(draft_design(tmp_path).spec.provenance.not_simulated)) == is_reported
@@ -113,7 +113,7 @@ TWO_SITES = {
 
 
 def test_the_write_quorum_follows_from_the_sites(tmp_path: Path) -> None:
-    """A value of 1 would be advised, which saves no writes if a replica is at the master's site."""
+    """A value of 1 is not advised if a replica is at the master's site, as it saves no writes."""
     advice = breaches(write_hosts(tmp_path, TWO_SITES))["cut-off-master-takes-writes"].instead
     assert "to-write 2 " in advice
     assert advice.endswith("the loss of dc2 then stops all writes")
@@ -132,6 +132,6 @@ def test_the_write_quorum_follows_from_the_sites(tmp_path: Path) -> None:
 
 
 def test_a_single_replica_gets_no_write_quorum_without_a_second(tmp_path: Path) -> None:
-    """The advice would turn the loss of either server into an outage, without a warning."""
+    """If this fails, the advice silently turns the loss of either server into an outage."""
     write_hosts(tmp_path, {"r1": HOSTS[0], "r2": HOSTS[1]})
     assert "once there are 2 replicas" in breaches(tmp_path)["cut-off-master-takes-writes"].instead

@@ -22,6 +22,6 @@ LINES = {
 
 @pytest.mark.parametrize("program", LINES)
 def test_a_log_is_distinguished_from_a_configuration(program: str) -> None:
-    """Users would look for a mistake in a file that holds no settings."""
+    """If this fails, users would look for a mistake in a file that holds no settings."""
     text = f"Jan  2 03:04:05 db1 {LINES[program]}\n" * 3
     assert f"this is a log of {program};" in describe_non_config(text, "messages")

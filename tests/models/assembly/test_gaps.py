@@ -50,7 +50,7 @@ def with_script(directory: Path, script: str) -> Path:
     ],
 )
 def test_a_fully_evaluated_script_is_conclusive(script: str, tmp_path: Path) -> None:
-    """Variables would leak out of their scope, or ordinary scripts would all be inconclusive."""
+    """Variables stay in their scope, and an ordinary script gives a conclusive reading."""
     assert read(with_script(tmp_path, script))[:2] == (7000, "")
 
 
@@ -78,7 +78,7 @@ def test_a_fully_evaluated_script_is_conclusive(script: str, tmp_path: Path) -> 
     ],
 )
 def test_uncertain_values_in_a_script_are_reported(script: str, guess: str, tmp_path: Path) -> None:
-    """A value from an uncertain branch or an unknown command would be treated as a fact."""
+    """A value from an uncertain branch or an unknown command is not treated as a fact."""
     assert guess in read(with_script(tmp_path, script))[1]
 
 
@@ -123,7 +123,7 @@ def with_task(task: str) -> dict[str, str]:
     ],
 )
 def test_uncertain_values_in_a_playbook_are_reported(files, guess: str, tmp_path: Path) -> None:
-    """An unknown filter, module, fact or keyword would silently change a setting."""
+    """If this fails, an unknown filter, module, fact or keyword would silently change a setting."""
     assert guess in read(write(tmp_path, files))[1]
 
 
@@ -140,39 +140,39 @@ def test_uncertain_values_in_a_playbook_are_reported(files, guess: str, tmp_path
     ],
 )
 def test_variable_precedence_and_large_inventories(files, tmp_path: Path) -> None:
-    """A lower-precedence variable would win, or an inventory with many hosts would be dropped."""
+    """The variable with the highest precedence wins, and a large inventory is still read."""
     assert read(write(tmp_path, files))[:2] == (7000, "")
 
 
 def test_an_oversized_inventory_names_the_limit(tmp_path: Path) -> None:
-    """The inventory would be left out as the file of another program."""
+    """If this fails, the inventory would be left out as the file of another program."""
     files = playbook() | FAST | {"hosts.ini": "[redis]\nc1\nc2\n[web]\nweb[1:6000]\n"}
     assert "6,002 hosts; the limit is 5,000" in read(write(tmp_path, files))[1]
 
 
 def test_example_values_are_a_guess(tmp_path: Path) -> None:
-    """Values from ``.env.example``, which Compose never reads, would be treated as facts."""
+    """Values from ``.env.example``, which Compose never reads, are not treated as facts."""
     write(tmp_path, {"compose.yaml": compose_file(down="${D}"), ".env.example": "D=7000"})
     down_ms, uncertain, _ = read(tmp_path)
     assert (down_ms, "example values" in uncertain) == (7000, True)
 
 
 def test_the_command_for_compose_file_names_no_file(tmp_path: Path) -> None:
-    """``-f`` overrides ``COMPOSE_FILE``, so the command would render another project."""
+    """The command has no ``-f``, which overrides ``COMPOSE_FILE`` and renders another project."""
     write(tmp_path, {"compose.yaml": compose_file(down="7000"), ".env": "COMPOSE_FILE=other.yaml"})
     draft = " ".join(sengu.draft(tmp_path).split())
     assert "&& docker compose config) | sengu check -" in draft
 
 
 def test_a_file_outside_the_directory_is_reported(tmp_path: Path) -> None:
-    """The result would depend on a file of this machine that the output never mentions."""
+    """If this fails, the result depends on a local file that the output never mentions."""
     write(tmp_path, {"local.env": f"{DOWN}=7000"})
     files = {"compose.yaml": compose_file(f"env_file: {tmp_path}/local.env", "-")}
     assert f"that {tmp_path}/local.env belongs" in read(write(tmp_path / "shop", files))[2]
 
 
 def test_linked_directories(tmp_path: Path) -> None:
-    """Variables behind a symlink would be lost, a loop would hang, or a link would be ignored."""
+    """Variables behind a symlink are read, a loop does not hang, and no link is ignored."""
     root = write(tmp_path / "shop", playbook() | {"../common/all.yml": "down: 7000"})
     (root / "group_vars").symlink_to("../common")
     (root / "loop").symlink_to("..")
@@ -183,7 +183,7 @@ def test_linked_directories(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("function", ["listdir", "lstat"])
 def test_an_unreadable_directory_is_reported(function: str, tmp_path: Path, monkeypatch) -> None:
-    """A directory with mode 000 would be skipped silently; one with mode 644 would end the run."""
+    """A directory with mode 000 is reported, and one with mode 644 does not end the run."""
     write(tmp_path, {"compose.yaml": compose_file(), "private/a.txt": ""})
     real = getattr(os, function)
 
@@ -197,7 +197,7 @@ def test_an_unreadable_directory_is_reported(function: str, tmp_path: Path, monk
 
 
 def test_a_very_deep_directory_is_reported(tmp_path: Path) -> None:
-    """Walking it would exhaust the stack."""
+    """If this fails, walking it would exhaust the stack."""
     write(tmp_path, {"compose.yaml": compose_file(), "d/" * 300 + "a.txt": ""})
     assert f"{tmp_path}/d/d/d/... has no settings (nested too deeply)" in read(tmp_path)[1]
 
@@ -225,7 +225,7 @@ EXCESSIVE = [
 
 
 def test_oversized_files_are_refused(tmp_path: Path) -> None:
-    """One small file in a pull request would hang a CI job, or exhaust its memory."""
+    """If this fails, one small file in a pull request hangs a CI job or exhausts its memory."""
     for number, (name, text) in enumerate(EXCESSIVE):
         files = playbook() if name == VARIABLES else PAIRS["helm-no-is-false"].files
         write(tmp_path / str(number), files | {name: text})
@@ -247,7 +247,7 @@ def test_oversized_files_are_refused(tmp_path: Path) -> None:
 
 
 def test_a_client_replaces_assumed_timeouts(tmp_path: Path) -> None:
-    """``--set ...client=`` would be overridden by the timeouts that the draft only assumed."""
+    """``--set ...client=`` overrides the timeouts that the draft only assumed."""
     text = sengu.draft(write(tmp_path, {"compose.yaml": compose_file()}))
     (draft := tmp_path / "draft.yaml").write_text(text)
     use = "applications.app.stores.mymaster"
@@ -267,7 +267,7 @@ def test_a_client_replaces_assumed_timeouts(tmp_path: Path) -> None:
     ("given", "old"), [("conf", "conf/my-design.yaml"), (".", "conf/my-design.yaml")]
 )
 def test_a_draft_is_found_at_its_old_path(given, old, tmp_path, monkeypatch, capsys) -> None:
-    """A script for 0.4.0, which expects the draft beside the files, would fail."""
+    """If this fails, a script for 0.4.0, which expects the draft beside the files, would fail."""
     from sengu.experiments.commands.look.files import read_all, write_draft
 
     monkeypatch.chdir(

@@ -25,7 +25,7 @@ def patroni_files(tmp_path: Path) -> Path:
 
 
 def test_placed_programs_replace_guessed_hosts(patroni_files: Path) -> None:
-    """A proxy that shares its host with the only etcd member would be simulated elsewhere."""
+    """A proxy that shares its host with the only etcd member is simulated on that host."""
     places = {"haproxy": ["front"], "etcd": ["front"], "app": ["front", "192.0.2.12"]}
     design = sengu.parse_design(sengu.draft(patroni_files, places=places)).spec
     assert design.haproxy["proxy"].hosts == design.etcd.members == ("front",)
@@ -35,14 +35,14 @@ def test_placed_programs_replace_guessed_hosts(patroni_files: Path) -> None:
 
 
 def test_the_first_placed_server_is_the_primary(patroni_files: Path) -> None:
-    """The order of the hosts would be ignored."""
+    """If this fails, the order of the hosts would be ignored."""
     draft = sengu.draft(patroni_files, places={"patroni": ["db2", "db1", "db3"]})
     servers = sengu.parse_design(draft).spec.postgresql["shop"]
     assert (servers.primary, servers.replicas) == ("db2", ("db1", "db3"))
 
 
 def test_rules_use_the_placed_hosts(tmp_path: Path) -> None:
-    """``check`` would miss two Sentinels on one host."""
+    """If this fails, ``check`` would miss two Sentinels on one host."""
     (tmp_path / "sentinel.conf").write_text("sentinel monitor shop 192.0.2.11 6379 2\n")
     for hosts, expected in ((["a", "b", "c"], False), (["a", "b", "b"], True)):
         report = str(sengu.check(tmp_path, places={"sentinel": hosts}))
@@ -61,7 +61,7 @@ def test_rules_use_the_placed_hosts(tmp_path: Path) -> None:
 def test_a_wrong_placement_is_refused(
     patroni_files: Path, places: dict[str, list[str]], message: str
 ) -> None:
-    """A misspelled option would be ignored."""
+    """If this fails, a misspelled option would be ignored."""
     for command in (sengu.draft, sengu.check):
         with pytest.raises((sengu.SpecError, ValueError), match=message):
             command(patroni_files, places=places)

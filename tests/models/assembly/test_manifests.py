@@ -41,7 +41,7 @@ RESOURCES = {
 
 @pytest.mark.parametrize("operator", RESOURCES)
 def test_a_resource_is_read_as_the_cluster_its_operator_creates(operator: str) -> None:
-    """Users without PostgreSQL's own files would get no result, or that of another cluster."""
+    """A resource gives the right cluster, even without PostgreSQL's own files."""
     design = draft_design(RESOURCES[operator])
     servers = design.postgresql["orders"]
     assert len(servers.hosts) == 3
@@ -54,7 +54,7 @@ def test_a_resource_is_read_as_the_cluster_its_operator_creates(operator: str) -
 
 
 def test_a_single_instance_is_down_until_its_node_is_back() -> None:
-    """The rule for a single instance would claim an outage, or a fix, that is not simulated."""
+    """The simulation confirms the outage and the fix that the single-instance rule states."""
     text, down_s = RESOURCES["CloudNativePG"], list[float]()
     for count in (1, 3):
         result = draft_yaml(Deployment(parse_configs(text.replace("3", str(count)), "orders.yaml")))
@@ -66,7 +66,7 @@ def test_a_single_instance_is_down_until_its_node_is_back() -> None:
 
 
 def test_chart_values_are_merged_with_the_defaults() -> None:
-    """The chart's default of 60 s, which values files rarely mention, would be missed."""
+    """The chart's default of 60 s, which values files rarely mention, is applied."""
     values = "redis:\n  architecture: replication\n  sentinel: {enabled: true, quorum: 2}\n"
     design = draft_design(values)
     assert len(design.redis["mymaster"].hosts) == 3
@@ -77,7 +77,7 @@ def test_chart_values_are_merged_with_the_defaults() -> None:
 
 
 def test_pods_are_in_one_zone_unless_spread() -> None:
-    """The design would survive a zone loss that the real cluster does not."""
+    """If this fails, the design would survive a zone loss that the real cluster does not."""
     text = RESOURCES["CloudNativePG"].replace(ZONES, "affinity: {}")
     deployment = Deployment(parse_configs(text, "orders.yaml"))
     assert "simulated in one zone" in " ".join(list_not_simulated(deployment))
@@ -85,7 +85,7 @@ def test_pods_are_in_one_zone_unless_spread() -> None:
 
 
 def test_pods_are_drained_instead_of_rebooted_over_ssh() -> None:
-    """The runbook would contain ``ssh redis-node-0 systemctl reboot``."""
+    """If this fails, the runbook would contain ``ssh redis-node-0 systemctl reboot``."""
     design = sengu.parse_design(
         draft_yaml(Deployment(parse_configs("redis: {architecture: replication}\n", "values.yaml")))
     )
@@ -97,7 +97,7 @@ def test_pods_are_drained_instead_of_rebooted_over_ssh() -> None:
 
 
 def test_kubectl_output_places_the_pods() -> None:
-    """Two replicas on one node would appear to fail independently."""
+    """If this fails, two replicas on one node would appear to fail independently."""
     table = (
         "NAME  IP  NODE\norders-4  10.0.0.1  n7\norders-5  10.0.0.2  n7\norders-2  10.0.0.3  n4\n"
     )
@@ -109,7 +109,7 @@ def test_kubectl_output_places_the_pods() -> None:
 
 
 def test_an_upgrade_of_the_control_plane_is_a_fault_of_its_own() -> None:
-    """An upgrade that stops the writes of untouched databases would not be simulated."""
+    """A control plane upgrade that stops the writes of untouched databases is simulated."""
     design = sengu.parse_design(draft_yaml(read_deployment(**{"a.yaml": RESOURCES["Zalando"]})))
     tried = {entry.name: entry.orders for entry in possible_faults(design.spec, REPAIRED_NS)}
     assert {"drain orders-0", "evict orders-0"} <= tried.keys()
@@ -142,24 +142,24 @@ PINNED = (
 
 
 def test_pods_that_are_pinned_to_a_zone_are_not_spread() -> None:
-    """The design would survive a zone loss that the real cluster does not."""
+    """If this fails, the design would survive a zone loss that the real cluster does not."""
     design = draft_design(cnpg(f"instances: 3, affinity: {{{PINNED}}}, {ZONES}"))
     assert {entry.site for entry in design.hosts.values() if entry.pod} == {"a"}
 
 
 def test_surplus_pods_share_zones() -> None:
-    """Five pods would get five zones instead of three."""
+    """If this fails, five pods would get five zones instead of three."""
     assert len(draft_design(cnpg(f"instances: 5, {ZONES}")).sites) == 3
 
 
 def test_values_may_repeat_the_default_of_their_chart() -> None:
-    """Pods that the values keep in three zones would be simulated in one."""
+    """If this fails, pods that the values keep in three zones would be simulated in one."""
     values = "cluster: {instances: 3, affinity: {topologyKey: topology.kubernetes.io/zone}}\n"
     assert len(draft_design(values).sites) == 3
 
 
 def test_options_are_read_from_any_location_in_the_resource() -> None:
-    """A legacy setting for synchronous replicas would be ignored."""
+    """If this fails, a legacy setting for synchronous replicas would be ignored."""
     settings = (
         "instances: 3, maxSyncReplicas: 1, stopDelay: 60, primaryLease: {leaseDurationSeconds: 9}"
     )
@@ -199,7 +199,7 @@ BUDGET = HEAD.format("policy/v1", "PodDisruptionBudget") + (
     ],
 )
 def test_findings_in_manifests(rule: str, expected: list[str], right: list[str]) -> None:
-    """A problem would go unnoticed until an outage, or be reported for correct files."""
+    """Problems in manifests are reported, and correct manifests get no finding."""
     assert rule in find_rule_names(*expected)
     assert rule not in find_rule_names(*right)
 
@@ -208,7 +208,7 @@ def test_findings_in_manifests(rule: str, expected: list[str], right: list[str])
     "text", [ZALANDO.replace(": 2", ": 1"), "redis: {architecture: standalone}"]
 )
 def test_no_replica_is_assumed_beside_a_single_pod(text: str) -> None:
-    """A single pod would appear to fail over."""
+    """If this fails, a single pod would appear to fail over."""
     assert [entry.pod for entry in draft_design(text).hosts.values()].count(True) == 1
 
 
@@ -224,7 +224,7 @@ STATEFUL_SET = HEAD.format("apps/v1", "StatefulSet") + (
 
 
 def test_a_stateful_set_determines_how_many_pods_read_a_config_map() -> None:
-    """The output of Helm and Kustomize would be simulated on invented hosts."""
+    """If this fails, the output of Helm and Kustomize would be simulated on invented hosts."""
     text = draft_yaml(read_deployment(**{"a.yaml": SETTINGS, "b.yaml": STATEFUL_SET}))
     design, pods = sengu.parse_design(text).spec, tuple(f"orders-{entry}" for entry in range(4))
     assert design.redis["shop"].hosts == tuple(design.sentinel["shop"].processes.values()) == pods
@@ -244,12 +244,12 @@ def test_a_stateful_set_determines_how_many_pods_read_a_config_map() -> None:
     ],
 )
 def test_values_are_read_inside_a_release(text: str) -> None:
-    """Deployments with Flux or Argo CD, which have no values file, would not be read."""
+    """Deployments with Flux or Argo CD are read, although they have no values file."""
     assert draft_design(text).redis["mymaster"].master == "orders-redis-node-0"
 
 
 def test_skipped_kinds_are_reported_once(tmp_path: Path) -> None:
-    """One invalid manifest would stop all others, and each Service would get its own line."""
+    """An invalid manifest does not stop the others, and skipped Services share one line."""
     other, service = HEAD.format("kafka.strimzi.io/v1", "Kafka"), HEAD.format("v1", "Service")
     files = {
         "a.yaml": "---\n".join(["kind: Job\napiVersion: [\n", cnpg("instances: 2"), service]),
@@ -270,7 +270,7 @@ def test_skipped_kinds_are_reported_once(tmp_path: Path) -> None:
 
 
 def test_kubectl_output_gives_names_primary_and_operator() -> None:
-    """A runbook would name pods that do not exist, and the worst zone loss would be missed."""
+    """A runbook names the real pods, and the worst zone loss is found."""
     pods = (
         "NAMESPACE  NAME  IP  NODE  ROLE\nshop  orders-4  10.0.0.1  n1  replica\n"
         "shop  orders-7  10.0.0.2  n2  primary\n"
@@ -286,7 +286,7 @@ def test_kubectl_output_gives_names_primary_and_operator() -> None:
 
 
 def test_the_hook_of_a_chart_makes_a_drain_cheap() -> None:
-    """A drain would cause a minute of downtime, like the loss of a node."""
+    """If this fails, a drain would cause a minute of downtime, like the loss of a node."""
     design = sengu.parse_design(
         draft_yaml(read_deployment(**{"v.yaml": "sentinel: {enabled: true}"}))
     )
@@ -299,7 +299,7 @@ def test_the_hook_of_a_chart_makes_a_drain_cheap() -> None:
 
 
 def test_proposed_changes_are_expressible_in_a_manifest() -> None:
-    """`improve` would propose a replica on a given host, or a watchdog for a pod."""
+    """If this fails, `improve` would propose a replica on a given host, or a watchdog for a pod."""
     for text in (cnpg("instances: 2"), ZALANDO):
         design = draft_design(text)
         changes = [
@@ -316,21 +316,21 @@ def test_proposed_changes_are_expressible_in_a_manifest() -> None:
 
 
 def test_every_command_accepts_a_manifest(tmp_path: Path) -> None:
-    """`faults`, `compare` and `improve` would reject a manifest that describes a whole design."""
+    """`faults`, `compare` and `improve` accept a manifest that describes a whole design."""
     (tmp_path / "two.yaml").write_text(cnpg("instances: 2"))
     design = Design.of(tmp_path / "two.yaml")
     assert (design.name, len(design.spec.postgresql["orders"].hosts)) == ("two", 2)
 
 
 def test_a_disruption_budget_delays_a_second_drain() -> None:
-    """Draining quickly would show an outage that the disruption budget prevents."""
+    """If this fails, draining quickly would show an outage that the disruption budget prevents."""
     drains = ["drain orders-0 at 60s for 2min", "drain orders-1 at 90s for 2min"]
     design = sengu.parse_design(draft_yaml(read_deployment(**{"a.yaml": ZALANDO})))
     assert sengu.inject(design, drains, until="10min").rows[0]["down_s"] < 15
 
 
 def test_a_runbook_switches_over_and_lifts_a_single_instances_budget() -> None:
-    """Draining the node of a single instance would wait forever."""
+    """If this fails, draining the node of a single instance would wait forever."""
     two, entry = (
         str(
             sengu.plan(
@@ -351,7 +351,7 @@ def test_a_runbook_switches_over_and_lifts_a_single_instances_budget() -> None:
 
 
 def test_a_shorter_lease_is_proposed_with_the_operators_option() -> None:
-    """`improve` would not propose a shorter lease, although each failover waits for it."""
+    """`improve` proposes a shorter lease, because each failover waits for the lease."""
     design = draft_design(RESOURCES["Crunchy Data"])
     (change,) = propose_default_lease(design, PATRONI)
     assert "leaderLeaseDurationSeconds" in change.text
@@ -359,7 +359,7 @@ def test_a_shorter_lease_is_proposed_with_the_operators_option() -> None:
 
 
 def test_values_that_the_chart_drops_are_reported_and_not_simulated() -> None:
-    """The cluster would look synchronous and safe from split brain, although it is neither."""
+    """If this fails, the cluster wrongly looks synchronous and safe from split brain."""
     values = "cluster: {instances: 3, smartShutdownTimeout: 0, maxSyncReplicas: 1, stopDelay: 60}\n"
     cluster = draft_design(values).cloudnative_pg["cluster"]
     assert (cluster.smart_shutdown_timeout, cluster.synchronous) == (180 * 10**9, None)
@@ -373,7 +373,7 @@ def test_values_that_the_chart_drops_are_reported_and_not_simulated() -> None:
 
 @pytest.mark.parametrize(("patroni", "mib"), [("{}", 32), ("{maximum_lag_on_failover: 0}", 0)])
 def test_zalando_promotes_a_replica_with_the_lag_that_spilo_allows(patroni: str, mib: int) -> None:
-    """With Patroni's own 1 MiB, a failover that loses up to 32 MiB would seem impossible."""
+    """A failover may lose up to Spilo's 32 MiB, not only Patroni's default of 1 MiB."""
     design = draft_design(ZALANDO.replace(": 2", f": 2, patroni: {patroni}"))
     assert design.patroni["orders"].maximum_lag_on_failover == mib * 2**20
 
@@ -390,7 +390,7 @@ def test_the_role_of_a_pod_may_be_in_any_column(columns: str) -> None:
 
 
 def test_psql_in_a_pod_names_its_user() -> None:
-    """Spilo's container runs as root, so the printed command would fail."""
+    """The printed command must name a user, because Spilo's container runs as root."""
     design = sengu.parse_design(draft_yaml(read_deployment(**{"a.yaml": ZALANDO})))
     command = CommandRewriter(design, None)("ssh orders-0 runuser -u postgres psql")
     assert command == "kubectl exec -i orders-0 -- psql -U postgres"
@@ -398,7 +398,7 @@ def test_psql_in_a_pod_names_its_user() -> None:
 
 @pytest.mark.parametrize(("version", "grace_s"), [("v1.31.4-eks-2d5f260", 40), ("v1.32.0", 50)])
 def test_the_version_of_the_nodes_decides_the_grace_period(version: str, grace_s: int) -> None:
-    """The loss of a node in an older cluster would cause 10 s too much downtime."""
+    """If this fails, the loss of a node in an older cluster would cause 10 s too much downtime."""
     nodes = f"NAME  STATUS  VERSION  ZONE\nn1  Ready  {version}  a\n"
     files = {"a.yaml": cnpg("instances: 3"), "nodes.txt": nodes}
     kubernetes = sengu.parse_design(draft_yaml(read_deployment(**files))).spec.kubernetes
@@ -410,7 +410,7 @@ def test_the_version_of_the_nodes_decides_the_grace_period(version: str, grace_s
     ("version", "stated"), [("1.28.2", True), ("1.28.3", False), ("1.29.0", True), ("1.30", False)]
 )
 def test_the_failover_on_a_failed_status_call_is_stated(version: str, stated: bool) -> None:
-    """An old operator would appear to rely on readiness alone, as the model does."""
+    """If this fails, an old operator would appear to rely on readiness alone, as the model does."""
     configs = parse_configs(cnpg("instances: 3"), "orders.yaml")
     notes = list_not_simulated(Deployment(configs, versions={"cloudnative-pg": version}))
     assert ("status call" in " ".join(notes)) is stated

@@ -53,7 +53,7 @@ def guesses(folder: Path) -> str:
 
 
 def test_a_failover_script_does_not_change_the_source(tmp_path: Path) -> None:
-    """The server that a drill promotes would be simulated as the first source."""
+    """If this fails, the server that a drill promotes would be simulated as the first source."""
     scripts = {"setup.sh": "S=b\n" + follow("a", "$S") + follow("c", "$S")}
     write(tmp_path, {"compose.yaml": compose(), "failover.sh": follow("c", "a"), **scripts})
     assert draft_design(tmp_path).mysql["mysql"].master == "b"
@@ -61,20 +61,20 @@ def test_a_failover_script_does_not_change_the_source(tmp_path: Path) -> None:
 
 
 def test_two_sources_are_reported(tmp_path: Path) -> None:
-    """A source-source pair would be mistaken for a source with its replica."""
+    """If this fails, a source-source pair would be mistaken for a source with its replica."""
     write(tmp_path, {"compose.yaml": compose(), "up.sh": follow("a", "b") + follow("b", "a")})
     assert "with a as the only source" in summarise(read_deployment([tmp_path])).inconclusive_reason
 
 
 def test_interleaved_keys_imply_two_sources(tmp_path: Path) -> None:
-    """A pair that is joined manually would be mistaken for a source with its replica."""
+    """A pair that is joined manually is not mistaken for a source with its replica."""
     options = "[mysqld]\nserver-id={0}\nauto_increment_increment=2\nauto_increment_offset={0}\n"
     write(tmp_path, {f"db{number}.cnf": options.format(number) for number in (1, 2)})
     assert "several MySQL sources" in summarise(read_deployment([tmp_path])).inconclusive_reason
 
 
 def test_options_that_a_script_sets_count_on_their_host(tmp_path: Path) -> None:
-    """Semi-sync would be missed, or be reported as switched on at one side only."""
+    """If this fails, semi-sync would be missed, or be reported as switched on at one side only."""
     script = """mysql -h a -e "SET GLOBAL rpl_semi_sync_master_enabled = 1"
 for n in b c; do mysql -h$n <<END
 SET GLOBAL rpl_semi_sync_slave_enabled=1; SET PERSIST read_only=ON;
@@ -99,7 +99,7 @@ done"""
     ],
 )
 def test_mysql_shell_makes_a_group_of_all_servers(tmp_path: Path, name: str, text: str) -> None:
-    """An InnoDB Cluster would lose members, and get findings on options that the shell sets."""
+    """An InnoDB Cluster keeps all members, and gets no findings on options set by the shell."""
     write(tmp_path, {"compose.yaml": compose("r: {image: mysql/mysql-router}"), name: text})
     assert programs(tmp_path) == {
         "Group Replication": "a b c",
@@ -112,7 +112,7 @@ def test_mysql_shell_makes_a_group_of_all_servers(tmp_path: Path, name: str, tex
 
 
 def test_a_replica_set_is_not_a_group(tmp_path: Path) -> None:
-    """Its Router would turn asynchronous replication into Group Replication."""
+    """A ReplicaSet's Router does not turn asynchronous replication into Group Replication."""
     router = "r: {image: mysql/mysql-router, environment: {MYSQL_HOST: a}}"
     write(tmp_path, {"compose.yaml": compose(router), "up.js": "dba.createReplicaSet('x')"})
     assert programs(tmp_path) == {"MySQL replication": "a b c"}
@@ -120,7 +120,7 @@ def test_a_replica_set_is_not_a_group(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("name", ["proxy.sql", "up.sh"])
 def test_sql_configures_a_declared_proxysql(tmp_path: Path, name: str) -> None:
-    """Backends, weights and monitor settings would be the defaults."""
+    """If this fails, backends, weights and monitor settings would be the defaults."""
     sql = """INSERT INTO mysql_servers (hostgroup_id, hostname, weight)
   VALUES (1, 'a', 5), -- the first
   (1, 'b', 9), (1, 'c', 1);
@@ -138,7 +138,7 @@ INSERT INTO scheduler (id, filename) VALUES (1, 'check');
 
 
 def test_proxysql_without_settings_is_simulated_with_guesses(tmp_path: Path) -> None:
-    """Clients would bypass a proxy that the Compose file declares."""
+    """If this fails, clients would bypass a proxy that the Compose file declares."""
     servers = compose("p: {image: proxysql/proxysql}")
     write(tmp_path, {"compose.yaml": servers, "up.sh": follow("b", "a")})
     assert draft_design(tmp_path).proxysql["mysql"].hosts == ("p",)
@@ -147,7 +147,7 @@ def test_proxysql_without_settings_is_simulated_with_guesses(tmp_path: Path) -> 
 
 
 def test_the_orchestrator_backend_is_not_a_replica(tmp_path: Path) -> None:
-    """Orchestrator would promote its own database."""
+    """If this fails, Orchestrator would promote its own database."""
     manager = "o: {image: openarkcode/orchestrator}"
     write(tmp_path, {"compose.yaml": compose(manager, "meta: {image: 'mysql:8.0'}")})
     assert programs(tmp_path)["MySQL replication"] == "a b c"
@@ -158,7 +158,7 @@ def test_the_orchestrator_backend_is_not_a_replica(tmp_path: Path) -> None:
 )
 @pytest.mark.parametrize("garbd", ["image: me/garbd", "image: mariadb, command: garbd -g x"])
 def test_garbd_in_a_container_only_votes(tmp_path: Path, variable: str, garbd: str) -> None:
-    """An arbitrator would hold data, or its vote would be missing."""
+    """If this fails, an arbitrator would hold data, or its vote would be missing."""
     node = f"{{image: mariadb, environment: {{{variable}}}}}"
     write(tmp_path, {"compose.yaml": f"services:\n  a: {node}\n  b: {node}\n  g: {{{garbd}}}"})
     spec = draft_design(tmp_path).galera["mysql"]
@@ -167,7 +167,7 @@ def test_garbd_in_a_container_only_votes(tmp_path: Path, variable: str, garbd: s
 
 
 def test_php_ini_is_not_an_option_file() -> None:
-    """A PHP application would add a MySQL server to the design."""
+    """If this fails, a PHP application would add a MySQL server to the design."""
     assert program_of("[PHP]\nengine = On\n[mysqlnd]\nmysqlnd.debug = 0\n", "php.ini") is None
 
 
@@ -178,14 +178,14 @@ def test_fixed_hostgroups_are_reported() -> None:
 
 
 def test_an_unrelated_database_is_not_a_replica(tmp_path: Path) -> None:
-    """With a proxy in the deployment, the database of a monitoring tool would be promoted."""
+    """A monitoring tool's database is never promoted, even with a proxy in the deployment."""
     extra = ("p: {image: proxysql}", "z: {image: mysql}", "t: {image: percona/percona-toolkit}")
     write(tmp_path, {"compose.yaml": compose(*extra), "up.sh": follow("b", "a")})
     assert programs(tmp_path)["MySQL replication"] == "a c b"
 
 
 def test_two_shards_are_inconclusive(tmp_path: Path) -> None:
-    """Two pairs would be mistaken for one source with three replicas."""
+    """If this fails, two pairs would be mistaken for one source with three replicas."""
     servers = compose("d: {image: mysql, command: --server-id=4}")
     write(tmp_path, {"compose.yaml": servers, "up.sh": follow("b", "a") + follow("d", "c")})
     assert summarise(read_deployment([tmp_path])).uncertain
@@ -193,7 +193,7 @@ def test_two_shards_are_inconclusive(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("connect", ["shell.connect('u:p@a:3306')", "shell.connect(uri)"])
 def test_a_script_alone_shows_the_members(tmp_path: Path, connect: str) -> None:
-    """The server that creates the group would be missing without a warning."""
+    """If this fails, the server that creates the group would be missing without a warning."""
     script = "c = dba.createCluster('x')\nc.addInstance('u@b')\nc.addInstance('u@c')"
     write(tmp_path, {"up.js": f"{connect}\n{script}"})
     is_right = programs(tmp_path) == {"Group Replication": "a b c"}
@@ -204,7 +204,7 @@ def test_a_script_alone_shows_the_members(tmp_path: Path, connect: str) -> None:
     "member", ["'c:3306'", "'u:p@c'", "{user: 'u', host: 'c'}", "'u@' + name", "f'u@{name}'"]
 )
 def test_a_member_is_found_or_reported(tmp_path: Path, member: str) -> None:
-    """A group of three would be simulated with two members."""
+    """If this fails, a group of three would be simulated with two members."""
     script = "shell.connect('u@a')\nc = dba.create_cluster('x')\nc.add_instance('u@b')"
     write(tmp_path, {"up.py": f"{script}\nc.add_instance({member})"})
     assert programs(tmp_path)["Group Replication"] == ("a b" if "name" in member else "a b c")
@@ -212,7 +212,7 @@ def test_a_member_is_found_or_reported(tmp_path: Path, member: str) -> None:
 
 
 def test_a_copied_node_name_merges_no_containers(tmp_path: Path) -> None:
-    """Three containers would be simulated as fewer nodes."""
+    """If this fails, three containers would be simulated as fewer nodes."""
     flags = "--wsrep-cluster-address=gcomm://a,b,c --wsrep-node-name=c"
     write(tmp_path, {"compose.yaml": compose(flags=flags)})
     assert programs(tmp_path) == {"Galera": "a b c"}

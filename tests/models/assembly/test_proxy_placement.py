@@ -177,7 +177,7 @@ CASES = {
 
 @pytest.mark.parametrize("case", CASES)
 def test_instances_are_on_their_hosts(tmp_path: Path, case: str) -> None:
-    """A dropped, invented or misplaced instance would hide a single point of failure."""
+    """If this fails, a dropped, invented or misplaced instance hides a single point of failure."""
     files, hosts = CASES[case]
     reading = Reading(tmp_path, files)
     assert (reading.hosts, reading.summary.uncertain) == (hosts, ())
@@ -193,7 +193,7 @@ def test_instances_are_on_their_hosts(tmp_path: Path, case: str) -> None:
 def test_other_stores_are_a_stated_approximation(
     tmp_path: Path, store: str, name: str, members: str
 ) -> None:
-    """The result would appear to be about ZooKeeper itself, or would have the wrong voters."""
+    """The result says that ZooKeeper is only approximated, and has the right voters."""
     reading = Reading(tmp_path, servers(store))
     assert reading.hosts == PATRONI | {name: members}
     assert reading.design.etcd and " ".join(reading.design.etcd.members) == members
@@ -201,7 +201,7 @@ def test_other_stores_are_a_stated_approximation(
 
 
 def test_poolers_behind_haproxy_are_not_servers(tmp_path: Path) -> None:
-    """PgBouncers would count as replicas, and a correct check would be reported as wrong."""
+    """PgBouncers do not count as replicas, and a correct check is not reported as wrong."""
     pool = "listen db\n server a pgbouncer1:6432 check\n server b pgbouncer2:6432 check\n"
     reading = Reading(tmp_path, servers() | {"haproxy.cfg": pool})
     assert reading.hosts == WITH_ETCD
@@ -210,14 +210,14 @@ def test_poolers_behind_haproxy_are_not_servers(tmp_path: Path) -> None:
 
 
 def test_a_variable_replaces_the_members_in_a_file(tmp_path: Path) -> None:
-    """Each member would seem to be named twice."""
+    """If this fails, each member would seem to be named twice."""
     files = compose("patroni, volumes: ['./patroni.yml:/etc/patroni.yml']", OF_ETCD)
     reading = Reading(tmp_path, files | {"patroni.yml": f"scope: shop\n{ETCD3}\n"})
     assert (reading.hosts, reading.rules) == (WITH_ETCD, set())
 
 
 def test_spilo_has_its_own_defaults(tmp_path: Path) -> None:
-    """Replicas that lag by some megabytes would not be promoted."""
+    """If this fails, replicas that lag by some megabytes would not be promoted."""
     design = Reading(tmp_path, compose("spilo", "SCOPE: shop, ETCD_HOSTS: 'e1:2379'")).design
     assert design.patroni["shop"].maximum_lag_on_failover == 32 * 2**20
 
@@ -236,7 +236,7 @@ def section(name: str, *hosts: str) -> str:
 
 
 def test_writes_go_only_to_the_servers_that_a_section_lists(tmp_path: Path) -> None:
-    """Writes would be spread over read-only replicas, or use the section for reads."""
+    """Writes neither go to read-only replicas nor use the section for reads."""
     proxy = {"haproxy.cfg": section("read", "db2") + section("write", "db1")}
     design = deployments.design_of(deployments.write(tmp_path, REPLICATION | proxy))
     assert design.applications["app"].stores["mysql"].haproxy == "write"
@@ -245,7 +245,7 @@ def test_writes_go_only_to_the_servers_that_a_section_lists(tmp_path: Path) -> N
 
 
 def test_proxies_with_different_checks_are_reported(tmp_path: Path) -> None:
-    """One file would silently replace the other."""
+    """If this fails, one file would silently replace the other."""
     files = servers() | {"a.cfg": HAPROXY, "b.cfg": HAPROXY.replace("/primary", "/health")}
     folder = deployments.write(tmp_path, files)
     assert "has the checks of a.cfg:3 (b.cfg:3 differs)" in str(
@@ -263,7 +263,7 @@ def test_proxies_with_different_checks_are_reported(tmp_path: Path) -> None:
     ids=["HAProxy", "keepalived"],
 )
 def test_master_master_clients_bypass_the_proxy(front: dict[str, str], tmp_path: Path) -> None:
-    """Writes would go to the simulated replica, causing downtime without any fault."""
+    """Writes do not go to the simulated replica, so there is no downtime without a fault."""
     script = "".join(
         f"mysql -h {host} -e \"CHANGE MASTER TO MASTER_HOST='{source}'\"\n"
         for host, source in (("db1", "db2"), ("db2", "db1"))
@@ -280,7 +280,7 @@ def test_master_master_clients_bypass_the_proxy(front: dict[str, str], tmp_path:
 def test_keepalived_checks_what_its_script_names(
     tracked: str, subject: str, tmp_path: Path
 ) -> None:
-    """The address would leave a dead HAProxy, although the script checks only PostgreSQL."""
+    """The address stays with a dead HAProxy if the script checks only PostgreSQL."""
     files = servers()
     for priority, host in enumerate(("pg1", "pg2"), 100):
         files[f"{host}/haproxy.cfg"] = HAPROXY

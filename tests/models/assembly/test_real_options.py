@@ -29,7 +29,7 @@ def _count_writes_lost_at_power_off(appendfsync: str) -> float:
 
 
 def test_appendfsync_bounds_the_loss_at_a_power_failure() -> None:
-    """The safest setting would lose as many writes as the others."""
+    """If this fails, the safest setting would lose as many writes as the others."""
     everysec = _count_writes_lost_at_power_off("everysec")
     assert 0 < everysec <= RATE_PER_S
     assert _count_writes_lost_at_power_off("always") == 0
@@ -38,7 +38,7 @@ def test_appendfsync_bounds_the_loss_at_a_power_failure() -> None:
 
 @pytest.mark.parametrize("engine", ENGINES)
 def test_skip_slave_start_needs_an_operator(engine: Engine) -> None:
-    """A replica that is not replicating would count as protection."""
+    """If this fails, a replica that is not replicating would count as protection."""
     world = MySqlWorld(2, make_mysql_spec(skip_slave_start=True), engine=engine)
     world.run(10.0)
     slave = world["db02"]
@@ -53,14 +53,14 @@ def test_skip_slave_start_needs_an_operator(engine: Engine) -> None:
 
 
 def test_super_read_only_switches_read_only_on() -> None:
-    """A promoted replica would accept writes that the real one rejects."""
+    """If this fails, a promoted replica would accept writes that the real one rejects."""
     slave = make_mysql_spec(version="5.7", super_read_only=True)
     world = MySqlWorld(2, specs={"db02": slave})
     assert (world["db01"].read_only, world["db02"].read_only) == (False, True)
 
 
 def test_super_read_only_is_refused_where_unsupported() -> None:
-    """A design that the real programs reject would be simulated."""
+    """If this fails, a design that the real programs reject would be simulated."""
     with pytest.raises(ValueError, match=r"which needs 5\.7\.8"):
         MySqlSpec(master="a", super_read_only=True)
     monitored = ("mysql.foo-db.version=5.7", "mysqlfailover.monitor.version=1.6.5")
@@ -81,7 +81,7 @@ def test_super_read_only_is_refused_where_unsupported() -> None:
 def test_allow_stale_sets_how_long_names_resolve_without_a_leader(
     era: Era, options: dict[str, object], answers_s: int
 ) -> None:
-    """Without a leader, Consul would answer queries that it really rejects, or the reverse."""
+    """Without a leader, the model answers exactly the queries that a real Consul answers."""
     dns_config = DnsConfigSpec.model_validate(options)
     world = ConsulWorld("abcde", 3, era=era, redis="de", dns_config=dns_config)
     world.run(50.0)
@@ -98,7 +98,7 @@ def test_allow_stale_sets_how_long_names_resolve_without_a_leader(
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize("limit_s", [0, 15])
 def test_a_loading_master_has_a_time_limit(limit_s: int, engine: Engine) -> None:
-    """A restarted master with much data would be failed over too soon, or never."""
+    """If this fails, a restarted master with much data would be failed over too soon, or never."""
     sets = (
         "redis.foo.appendonly=yes",
         "redis.foo.dataset.load-time=5min",

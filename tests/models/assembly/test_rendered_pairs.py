@@ -27,7 +27,7 @@ def read(*arguments: str) -> tuple[dict[str, object], tuple[str, ...]]:
 
 @pytest.mark.parametrize("name", PAIRS)
 def test_source_agrees_with_rendered_output(name, tmp_path, monkeypatch) -> None:
-    """A reading of the source would differ from what is deployed, without a warning."""
+    """A reading of the source matches what is deployed, or else comes with a warning."""
     pair = PAIRS[name]
     monkeypatch.chdir(write(tmp_path, pair.files))
     design, uncertain = read(*pair.arguments)
@@ -41,14 +41,14 @@ def test_source_agrees_with_rendered_output(name, tmp_path, monkeypatch) -> None
 
 
 def test_a_guess_cites_no_line(tmp_path, monkeypatch) -> None:
-    """A value from a branch that sengu chose blindly would look like a fact from the file."""
+    """A value from a branch that sengu guessed does not look like a fact from the file."""
     monkeypatch.chdir(write(tmp_path, PAIRS["helm-unknown-function"].files))
     (line,) = (line for line in sengu.draft(".").split("\n") if "down-after" in line)
     assert line.endswith("# assumed, see provenance")
 
 
 def test_check_reads_a_pipe(monkeypatch, capsys) -> None:
-    """``helm template . | sengu check -`` and ``sengu check <(...)`` would be refused."""
+    """``helm template . | sengu check -`` and ``sengu check <(...)`` are accepted."""
     text = (RENDERED / "helm-unknown-function.txt").read_text()
     pipe(monkeypatch, text)
     reader, writer = os.pipe()
@@ -63,7 +63,7 @@ def test_check_reads_a_pipe(monkeypatch, capsys) -> None:
 
 
 def test_live_objects_as_json(tmp_path: Path) -> None:
-    """In the JSON of ``kubectl get``, a ConfigMap would be lost and each pod counted twice."""
+    """In the JSON of ``kubectl get``, a ConfigMap is found and each pod is counted once."""
     from ruamel.yaml import YAML
 
     items = [YAML(typ="safe").load(text) for text in manifests("7000").values()]
@@ -79,14 +79,14 @@ def test_live_objects_as_json(tmp_path: Path) -> None:
 
 
 def test_rendered_compose_overrides_its_source(tmp_path, monkeypatch) -> None:
-    """The exact output would be overridden by the source, which sengu reads incompletely."""
+    """The exact output takes precedence over the source, which sengu reads incompletely."""
     rendered = (RENDERED / "compose-include.txt").read_text()
     monkeypatch.chdir(write(tmp_path, PAIRS["compose-include"].files | {"out.yaml": rendered}))
     assert read(".") == read("out.yaml")
 
 
 def test_redis_cli_output_is_not_read_as_redis_conf(tmp_path: Path) -> None:
-    """The output of ``CONFIG GET`` would be read as a redis.conf with every switch on."""
+    """The output of ``CONFIG GET`` is not read as a redis.conf with every switch on."""
     write(tmp_path, {"reply.txt": "port\n6379\nappendonly\nno\nappendfsync\neverysec\n"})
     with pytest.raises(sengu.SpecError, match="output of redis-cli"):
         sengu.check(tmp_path / "reply.txt")

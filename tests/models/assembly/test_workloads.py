@@ -231,7 +231,7 @@ CASES = {
 
 @pytest.mark.parametrize("name", CASES)
 def test_each_pod_is_a_host(name: str, tmp_path: Path) -> None:
-    """Servers would be missed, counted twice, or simulated on assumed hosts."""
+    """If this fails, servers would be missed, counted twice, or simulated on assumed hosts."""
     files, expected = CASES[name]
     programs, guesses, _ = read(tmp_path, files)
     assert programs == expected
@@ -240,21 +240,21 @@ def test_each_pod_is_a_host(name: str, tmp_path: Path) -> None:
 
 
 def test_the_settings_of_a_pod_keep_their_lines(tmp_path: Path) -> None:
-    """A value that an init container copies would be lost, or cite the wrong line."""
+    """A value that an init container copies is kept, and cites the correct line."""
     line = BY_ORDINAL.split("\n").index("    slave_net_timeout = 7") + 1
     design = read(tmp_path, {"a.yaml": BY_ORDINAL})[2]
     assert any("7s" in row and f"a.yaml:{line}" in row for row in design.split("\n"))
 
 
 def test_the_choice_among_clusters_is_reported(tmp_path: Path) -> None:
-    """Examples in several directories would be merged into one cluster."""
+    """If this fails, examples in several directories would be merged into one cluster."""
     sharded = workload("db", 3, REDIS.format("--cluster-enabled, 'yes'"))
     programs, guesses, _ = read(tmp_path, PAIR | {"sharded/a.yaml": sharded})
     assert programs == {"Redis Cluster": THREE} and "to simulate, not cache-master" in guesses
 
 
 def test_independent_pods_are_only_guessed_to_be_replicas(tmp_path: Path) -> None:
-    """Three independent servers would be mistaken for a master with replicas."""
+    """If this fails, three independent servers would be mistaken for a master with replicas."""
     guesses = read(tmp_path, {"a.yaml": workload("db", 3, REDIS.format("--port, '6379'"))})[1]
     assert "UNCERTAIN that db-0 has replicas" in guesses
 
@@ -271,7 +271,7 @@ def test_independent_pods_are_only_guessed_to_be_replicas(tmp_path: Path) -> Non
     ],
 )
 def test_templates_are_rendered_like_helm(template: str, output: str, tmp_path: Path) -> None:
-    """Member lists and names that a chart computes would stay placeholders."""
+    """If this fails, member lists and names that a chart computes would stay placeholders."""
     (tmp_path / "values.yaml").write_text("size: 2\nm: {k: v}\n")
     assert join_lines(render(template, str(tmp_path / "templates/a.yaml")) or ()) == output
 
@@ -287,13 +287,13 @@ def test_templates_are_rendered_like_helm(template: str, output: str, tmp_path: 
     ids=["recursion", "loops", "open tags", "spaces"],
 )
 def test_rendering_terminates(template: str, tmp_path: Path) -> None:
-    """A broken template would hang the whole run."""
+    """If this fails, a broken template would hang the whole run."""
     (tmp_path / "values.yaml").write_text("n: 2\n")
     assert len(render(template, str(tmp_path / "templates/a.yaml")) or ()) < 2
 
 
 def test_an_init_container_that_only_writes_a_file_counts(tmp_path):
-    """The Sentinels would get default timers, as ``cat`` and ``cp`` start no program."""
+    """The Sentinels get the file's timers, although ``cat`` and ``cp`` start no program."""
     mount = "volumeMounts: [{name: conf, mountPath: /c}]"
     script = "printf '%s\\\\n' " + " ".join(f"'{line}'" for line in WATCH.split("\n"))
     init = f'name: init, image: busybox, command: [sh, -c, "{script} > /c/s.conf"], {mount}'
@@ -305,7 +305,7 @@ def test_an_init_container_that_only_writes_a_file_counts(tmp_path):
 
 
 def test_a_redis_without_a_role_is_not_a_replica(tmp_path):
-    """A development server next to ``cache-primary`` would count as another replica."""
+    """A development server next to ``cache-primary`` does not count as another replica."""
     roles = {"cache-primary": "--port, '6379'", "cache": "--port, '6379'"}
     roles["cache-replica"] = "--replicaof, cache-primary-0, '6379'"
     text = "".join(workload(name, 1, REDIS.format(flags)) for name, flags in roles.items())

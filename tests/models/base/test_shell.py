@@ -49,7 +49,7 @@ def started_commands(script, mounts=()):
 @pytest.mark.skipif(not shutil.which("bash"), reason="needs bash")
 @pytest.mark.parametrize("script", WRITE_OUT)
 def test_written_files_match_bash(script, tmp_path):
-    """A design would have settings that the deployment does not have."""
+    """If this fails, a design would have settings that the deployment does not have."""
     environment = {"ROLE": "replica", "PATH": "/usr/bin:/bin"}
     subprocess.run([shutil.which("bash"), "-c", script], cwd=tmp_path, env=environment, check=True)
     assert (
@@ -59,7 +59,7 @@ def test_written_files_match_bash(script, tmp_path):
 
 
 def test_a_written_line_keeps_its_source_position():
-    """A finding would point to the wrong line of the script."""
+    """If this fails, a finding would point to the wrong line of the script."""
     written = evaluate_script("cat > a <<EOF\none\ntwo\nEOF\necho three >> a").files.written["/a"]
     assert [line.mark.line for line in written] == [2, 3, 5]
 
@@ -78,12 +78,12 @@ def test_a_written_line_keeps_its_source_position():
     ],
 )
 def test_commands_are_recorded_with_their_host(script, commands):
-    """A command behind a wrapper would be missed, or an unknown value mistaken for a real one."""
+    """A command behind a wrapper is found, and an unknown value is not taken for a real one."""
     assert started_commands(script) == commands
 
 
 def test_only_mounted_files_are_read_and_none_is_written(tmp_path):
-    """A script in an untrusted repository could copy any file into a design, or modify one."""
+    """A script in an untrusted repository can neither copy arbitrary files nor modify any."""
     (tmp_path / "in").mkdir()
     (tmp_path / "in" / "a").write_text("inside\n")
     (tmp_path / "secret").write_text("outside\n")
@@ -108,7 +108,7 @@ def test_only_mounted_files_are_read_and_none_is_written(tmp_path):
     ],
 )
 def test_work_is_bounded(script):
-    """One script would hang `sengu .`, or exhaust its memory."""
+    """If this fails, one script would hang `sengu .`, or exhaust its memory."""
     shell = evaluate_script(script)
     assert sum(len(join_lines(text)) for text in shell.files.written.values()) < 10_000_000
     assert len(shell.commands) <= 20_000
@@ -117,7 +117,7 @@ def test_work_is_bounded(script):
 @settings(max_examples=150, derandomize=True, deadline=None, database=None)
 @given(st.lists(st.sampled_from(WRITE_OUT), min_size=1, max_size=3), st.data())
 def test_a_broken_script_raises_nothing(scripts, data):
-    """A half-edited script would end in a traceback."""
+    """If this fails, a half-edited script would end in a traceback."""
     text = "\n".join(scripts)
     start = data.draw(st.integers(0, len(text)))
     shell = evaluate_script(text[:start] + text[data.draw(st.integers(start, len(text))) :])

@@ -59,31 +59,31 @@ def seconds(column: str, faults: str | list[str], *settings: str) -> float:
 def test_write_outage_of_each_fault(
     fault: str, settings: tuple[str, ...], least_s: float, most_s: float
 ) -> None:
-    """The simulated outage would differ from the documented or measured one."""
+    """If this fails, the simulated outage would differ from the documented or measured one."""
     assert least_s <= seconds("down_s", fault, *settings) <= most_s
 
 
 def test_api_server_outage_does_not_block_writes() -> None:
-    """The primary would step down, as it does with Patroni."""
+    """If this fails, the primary would step down, as it does with Patroni."""
     lost = [f"down control-{zone} at 60s for 10min" for zone in "ab"]
     assert seconds("down_s", lost) == 0.0
 
 
 def test_operator_on_a_lost_node_returns_after_its_eviction() -> None:
-    """The failover would not wait for the only operator pod, which is evicted after 5 min."""
+    """The failover waits for the only operator pod, which is evicted after 5 min."""
     alone = "cloudnative-pg.orders.operator=[node-a]"
     assert 5 * MIN < seconds("down_s", "down node-a at 60s for 15min", alone) < 8 * MIN
 
 
 def test_hung_primary_keeps_the_lease_in_1_30_0() -> None:
-    """1.30.0 would fail over from a hung primary, or later versions would not."""
+    """If this fails, 1.30.0 would fail over from a hung primary, or later versions would not."""
     hangs, old = "hang postgresql@node-a at 60s for 10min", "cloudnative-pg.orders.version=1.30.0"
     assert seconds("down_s", hangs, old) > 9 * MIN
     assert seconds("down_s", hangs) < 2 * MIN
 
 
 def test_isolated_primary_accepts_writes_for_3_min() -> None:
-    """The smart shutdown of an isolated primary would not wait for its connected clients."""
+    """The smart shutdown of an isolated primary waits for its connected clients."""
     cut = [f"cut zone-a-zone-{zone} at 60s for 5min" for zone in "bc"]
     no_wait = "cloudnative-pg.orders.smart-shutdown-timeout=0s"
     assert seconds("db_lost", cut) > 4 * seconds("db_lost", cut, no_wait) > 0
@@ -91,7 +91,7 @@ def test_isolated_primary_accepts_writes_for_3_min() -> None:
 
 @pytest.mark.parametrize(("stop_delay", "waits_s"), [("30min", 180), ("3min", 0)])
 def test_a_primary_that_is_deleted_waits_for_its_clients(stop_delay: str, waits_s: float) -> None:
-    """The smartShutdownTimeout would be ignored, or apply although stopDelay is too short."""
+    """The smartShutdownTimeout applies, unless stopDelay is too short."""
     settings = [f"cloudnative-pg.orders.stop-delay={stop_delay}"]
     _, design = load_design("cloudnative-pg", settings)
     script = parse_script(design, ("evict node-a at 60s",))
@@ -102,7 +102,7 @@ def test_a_primary_that_is_deleted_waits_for_its_clients(stop_delay: str, waits_
 
 
 def test_the_quorum_check_promotes_no_replica_that_may_lack_a_commit() -> None:
-    """With the primary and one replica lost, the last would be promoted without all commits."""
+    """With the primary and one replica lost, a replica that may lack commits is not promoted."""
     lost = [f"down node-{node} at 60s for 10min" for node in "ab"]
     synchronous = "cloudnative-pg.orders.synchronous={number: 1, data-durability: preferred%s}"
     assert seconds("down_s", lost, synchronous % "") < 2 * MIN
@@ -113,13 +113,13 @@ def test_the_quorum_check_promotes_no_replica_that_may_lack_a_commit() -> None:
     "fault", ["down node-a at 60s for 5min", "restart postgresql@node-b at 60s after 5min"]
 )
 def test_commits_that_need_every_replica_resume_when_all_are_back(fault: str) -> None:
-    """The Service would stay on the old primary, or a stopped server would never restart."""
+    """The Service leaves the old primary, and a stopped server restarts."""
     down_s = seconds("down_s", fault, "cloudnative-pg.orders.synchronous={number: 2}")
     assert 5 * MIN <= down_s < 8 * MIN
 
 
 def test_the_quorum_check_counts_only_the_replicas_that_commits_wait_for() -> None:
-    """A long-absent replica that is in no quorum would block the failover."""
+    """If this fails, a long-absent replica that is in no quorum would block the failover."""
     lost = ["down node-b at 60s for 1h", "down node-a at 5min for 1h"]
     synchronous = "{number: 1, data-durability: preferred, failover-quorum: yes}"
     assert seconds("down_s", lost, f"cloudnative-pg.orders.synchronous={synchronous}") < 2 * MIN
@@ -127,7 +127,7 @@ def test_the_quorum_check_counts_only_the_replicas_that_commits_wait_for() -> No
 
 @pytest.mark.parametrize(("least", "waits_for"), [(0, 0), (1, 1)])
 def test_max_sync_replicas_falls_to_the_minimum(least: int, waits_for: int) -> None:
-    """With one of two replicas down, asynchronous replication would count as synchronous."""
+    """With one of two replicas down, asynchronous replication does not count as synchronous."""
     synchronous = f"{{number: 2, data-durability: preferred, min-sync-replicas: {least}}}"
     _, design = load_design("cloudnative-pg", [f"cloudnative-pg.orders.synchronous={synchronous}"])
     script = parse_script(design, ("down node-b at 60s for 1h",))
@@ -136,13 +136,13 @@ def test_max_sync_replicas_falls_to_the_minimum(least: int, waits_for: int) -> N
 
 
 def test_a_replica_with_a_full_disk_blocks_failover() -> None:
-    """The operator would fail over although it is waiting for a larger volume."""
+    """If this fails, the operator would fail over although it is waiting for a larger volume."""
     faults = ["disk-full postgresql@node-b at 60s for 10min", "down node-a at 2min for 1h"]
     assert seconds("down_s", faults) > 9 * MIN
 
 
 def test_a_target_on_a_lost_node_is_dropped_only_after_its_eviction() -> None:
-    """A second failure during a failover would cost 2 min instead of 7."""
+    """If this fails, a second failure during a failover would cost 2 min instead of 7."""
     hit = [
         seconds("down_s", ["down node-a at 60s for 1h", f"down node-{host} at 119s for 1h"])
         for host in "bc"
@@ -152,7 +152,7 @@ def test_a_target_on_a_lost_node_is_dropped_only_after_its_eviction() -> None:
 
 
 def test_a_released_lease_is_taken_at_the_next_retry() -> None:
-    """A long retryPeriodSeconds would not delay a switchover."""
+    """If this fails, a long retryPeriodSeconds would not delay a switchover."""
     slow = ["cloudnative-pg.orders.lease-retry-period=15s"]
     trials = sengu.inject("cloudnative-pg", "switchover orders at 60s", trials=8, settings=slow)
     assert 8 < trials.milestones["down_s"].max() < 19
@@ -167,14 +167,14 @@ def store_after(faults: list[str], *settings: str) -> Store:
 
 
 def test_a_killed_backend_ends_the_container() -> None:
-    """PostgreSQL would recover in place, though the operator turns restart_after_crash off."""
+    """PostgreSQL does not recover in place, as the operator turns restart_after_crash off."""
     store = store_after(["kill-backend postgresql@node-a at 60s"])
     assert [*store.writable_masters] not in ([], [store.first_master])
 
 
 @pytest.mark.parametrize(("version", "accepts_writes"), [("1.24", False), ("1.25", True)])
 def test_data_durability_exists_since_1_25(version: str, accepts_writes: bool) -> None:
-    """An old cluster would appear to accept writes without its replicas."""
+    """If this fails, an old cluster would appear to accept writes without its replicas."""
     lost = [f"down node-{host} at 60s for 1h" for host in "bc"]
     synchronous = "synchronous={number: 1, data-durability: preferred}"
     assert (
@@ -185,14 +185,14 @@ def test_data_durability_exists_since_1_25(version: str, accepts_writes: bool) -
 
 @pytest.mark.parametrize(("version", "promotes"), [("1.26", True), ("1.27", False)])
 def test_the_failover_quorum_exists_since_1_27(version: str, promotes: bool) -> None:
-    """An old cluster would seem safe from promoting a replica that lacks commits."""
+    """If this fails, an old cluster would seem safe from promoting a replica that lacks commits."""
     lost = [f"down node-{host} at 60s for 1h" for host in "ab"]
     synchronous = "synchronous={number: 1, data-durability: preferred, failover-quorum: yes}"
     assert bool(store_after(lost, synchronous, f"version={version}").writable_masters) is promotes
 
 
 def test_required_durability_names_replicas_that_are_not_ready() -> None:
-    """A replica that streams again could acknowledge no commit until its next probe."""
+    """A replica that streams again acknowledges commits without waiting for its next probe."""
     primary = store_after(["down node-b at 60s for 1h"], "synchronous={number: 1}").first_master
     assert isinstance(primary, PostgresqlServer)
     assert {*primary.synchronous_standby_names} == {"postgresql@node-b", "postgresql@node-c"}

@@ -34,13 +34,13 @@ def checked() -> CheckedRedis:
 
 
 def test_a_result_appears_after_the_run_and_its_commit(checked: CheckedRedis) -> None:
-    """A check would report its result before its script has finished."""
+    """If this fails, a check would report its result before its script has finished."""
     checked.redis.role = "down"
     checked.assert_turns_critical_at(checked.next_run_ns() + checked.result_ns)
 
 
 def test_a_hung_run_ends_when_redis_answers(checked: CheckedRedis) -> None:
-    """A run that is answered before its timeout would report at the wrong time."""
+    """If this fails, a run that is answered before its timeout would report at the wrong time."""
     checked.redis.role = "hung"
     checked.kernel.run_until(checked.next_run_ns() + NS_PER_S)
     checked.redis.role = "slave"
@@ -51,7 +51,7 @@ def test_a_hung_run_ends_when_redis_answers(checked: CheckedRedis) -> None:
 def test_a_resumed_agent_runs_a_check_at_once_only_if_it_is_overdue(
     checked: CheckedRedis, misses_a_run: bool
 ) -> None:
-    """A pause of the agent would delay an overdue run, or advance one that is not yet due."""
+    """A pause of the agent neither delays an overdue run nor advances one that is not yet due."""
     kernel, agent = checked.kernel, checked.world.processes["a"]
     kernel.run_until(checked.next_run_ns() + 1)
     due_ns = checked.next_run_ns()
@@ -64,7 +64,7 @@ def test_a_resumed_agent_runs_a_check_at_once_only_if_it_is_overdue(
 
 
 def test_a_reload_discards_the_run_in_progress(checked: CheckedRedis) -> None:
-    """The result of a run would be published after its check has been restarted."""
+    """If this fails, the result of a run would be published after its check has been restarted."""
     checked.redis.role = "down"
     checked.kernel.run_until(checked.next_run_ns() + 1)
     checked.check.reset_phase()
@@ -72,7 +72,7 @@ def test_a_reload_discards_the_run_in_progress(checked: CheckedRedis) -> None:
 
 
 def test_a_member_that_fails_while_the_leader_lacks_a_quorum_is_marked_afterwards() -> None:
-    """A failure during a brief loss of quorum would never reach the catalogue."""
+    """If this fails, a failure during a brief loss of quorum would never reach the catalogue."""
 
     def world_with_dead_client() -> ConsulWorld:
         world = ConsulWorld("abcd", 3)

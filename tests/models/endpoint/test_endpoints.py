@@ -36,7 +36,7 @@ def down_s(
 
 
 def test_a_failover_takes_the_stated_time() -> None:
-    """The failover of a managed database would take longer or shorter than stated."""
+    """The failover of a managed database takes as long as the design states."""
     timeouts = {"read-timeout": "1s", "connect-timeout": "1s"}
     for stated_s in (20.0, 200.0):
         endpoint = {"failover": f"{stated_s}s", "ttl": "0s"}
@@ -44,12 +44,12 @@ def test_a_failover_takes_the_stated_time() -> None:
 
 
 def test_a_master_that_recovers_in_time_is_not_replaced() -> None:
-    """A crash that is over in seconds would cost a failover."""
+    """If this fails, a crash that is over in seconds would cost a failover."""
     assert down_s({"failover": "60s"}, "kill postgresql@a at 60s") < 15.0
 
 
 def test_no_failover_to_an_isolated_replica() -> None:
-    """A master that is waiting for its isolated replica would be replaced by that replica."""
+    """A master that is waiting for its isolated replica is not replaced by that replica."""
     design = {
         "hosts": HOSTS,
         "redis": {"db": {"master": "a", "replicas": ["b"], "min-replicas-to-write": 1}},
@@ -62,7 +62,7 @@ def test_no_failover_to_an_isolated_replica() -> None:
 
 
 def test_cached_names_route_to_the_old_server() -> None:
-    """A DNS TTL or a JVM's cache would not prolong the outage."""
+    """If this fails, a DNS TTL or a JVM's cache would not prolong the outage."""
     quick = {"read-timeout": "1s", "connect-timeout": "1s"}
 
     def extra_downtime_s(ttl: str, runtime: str = "libc") -> float:
@@ -76,7 +76,7 @@ def test_cached_names_route_to_the_old_server() -> None:
 
 
 def test_a_java_client_stays_with_the_old_writer() -> None:
-    """The known Aurora problem would be missed: writes fail until maxLifetime, 30 min."""
+    """The known Aurora problem is reproduced: writes fail until maxLifetime, 30 min."""
     aurora = {"failover": "30s"}
     pool = {"write-rate": "20/s", "workers": None}
     assert down_s(aurora, HUNG, client="hikaricp", more=pool) > 300.0
@@ -87,7 +87,7 @@ def test_a_java_client_stays_with_the_old_writer() -> None:
 
 
 def test_routing_determines_whether_old_connections_close() -> None:
-    """A Service would close connections to a dead server, or a moved address would not."""
+    """A moved address closes the connections to a dead server, but a Service does not."""
     by_service, by_address = (
         down_s({"failover": "20s", "leads-by": way}) for way in ("service", "address")
     )
@@ -96,7 +96,7 @@ def test_routing_determines_whether_old_connections_close() -> None:
 
 
 def test_service_follows_the_patroni_leader() -> None:
-    """An endpoint would work only with a managed database."""
+    """If this fails, an endpoint would work only with a managed database."""
     stores = {"pg": {"write-rate": "20/s", "client": "sqlalchemy", "read-timeout": "2s"}}
     design = {
         "hosts": ["a", "b", "c", "web"],
@@ -113,7 +113,7 @@ def test_service_follows_the_patroni_leader() -> None:
 
 
 def test_old_master_returns_as_a_replica() -> None:
-    """Two servers would accept writes after the failover of a managed database."""
+    """If this fails, two servers would accept writes after the failover of a managed database."""
     for store in ("redis", "mysql", "postgresql"):
         design = {
             "hosts": HOSTS,
@@ -140,7 +140,7 @@ def test_old_master_returns_as_a_replica() -> None:
     ],
 )
 def test_invalid_endpoint_is_rejected(changes: dict[str, Any], words: str) -> None:
-    """An endpoint that cannot work would be simulated, or rejected without a reason."""
+    """An endpoint that cannot work is rejected with a reason."""
     stores = {"pg": {"resolver": "endpoint"}}
     design = {
         "hosts": HOSTS,

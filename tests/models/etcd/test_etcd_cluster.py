@@ -16,7 +16,7 @@ def _lease_end_s(world: EtcdWorld, since_ns: int) -> float:
 
 @pytest.mark.parametrize("seed", range(5))
 def test_new_leader_restarts_every_lease(seed: int) -> None:
-    """A dead host's key would expire too early if etcd's leader was on that host."""
+    """If this fails, a dead host's key would expire too early if etcd's leader was on that host."""
     world = EtcdWorld(seed=seed, leader="a")
     assert world.call("a", world["a"].attempt_to_acquire_leader)[1] is True
     world.run(20.0)
@@ -29,7 +29,7 @@ def test_new_leader_restarts_every_lease(seed: int) -> None:
 
 @pytest.mark.parametrize("seed", range(5))
 def test_a_lease_ends_a_ttl_after_its_renewal(seed: int) -> None:
-    """A failover would start at the wrong time although etcd is healthy."""
+    """If this fails, a failover would start at the wrong time although etcd is healthy."""
     world = EtcdWorld(seed=seed, leader="b")
     world.call("a", world["a"].attempt_to_acquire_leader)
     world.run(5.0)
@@ -43,7 +43,7 @@ def test_a_lease_ends_a_ttl_after_its_renewal(seed: int) -> None:
 
 
 def test_only_one_client_acquires_the_key() -> None:
-    """Two members would become the leader."""
+    """If this fails, two members would become the leader."""
     world = EtcdWorld()
     assert world.call("a", world["a"].attempt_to_acquire_leader)[1] is True
     assert world.call("b", world["b"].attempt_to_acquire_leader)[1] is False
@@ -53,7 +53,7 @@ def test_only_one_client_acquires_the_key() -> None:
 
 
 def test_only_the_sync_key_is_retried() -> None:
-    """A primary without etcd would keep running for one retry_timeout too long.
+    """If this fails, a primary without etcd would keep running for one retry_timeout too long.
 
     The client gives each member a third of its 10 s.
     """

@@ -79,7 +79,7 @@ def trace_random_faults(seed: int, engine: Engine, version: str) -> tuple[list[R
 
 @pytest.mark.parametrize("seed", slow_unless(lambda seed: seed < 2, range(4)))
 def test_engines_agree(seed: int) -> None:
-    """A guard of the etcd model would read state that is not observable."""
+    """If this fails, a guard of the etcd model would read state that is not observable."""
     version: str = "3.0" if seed % 3 else "4.1"
     fast = trace_random_faults(seed, "fast", version)
     assert trace_random_faults(seed, "naive", version) == fast
@@ -88,7 +88,7 @@ def test_engines_agree(seed: int) -> None:
 
 
 def test_healthy_cluster_generates_no_events() -> None:
-    """The etcd model would tick while nothing happens."""
+    """If this fails, the etcd model would tick while nothing happens."""
     world = EtcdWorld()
     world.run(100.0)
     events_before = world.kernel.events
@@ -97,7 +97,7 @@ def test_healthy_cluster_generates_no_events() -> None:
 
 
 def test_lasting_failure_generates_no_events() -> None:
-    """The model would tick for as long as something stays broken."""
+    """If this fails, the model would tick for as long as something stays broken."""
     world = EtcdWorld()
     world.isolate("b")
     world.etcd["c"].stop()

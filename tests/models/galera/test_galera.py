@@ -57,26 +57,26 @@ def writers(trial: Trial) -> str:
 
 @pytest.mark.parametrize("fault", ["down a", "down c", "isolate b"])
 def test_any_silent_node_stops_all_writes(fault: str) -> None:
-    """The loss of a node would look harmless, or like the loss of a master."""
+    """If this fails, the loss of a node would look harmless, or like the loss of a master."""
     trial = run_faults(f"{fault} at 5s for 10min")
     assert 6.0 < trial.class_seconds()["down"] < 8.0
     assert writers(trial) == "abc".replace(fault[-1], "")
 
 
 def test_shorter_timeout_shortens_the_outage() -> None:
-    """`sengu tune` would have nothing to optimise."""
+    """If this fails, `sengu tune` would have nothing to optimise."""
     sooner = {"evs-suspect-timeout": "3s", "evs-keepalive-period": "1s"}
     assert 4.0 < run_faults("down c at 5s for 10min", **sooner).class_seconds()["down"] < 6.0
 
 
 def test_clean_stop_is_free_but_the_rejoin_blocks_writes() -> None:
-    """A rolling restart would cause a long outage, or no pause at all."""
+    """If this fails, a rolling restart would cause a long outage, or no pause at all."""
     assert "down" not in run_faults("shutdown c at 5s for 10min").class_seconds()
     assert 0.5 < run_faults("down mysql@c at 5s for 30s").class_seconds()["down"] < 3.0
 
 
 def test_half_of_the_votes_are_not_enough() -> None:
-    """A two-node cluster would appear to survive a crash."""
+    """If this fails, a two-node cluster would appear to survive a crash."""
     two = {"members": ["a", "b"]}
     cut = "down b at 5s for 10min"
     assert writers(run_faults(cut, **two)) == ""
@@ -86,7 +86,7 @@ def test_half_of_the_votes_are_not_enough() -> None:
 
 
 def test_a_lone_arbitrator_admits_no_node() -> None:
-    """A stale node would serve alongside ``garbd``, where real nodes abort."""
+    """If this fails, a stale node would serve alongside ``garbd``, where real nodes abort."""
     options = {"members": ["a", "b"], "garbd": ["c"]}
     both = "shutdown b at 5s for 60s; shutdown a at 30s for 90s"
     assert writers(run_faults(both, 600, **options)) == ""
@@ -95,14 +95,14 @@ def test_a_lone_arbitrator_admits_no_node() -> None:
 
 
 def test_ignore_sb_causes_a_split_brain() -> None:
-    """``pc.ignore_sb`` would look like a safe remedy."""
+    """If this fails, ``pc.ignore_sb`` would look like a safe remedy."""
     options = {"members": ["a", "b"], "pc-ignore-sb": "yes"}
     trial = run_faults("cut a-b at 5s for 60s", 120, **options)
     assert trial.class_seconds()["split-brain"] > 50
 
 
 def test_a_split_brain_loses_all_writes_of_one_side() -> None:
-    """Two sides that write equally fast would appear to lose almost nothing."""
+    """If this fails, two sides that write equally fast would appear to lose almost nothing."""
     design = {
         "hosts": {"a": "east", "b": "west"},
         "galera": {"db": {"members": ["a", "b"], "pc-ignore-sb": "yes"}},
@@ -120,7 +120,7 @@ def test_a_split_brain_loses_all_writes_of_one_side() -> None:
 
 
 def test_cluster_recovers_automatically_after_all_nodes_crash() -> None:
-    """A power loss would always need an operator, or never."""
+    """If this fails, a power loss would always need an operator, or never."""
     crash = "restart mysql@{} at 5s after 5s"
     assert writers(run_faults("; ".join(map(crash.format, "abc")))) == "abc"
     assert (
@@ -131,7 +131,7 @@ def test_cluster_recovers_automatically_after_all_nodes_crash() -> None:
 
 
 def test_mysql_check_misses_a_non_primary_node() -> None:
-    """``mysql-check`` would look as good as clustercheck."""
+    """If this fails, ``mysql-check`` would look as good as clustercheck."""
     cut = "cut c-a at 5s for 10min; cut c-b at 5s for 10min"
     blind = run_faults(cut, 90, proxy={"check": "mysql-check"})
     assert blind.world.service.success_share == pytest.approx(2 / 3)
@@ -139,7 +139,7 @@ def test_mysql_check_misses_a_non_primary_node() -> None:
 
 
 def test_desync_before_a_stop_avoids_the_check_delay() -> None:
-    """Planned work would cost HAProxy's clients the full health-check delay."""
+    """If this fails, planned work would cost HAProxy's clients the full health-check delay."""
     checks = {**CHECKED, "backup": ["b", "c"]}
     naive = run_faults("down mysql@a at 5s for 20s", proxy=checks)
     careful = run_faults("switchover db at 5s; down mysql@a at 20s for 20s", proxy=checks)
@@ -148,7 +148,7 @@ def test_desync_before_a_stop_avoids_the_check_delay() -> None:
 
 @pytest.mark.parametrize(("fault", "least_s"), [("kill mysql@c", 5), ("isolate c", 10)])
 def test_proxysql_drops_a_failed_node(fault: str, least_s: float) -> None:
-    """ProxySQL would stay on a dead node, or detect it instantly."""
+    """If this fails, ProxySQL would stay on a dead node, or detect it instantly."""
     design = sengu.design(
         {
             "hosts": dict.fromkeys("abcx", "lan"),
@@ -167,14 +167,14 @@ def test_proxysql_drops_a_failed_node(fault: str, least_s: float) -> None:
 
 
 def test_messages_are_relayed_around_a_broken_link() -> None:
-    """One broken link between two nodes would remove one of them."""
+    """If this fails, one broken link between two nodes would remove one of them."""
     trial = run_faults("cut a-b at 5s for 30s")
     assert 2.0 < trial.class_seconds()["down"] < 5.0
     assert writers(trial) == "abc"
 
 
 def test_isolated_node_rejoins() -> None:
-    """A short partition would need an operator, or lose writes."""
+    """If this fails, a short partition would need an operator, or lose writes."""
     trial = run_faults("isolate a at 5s for 30s", 90)
     assert writers(trial) == "abc"
     assert trial.writes_lost == 0
@@ -190,7 +190,7 @@ def test_isolated_node_rejoins() -> None:
     ],
 )
 def test_engines_agree(script: str) -> None:
-    """A guard would read state that is not declared as observable."""
+    """If this fails, a guard would read state that is not declared as observable."""
     fast, naive = (
         run_faults(script, 150, proxy=CHECKED, engine=engine) for engine in ("audit", "naive")
     )
@@ -199,14 +199,14 @@ def test_engines_agree(script: str) -> None:
 
 @pytest.mark.parametrize(("delay", "least_s", "most_s"), [("2s", 12, 16), ("8s", 6, 9.5)])
 def test_a_quick_restart_stalls_writes_longer(delay: str, least_s: float, most_s: float) -> None:
-    """A shorter RestartSec would look like an improvement."""
+    """If this fails, a shorter RestartSec would look like an improvement."""
     trial = run_faults(f"restart mysql@a at 5s after {delay}")
     assert least_s < trial.class_seconds()["down"] < most_s
     assert writers(trial) == "abc"
 
 
 def test_one_of_two_nodes_that_start_together_merges_later() -> None:
-    """Both nodes would rejoin at once, without a second pause."""
+    """If this fails, both nodes would rejoin at once, without a second pause."""
     starts = "down mysql@a at 5s for 10s; down mysql@b at 7s for 8.3s"
     trial = run_faults(starts, **{"start-time": "1s"})
     views = [record for record in trial.world.trace.records if record.event == "view"]
@@ -223,14 +223,14 @@ BEHIND_ONE_PROXYSQL: dict[str, Any] = {
 
 
 def test_no_node_is_drawn_as_a_master() -> None:
-    """A review would draw the cluster as a master with replicas."""
+    """If this fails, a review would draw the cluster as a master with replicas."""
     arrows = build_topology(sengu.design(BEHIND_ONE_PROXYSQL).spec).replication
     assert len(arrows) == 6
     assert {(target, source) for source, target in arrows} == {*arrows}
 
 
 def test_a_single_proxysql_is_proposed_beside_each_application() -> None:
-    """`sengu improve` would miss the one host whose loss stops everything."""
+    """If this fails, `sengu improve` would miss the one host whose loss stops everything."""
     design = sengu.design(BEHIND_ONE_PROXYSQL)
     (change,) = propose_local_proxies(design.spec, PROXYSQL)
     better = sengu.Design.of(design, change.settings).spec
@@ -239,25 +239,25 @@ def test_a_single_proxysql_is_proposed_beside_each_application() -> None:
 
 
 def test_runbook_sends_no_query_to_an_arbitrator() -> None:
-    """An operator would wait for a response from a host without MySQL."""
+    """If this fails, an operator would wait for a response from a host without MySQL."""
     design = {**BEHIND_ONE_PROXYSQL, "galera": {"db": {"members": ["a", "b"], "garbd": ["c"]}}}
     assert "for h in a b; do" in sengu.plan(sengu.design(design), trials=1).sheet()
 
 
 def test_runbook_waits_for_proxysql() -> None:
-    """An operator would be told to wait for a state of HAProxy."""
+    """If this fails, an operator would be told to wait for a state of HAProxy."""
     sheet = sengu.plan(sengu.design(BEHIND_ONE_PROXYSQL), upgrade="mysql", trials=1).sheet()
     assert "is not among the writers" in sheet
 
 
 def test_second_partition_during_the_reconnect() -> None:
-    """Two faults in a row would cause a traceback."""
+    """If this fails, two faults in a row would cause a traceback."""
     trial = run_faults("isolate c at 5s for 10s; isolate c at 15.05s for 10s")
     assert writers(trial) == "abc"
 
 
 def test_a_runbook_hands_over_from_the_node_that_proxysql_writes_to() -> None:
-    """The runbook would drain an idle node, and reboot the writer under its clients."""
+    """If this fails, the runbook drains an idle node, and reboots the writer under load."""
     design = {
         "hosts": ["a", "b", "c", "x"],
         "galera": {"db": ["a", "b", "c"]},

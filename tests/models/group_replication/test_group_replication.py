@@ -50,7 +50,7 @@ def masters(trial: Trial) -> list[str]:
 
 @pytest.mark.parametrize(("timeout", "least_s"), [("0s", 6), ("5s", 21), ("15s", 21), ("16s", 36)])
 def test_the_expel_timeout_has_steps_of_15_s(timeout: str, least_s: float) -> None:
-    """An ineffective timeout would be recommended, or a useful one would be missed."""
+    """If this fails, an ineffective timeout is recommended, or a useful one is missed."""
     trial = run_faults("kill mysql@a at 5s", **{"group-replication-member-expel-timeout": timeout})
     assert least_s < trial.class_seconds()["down"] < least_s + 2.5
 
@@ -60,13 +60,13 @@ def test_the_expel_timeout_has_steps_of_15_s(timeout: str, least_s: float) -> No
     [("kill mysql@a at 5s", 1), ("isolate a at 5s for 60s", 1), ("kill mysql@b at 5s", 0)],
 )
 def test_an_election_counts_as_a_failover(fault: str, failovers: int) -> None:
-    """A group that replaces its primary several times a year would report "no failovers"."""
+    """A group that replaces its primary several times a year does not report "no failovers"."""
     counter = run_faults(fault, 200).recorder.failovers
     assert (counter.true_count, counter.false_count) == (failovers, 0)
 
 
 def test_a_host_rejoins_after_a_long_outage() -> None:
-    """Every host reboot would leave a server that accepts writes outside the group."""
+    """A host reboot does not leave a server that accepts writes outside the group."""
     trial = run_faults("down b at 5s for 4min", 500)
     states = [member.member_state for member in trial.world.stores["db"].servers.values()]  # type: ignore[attr-defined]
     assert states == ["ONLINE"] * 3
@@ -74,14 +74,14 @@ def test_a_host_rejoins_after_a_long_outage() -> None:
 
 
 def test_the_member_with_the_highest_weight_is_elected() -> None:
-    """Configured member weights would be ignored."""
+    """If this fails, configured member weights would be ignored."""
     for successor in "bc":
         trial = run_faults("kill mysql@a at 5s", 40, **{"member-weights": {successor: 80}})
         assert masters(trial) == [f"mysql@{successor}"]
 
 
 def test_two_crashed_members_do_not_rejoin_automatically() -> None:
-    """A lost majority would look like a short outage."""
+    """If this fails, a lost majority would look like a short outage."""
     both = "kill mysql@b at 5s; kill mysql@c at 5s"
     alone = run_faults(both, 60)
     assert masters(alone) == []
@@ -91,14 +91,14 @@ def test_two_crashed_members_do_not_rejoin_automatically() -> None:
 
 
 def test_each_server_accepts_writes_without_a_group() -> None:
-    """The worst outcome of a power loss would be hidden."""
+    """If this fails, the worst outcome of a power loss would be hidden."""
     cut = "; ".join(f"restart mysql@{host} at 5s after 1s" for host in "abc")
     assert len(masters(run_faults(cut, 80))) == 3
     assert masters(run_faults(cut, 80, **{"super-read-only": "yes"})) == []
 
 
 def test_isolated_member_rejoins() -> None:
-    """An old primary would stay primary, or never rejoin."""
+    """If this fails, an old primary would stay primary, or never rejoin."""
     trial = run_faults("isolate a at 5s for 60s", 200)
     log = EventLog(trial.world.trace.records, trial.fault_ns)
     expelled = log.first("was-expelled")
@@ -109,7 +109,7 @@ def test_isolated_member_rejoins() -> None:
 
 
 def test_a_member_without_autorejoin_stays_expelled() -> None:
-    """Disabling auto-rejoin would look harmless, although an operator must then intervene."""
+    """With auto-rejoin disabled, an expelled member needs an operator."""
     never = {"group-replication-autorejoin-tries": 0}
     trial = run_faults("isolate a at 5s for 60s", 300, **never)
     assert len(trial.world.stores["db"].group.agreed.members) == 2
@@ -125,19 +125,19 @@ def test_a_member_without_autorejoin_stays_expelled() -> None:
     ],
 )
 def test_engines_agree(script: str) -> None:
-    """A guard would read state that is not declared as observable."""
+    """If this fails, a guard would read state that is not declared as observable."""
     fast, naive = (run_faults(script, 200, engine=engine) for engine in ("audit", "naive"))
     assert fast.world.trace.records == naive.world.trace.records
 
 
 def test_a_broken_link_expels_one_member_once() -> None:
-    """A member would rejoin through the third one and be expelled again, every minute."""
+    """A member does not rejoin through the third member only to be expelled every minute."""
     trial = run_faults("cut a-b at 5s for 1h", 900)
     assert sum(record.event == "expelled" for record in trial.world.trace.records) == 1
 
 
 def test_a_long_silent_member_can_be_suspected_again() -> None:
-    """Overlapping faults would cause a traceback."""
+    """If this fails, overlapping faults would cause a traceback."""
     faults = (
         *("cut b-c at 31.36s for 2s", "cut b-c at 7.25s for 8s", "cut a-c at 34.71s for 20s"),
         *("shutdown b at 30.87s for 20s", "down mysql@a at 10.91s for 8s"),
@@ -147,7 +147,7 @@ def test_a_long_silent_member_can_be_suspected_again() -> None:
 
 
 def test_an_election_is_a_milestone() -> None:
-    """`inject` would report no failover for a group that has a new primary."""
+    """If this fails, `inject` would report no failover for a group that has a new primary."""
     trials = sengu.inject("innodb-cluster", faults=["hang mysql@a at 10s for 1min"])
     (row,) = trials.milestones.to_dict("records")
     assert row["db_failover"] == 1
@@ -155,13 +155,13 @@ def test_an_election_is_a_milestone() -> None:
 
 
 def test_a_switchover_is_refused_while_a_member_is_unreachable() -> None:
-    """A switchover would replace an unresponsive primary before the group has expelled it."""
+    """A switchover does not replace an unresponsive primary before the group expels it."""
     assert masters(run_faults("isolate c at 10s; switchover db at 17s", 19)) == ["mysql@a"]
     assert masters(run_faults("switchover db at 17s", 25)) == ["mysql@b"]
 
 
 def test_forced_members_have_their_own_local_addresses() -> None:
-    """The command would be wrong for every group that does not use port 33061."""
+    """If this fails, the command would be wrong for every group that does not use port 33061."""
     runbook = run_faults("down a at 10s; down b at 10s", 400, people=AT_ONCE).world.runbooks["db"]
     (command,) = (typed for typed in runbook.typed if "force_members" in typed)
     assert "'$(mysql -h c -NBe 'SELECT @@group_replication_local_address')'" in command

@@ -64,7 +64,7 @@ def act(world: MySqlWorld, name: str, target: int) -> None:
 def test_every_acknowledged_write_survives_or_is_lost(
     steps: Story, semi: bool, version: str, fsync: int
 ) -> None:
-    """Writes would be lost twice, reappear, or go unaccounted for.
+    """If this fails, writes would be lost twice, reappear, or go unaccounted for.
 
     They do reappear if clients return to the server that has them.
     """

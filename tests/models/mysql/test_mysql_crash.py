@@ -10,7 +10,7 @@ from tests.support.mysql_worlds import IO_LAG_S, RATE_PER_S, MySqlWorld, make_my
 
 
 def test_the_port_refuses_during_crash_recovery() -> None:
-    """The race between mysqld's restart and a monitor would not be simulated."""
+    """If this fails, the race between mysqld's restart and a monitor would not be simulated."""
     world = MySqlWorld(2, supervisor_s=1.0)
     world.run(10.0)
     world.do(world["db01"].process.kill)
@@ -26,7 +26,7 @@ def test_the_port_refuses_during_crash_recovery() -> None:
 
 
 def test_a_clean_stop_needs_no_recovery() -> None:
-    """A planned restart would need crash recovery."""
+    """If this fails, a planned restart would need crash recovery."""
     world = MySqlWorld(2)
     world.run(10.0)
     process = world["db01"].process
@@ -39,7 +39,7 @@ def test_a_clean_stop_needs_no_recovery() -> None:
 
 
 def test_an_interrupted_recovery_restarts() -> None:
-    """A second crash would end a recovery early."""
+    """If this fails, a second crash would end a recovery early."""
     world = MySqlWorld(2, supervisor_s=1.0)
     world.run(10.0)
     world.do(world["db01"].process.kill)
@@ -52,7 +52,7 @@ def test_an_interrupted_recovery_restarts() -> None:
 
 
 def test_a_manually_stopped_recovery_restarts() -> None:
-    """Stopping a server during its recovery would count as a clean shutdown."""
+    """If this fails, stopping a server during its recovery would count as a clean shutdown."""
     world = MySqlWorld(2, supervisor_s=1.0)
     world.run(10.0)
     process = world["db01"].process
@@ -65,7 +65,7 @@ def test_a_manually_stopped_recovery_restarts() -> None:
 
 
 def test_a_crash_of_the_process_keeps_the_logs() -> None:
-    """SIGKILL would lose writes that are in the page cache."""
+    """If this fails, SIGKILL would lose writes that are in the page cache."""
     world = MySqlWorld(2)
     world.run(10.0)
     world.do(world["db01"].process.kill)
@@ -86,7 +86,7 @@ def power_loss(spec: MySqlSpec, *, off_s: float = 5.0) -> MySqlWorld:
 
 
 def test_an_unsynced_binlog_leaves_the_slaves_ahead() -> None:
-    """sync_binlog = 0 would have no effect on a power loss."""
+    """If this fails, sync_binlog = 0 would have no effect on a power loss."""
     spec = make_mysql_spec(version="5.6")
     world = MySqlWorld(2, spec, boot_s=10.0)
     world.run(100.0)
@@ -108,7 +108,7 @@ def test_an_unsynced_binlog_leaves_the_slaves_ahead() -> None:
 
 
 def test_reused_gtid_numbers_are_skipped_silently() -> None:
-    """A replica that reconnects late would receive the writes whose numbers were reused."""
+    """A replica that reconnects late never receives the writes whose numbers were reused."""
     world = power_loss(make_mysql_spec(version="5.6"), off_s=5.0)
     world.run(60.0)
     # The replica considers itself connected until slave_net_timeout, when the numbers are reused.
@@ -125,7 +125,7 @@ def test_reused_gtid_numbers_are_skipped_silently() -> None:
 
 
 def test_a_synced_binlog_loses_nothing() -> None:
-    """The defaults of 5.7 would lose writes on a power loss."""
+    """If this fails, the defaults of 5.7 would lose writes on a power loss."""
     world = power_loss(make_mysql_spec(version="5.7"))
     assert world.events("log-ends-lost") == []
     world.run(60.0)
@@ -134,7 +134,7 @@ def test_a_synced_binlog_loses_nothing() -> None:
 
 
 def test_unflushed_innodb_logs_lose_the_last_second() -> None:
-    """innodb_flush_log_at_trx_commit would have no effect."""
+    """If this fails, innodb_flush_log_at_trx_commit would have no effect."""
     world = power_loss(make_mysql_spec(version="5.7", innodb_flush_log_at_trx_commit=2))
     assert 0.0 < world.acked_writes.lost_count < RATE_PER_S
     os_buffered = MySqlWorld(2, make_mysql_spec(innodb_flush_log_at_trx_commit=2))
@@ -148,14 +148,14 @@ def test_unflushed_innodb_logs_lose_the_last_second() -> None:
 
 
 def test_the_default_recovery_time_is_as_documented() -> None:
-    """The default recovery time would not have the documented median and p95."""
+    """If this fails, the default recovery time would not have the documented median and p95."""
     recovery = MySqlSpec(master="a").crash_recovery
     assert recovery.median_s == pytest.approx(40.0)
     assert recovery.cdf(360.0) == pytest.approx(0.95)
 
 
 def test_a_slow_host_recovers_slowly() -> None:
-    """Recovery would ignore the slowdown of its host."""
+    """If this fails, recovery would ignore the slowdown of its host."""
     world = MySqlWorld(2, make_mysql_spec(crash_recovery=Fixed(10.0)), supervisor_s=0.0)
     world.run(10.0)
     world.hosts["db01"].slow_factor = 3.0

@@ -104,7 +104,7 @@ def trace_random_faults(seed: int, engine: Engine, count: int) -> tuple[list[Rec
 @pytest.mark.parametrize("count", [2, 3])
 @pytest.mark.parametrize("seed", range(12))
 def test_engines_agree(seed: int, count: int) -> None:
-    """A guard of the MySQL model would read unobservable state."""
+    """If this fails, a guard of the MySQL model would read unobservable state."""
     fast = trace_random_faults(seed, "fast", count)
     assert trace_random_faults(seed, "naive", count) == fast
     assert trace_random_faults(seed, "audit", count) == fast
@@ -112,7 +112,7 @@ def test_engines_agree(seed: int, count: int) -> None:
 
 
 def test_an_idle_world_has_no_events() -> None:
-    """The MySQL model would tick in an idle world."""
+    """If this fails, the MySQL model would tick in an idle world."""
     world = MySqlWorld(3)
     world.run(100.0)
     before = world.kernel.events
@@ -121,7 +121,7 @@ def test_an_idle_world_has_no_events() -> None:
 
 
 def test_a_permanent_failure_generates_no_events() -> None:
-    """The MySQL model would keep ticking for as long as a server stays broken."""
+    """If this fails, the MySQL model would keep ticking for as long as a server stays broken."""
     world = MySqlWorld(3)
     world.do(world["db01"].process.stop, lambda: world.isolate("db03"))
     world.run(3600.0)

@@ -52,7 +52,7 @@ def make_shell_group_files() -> dict[str, str]:
 
 
 def test_persisted_options_belong_to_their_host() -> None:
-    """An InnoDB Cluster would be read as three standalone servers, six, or a group of two."""
+    """An InnoDB Cluster is not read as three standalone servers, six, or a group of two."""
     group = design(make_shell_group_files()).group_replication["mysql"]
     assert (group.members, group.member_weights["three"]) == (HOSTS, 52)
     assert not check_configs(read(make_shell_group_files()))
@@ -70,13 +70,13 @@ def test_persisted_options_belong_to_their_host() -> None:
     ],
 )
 def test_a_member_list_identifies_the_primary(printed: str) -> None:
-    """A runbook would begin with the primary."""
+    """If this fails, a runbook would begin with the primary."""
     group = design({**make_shell_group_files(), "members.txt": printed}).group_replication["mysql"]
     assert (group.members[0], len(group.members)) == ("two", 3)
 
 
 def test_the_state_of_router_names_the_members() -> None:
-    """Router's state file would be mistaken for an application, and the members guessed."""
+    """Router's state file gives the members, and is not mistaken for an application."""
     servers = [f"mysql://{host}:3306" for host in HOSTS]
     state = json.dumps({"metadata-cache": {"cluster-metadata-servers": servers}}, indent=1)
     files = {"mysqlrouter.conf": ROUTER, "state.json": state}
@@ -92,7 +92,7 @@ def test_the_state_of_router_names_the_members() -> None:
     ],
 )
 def test_tool_output_and_sql_identify_the_source(printed: str, version: str, retry_s: int) -> None:
-    """The first file would be taken for the source, although all files are identical."""
+    """If all option files are identical, the first is not simply taken for the source."""
     files = {f"{one}.cnf": f"[mysqld]\nreport_host = {one}\nread_only\n" for one in HOSTS[:2]}
     found = design({**files, "told.txt": printed}).mysql["mysql"]
     assert (found.master, found.version) == ("two", version)
@@ -111,7 +111,7 @@ def test_tool_output_and_sql_identify_the_source(printed: str, version: str, ret
     ],
 )
 def test_connector_j_fails_writes_over_only_if_configured(url: str, fails_over: bool) -> None:
-    """A host list would look like write failover, although the driver only reads there."""
+    """A host list does not imply write failover: by default, the other hosts only serve reads."""
     line = f"spring.datasource.url=jdbc:{url}connectTimeout=1000&socketTimeout=1000"
     spec = design({**GALERA, "application.properties": line})
     script = parse_script(spec, ("down one at 10s for 1h",))
@@ -120,7 +120,7 @@ def test_connector_j_fails_writes_over_only_if_configured(url: str, fails_over: 
 
 
 def test_the_first_host_that_answers_may_be_read_only() -> None:
-    """Connector/J would appear to search for the primary of a group."""
+    """If this fails, Connector/J would appear to search for the primary of a group."""
     url = "jdbc:mysql://one,two,three/db?failOverReadOnly=false&connectTimeout=1000&socketTimeout=1000"
     spec = design({**make_shell_group_files(), "app.env": f"URL={url}"})
     trial = run_trial(
@@ -130,7 +130,7 @@ def test_the_first_host_that_answers_may_be_read_only() -> None:
 
 
 def test_a_url_with_the_port_of_router_goes_through_it() -> None:
-    """A Router next to a member would be bypassed, and no client would follow the primary."""
+    """A Router next to a member is not bypassed, so clients follow the primary."""
     files = {
         "mysqlrouter.conf": ROUTER,
         "app.env": "URL=jdbc:mysql://one:6446/db?socketTimeout=7000",
@@ -141,7 +141,7 @@ def test_a_url_with_the_port_of_router_goes_through_it() -> None:
 
 @pytest.mark.parametrize("order", [1, -1])
 def test_each_file_has_its_own_side_of_semi_sync(order: int) -> None:
-    """The last file read would turn off the semi-sync side that the source waits for."""
+    """The last file read does not turn off the semi-sync side that the source waits for."""
     sides = "rpl_semi_sync_source_enabled = {}\nrpl_semi_sync_replica_enabled = {}\n"
     files = [
         ("one.cnf", f"[mysqld]\nserver_id = 1\n{sides.format(1, 0)}"),
@@ -152,26 +152,26 @@ def test_each_file_has_its_own_side_of_semi_sync(order: int) -> None:
 
 
 def test_an_arbitrator_may_list_the_nodes_with_commas() -> None:
-    """The arbitrator, garbd, would be placed on the host of a node."""
+    """If this fails, the arbitrator, garbd, would be placed on the host of a node."""
     files = {**GALERA, "witness/etc/default/garb": 'GALERA_NODES="one:4567,two:4567,three:4567"'}
     assert design(files).galera["mysql"].garbd == ("witness",)
 
 
 def test_the_application_runs_next_to_its_routers() -> None:
-    """All clients would use the first Router, a single point of failure."""
+    """If this fails, all clients would use the first Router, a single point of failure."""
     routers = {f"{host}/etc/mysqlrouter.conf": ROUTER for host in ("web-a", "web-b")}
     instances = design({**make_shell_group_files(), **routers}).applications["app"].instances
     assert sorted(instances.values()) == ["web-a", "web-b"]
 
 
 def test_a_group_upgrade_needs_no_switchover() -> None:
-    """A runbook would contain a command that a real group rejects."""
+    """If this fails, a runbook would contain a command that a real group rejects."""
     short = {"hosts": [*HOSTS, "x"], "group-replication": {"db": [*HOSTS]}, "applications": ["x"]}
     assert "set_as_primary" not in str(sengu.plan(sengu.design(short), upgrade="mysql", trials=2))
 
 
 def test_tune_does_not_edit_persisted_options() -> None:
-    """A my.cnf line would be added to mysqld-auto.cnf, and MySQL would not start."""
+    """If this fails, a my.cnf line would be added to mysqld-auto.cnf, and MySQL would not start."""
     files = make_shell_group_files()
     path = ("group-replication", "mysql", "group-replication-member-expel-timeout")
     edits = find_timeout_edits(Deployment(read(files)), path, "0s")
@@ -185,7 +185,7 @@ def test_tune_does_not_edit_persisted_options() -> None:
 def test_faults_takes_sites_and_prints_commands_that_run(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    """Simulating the loss of a site would need a design file, or would assume a single site."""
+    """The loss of a site can be simulated without a design file, with several sites."""
     monkeypatch.chdir(tmp_path)
     Path("my.cnf").write_text(GALERA["my.cnf"])
     sites = ["--site", "main=one,two", "--site", "annex=three"]
@@ -205,7 +205,7 @@ def test_faults_takes_sites_and_prints_commands_that_run(
 def test_directories_above_host_directories_are_sites(
     folders: tuple[str, ...], sites: int, file: str
 ) -> None:
-    """The loss of a data centre would not be tried, or a role would be mistaken for a site."""
+    """The loss of a data centre is tried, and a role is not mistaken for a site."""
     files = {
         f"{folder}/{host}/{file}": f"{GALERA['my.cnf']}wsrep_node_address = {host}\n"
         for folder, host in zip(folders, HOSTS, strict=True)
@@ -214,7 +214,7 @@ def test_directories_above_host_directories_are_sites(
 
 
 def test_includes_resolve_within_a_copied_mysql_directory(tmp_path: Path) -> None:
-    """Included options would be missing, or read from the machine that runs sengu."""
+    """Included options are read from the copy, not from the machine that runs sengu."""
     (tmp_path / "conf.d").mkdir()
     (tmp_path / "conf.d" / "cluster.cnf").write_text(GALERA["my.cnf"])
     (tmp_path / "my.cnf").write_text("!includedir /etc/mysql/conf.d/\n")
@@ -223,7 +223,7 @@ def test_includes_resolve_within_a_copied_mysql_directory(tmp_path: Path) -> Non
 
 
 def test_options_of_the_other_plugin_do_nothing() -> None:
-    """Asynchronous replication would be simulated as semi-synchronous."""
+    """If this fails, asynchronous replication would be simulated as semi-synchronous."""
     old = "loose_rpl_semi_sync_master_enabled = 1\nloose_rpl_semi_sync_slave_enabled = 1"
     files = {"my.cnf": f"[mysqld]\nplugin_load_add = semisync_source.so\n{old}"}
     assert design(files).mysql["mysql"].semi_sync == "off"
@@ -232,7 +232,7 @@ def test_options_of_the_other_plugin_do_nothing() -> None:
 
 
 def test_manual_failover_is_offered_orchestrator() -> None:
-    """`sengu improve` would not try the change that removes the wait for an operator."""
+    """`sengu improve` tries the change that removes the wait for an operator."""
     made = sengu.parse_design(draft_yaml(Deployment(read({"my.cnf": "[mysqld]\nsync_binlog = 0"}))))
     changed = [sengu.Design.of(made, one.settings).spec for one in proposed_changes(made.spec)]
     assert sum(bool(one.orchestrator) for one in changed) == 1
@@ -277,14 +277,14 @@ UNIT = "[Service]\nExecStart=/usr/bin/proxysql %s -c /etc/proxysql.cnf\nRestart=
 def test_a_rule_follows_the_source_of_its_program(
     rule: str, wrong: dict[str, str], right: dict[str, str]
 ) -> None:
-    """A harmful setting would pass, or a stock file would get a warning."""
+    """If this fails, a harmful setting would pass, or a stock file would get a warning."""
     assert rule in find_violated_rules(wrong)
     assert rule not in find_violated_rules(right)
 
 
 @pytest.mark.parametrize("url", ["mysql:loadbalance://one,two,three/db", FAILS_OVER])
 def test_unmodelled_connector_j_behaviour_is_reported(url: str) -> None:
-    """The simulated 10 s would appear to be the driver's whole delay."""
+    """If this fails, the simulated 10 s would appear to be the driver's whole delay."""
     assert ": the driver " in " ".join(list_not_simulated(Deployment(read(GALERA | jdbc(url)))))
 
 
@@ -292,7 +292,7 @@ def test_unmodelled_connector_j_behaviour_is_reported(url: str) -> None:
     ("option", "timeout_s"), [("maximum-pool-size=5", 30), ("connection-timeout=4000", 4)]
 )
 def test_connector_j_connects_for_as_long_as_its_pool_waits(option: str, timeout_s: int) -> None:
-    """Each silent host would cost the 10 s default of PostgreSQL's driver."""
+    """If this fails, each silent host would cost the 10 s default of PostgreSQL's driver."""
     spec = design(GALERA | jdbc(FAILS_OVER, f"spring.datasource.hikari.{option}"))
     (use,) = (use for app in spec.applications.values() for use in app.stores.values())
     assert use.connect_timeout == from_seconds(timeout_s)
@@ -300,27 +300,27 @@ def test_connector_j_connects_for_as_long_as_its_pool_waits(option: str, timeout
 
 @pytest.mark.parametrize(("flags", "restarts"), [("--idle-threads", True), ("-e", False)])
 def test_proxysql_restarts_itself(flags: str, restarts: bool) -> None:
-    """A crash under its stock unit would be an outage until an operator responds."""
+    """If this fails, a crash under its stock unit would be an outage until an operator responds."""
     files = {"proxysql.cnf": PROXYSQL % ("true", 1), "proxysql.service": UNIT % flags}
     assert (design(GALERA | files).proxysql["mysql"].restart is not None) is restarts
 
 
 def test_the_connect_timeout_of_a_route_is_not_that_of_the_metadata_cache() -> None:
-    """Router would appear to skip a silent member sooner than it does."""
+    """If this fails, Router would appear to skip a silent member sooner than it does."""
     text = f"{ROUTER}connect_timeout = 1\n[DEFAULT]\nconnect_timeout = 4\n"
     router = design(make_shell_group_files() | {"mysqlrouter.conf": text}).mysql_router["mysql"]
     assert router.connect_timeout == from_seconds(4)
 
 
 def test_galera_does_not_start_with_a_slow_inactive_check() -> None:
-    """Options with which mysqld exits at once would be accepted."""
+    """If this fails, options with which mysqld exits at once would be accepted."""
     options = 'wsrep_provider_options="evs.suspect_timeout=PT3S;evs.inactive_check_period=PT2S"'
     with pytest.raises(sengu.SpecError, match="exceeds half of evs-suspect-timeout"):
         design({"my.cnf": GALERA["my.cnf"] + options})
 
 
 def test_the_parameters_of_a_route_are_reported() -> None:
-    """A Router that closes its connections would silently be simulated as one that does not."""
+    """If this fails, a Router that closes its connections is silently simulated as keeping them."""
     uri = "metadata-cache://c/?role=PRIMARY&disconnect_on_metadata_unavailable=yes"
     files = make_shell_group_files() | {"mysqlrouter.conf": f"{ROUTER}destinations = {uri}\n"}
     assert "mysqlrouter.conf: disconnect_on_metadata_unavailable" in list_not_simulated(
@@ -329,7 +329,7 @@ def test_the_parameters_of_a_route_are_reported() -> None:
 
 
 def test_the_advice_on_a_failover_url_fits_galera() -> None:
-    """The advice would ask for the address of a primary, which Galera does not have."""
+    """The advice does not ask for the address of a primary, which Galera does not have."""
     findings = check_configs(read(GALERA | jdbc("mysql://one,two,three/db")))
     (advice,) = (found.breach.instead for found in findings if found.rule.name == "takes-any-host")
     followed = jdbc(f"mysql://one,two,three/db?{advice.removesuffix(' in the URL')}")
@@ -337,7 +337,7 @@ def test_the_advice_on_a_failover_url_fits_galera() -> None:
 
 
 def test_a_member_that_always_bootstraps_is_reported_with_every_answer() -> None:
-    """`inject` would show it rejoining, without a warning that the real one does not."""
+    """`inject` shows the member rejoining, so it warns that the real member does not."""
     files = make_shell_group_files() | {
         "one/etc/my.cnf": "[mysqld]\ngroup_replication_bootstrap_group = ON\n"
     }

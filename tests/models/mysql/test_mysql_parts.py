@@ -16,7 +16,7 @@ A, B = Stream("a"), Stream("b")
 
 
 def test_sets_compare_whole_transactions() -> None:
-    """A rounding error or half a transaction would make a source count as missing."""
+    """A rounding error or half a transaction does not make a source count as missing."""
     gtids = GtidSet({A: 100.0, B: 3.4})
     assert gtids.sources_ahead_of(GtidSet({A: 100.0000000001, B: 3.0})) == frozenset()
     assert gtids.sources_ahead_of(GtidSet({A: 98.0, B: 2.9})) == {"a", "b"}
@@ -28,7 +28,7 @@ def test_sets_compare_whole_transactions() -> None:
 
 
 def test_sets_can_be_interpolated() -> None:
-    """The applied position halfway through a backlog would be wrong."""
+    """If this fails, the applied position halfway through a backlog would be wrong."""
     early, late = GtidSet({A: 10.0}), GtidSet({A: 20.0, B: 4.0})
     assert early.interpolate(late, 0.5) == GtidSet({A: 15.0, B: 2.0})
     assert early.interpolate(late, 1.0) == late
@@ -36,7 +36,7 @@ def test_sets_can_be_interpolated() -> None:
 
 
 def test_a_transaction_count_keeps_its_history() -> None:
-    """A replica's position would depend on the order of reactions to an event."""
+    """If this fails, a replica's position would depend on the order of reactions to an event."""
     count = TransactionCount()
     count.set_rate(10 * NS_PER_S, 5.0)
     count.set_rate(20 * NS_PER_S, 0.0)
@@ -46,7 +46,7 @@ def test_a_transaction_count_keeps_its_history() -> None:
 
 
 def test_an_attempt_ends_with_the_system_or_the_timeout() -> None:
-    """An attempt on a silent master would not last as long as on Linux."""
+    """If this fails, an attempt on a silent master would not last as long as on Linux."""
     assert attempt_ns(SYNS_DOUBLING_NS, from_seconds(3600)) == from_seconds(127)
     assert attempt_ns(SYNS_DOUBLING_NS, from_seconds(60)) == from_seconds(60)
     linear_ns = attempt_ns(SYNS_LINEAR_NS, from_seconds(3600))
@@ -54,7 +54,7 @@ def test_an_attempt_ends_with_the_system_or_the_timeout() -> None:
 
 
 def test_versions_differ_where_mysql_does() -> None:
-    """A version would lack its own defaults, or an option would not override them."""
+    """Each version has its own defaults, and options override them."""
     old, new = MySqlSpec(master="a", version="5.6"), MySqlSpec(master="a", version="5.7")
     assert (old.net_timeout_ns, new.net_timeout_ns) == (from_seconds(3600), from_seconds(60))
     assert (old.commits_per_sync, new.commits_per_sync) == (0, 1)
@@ -76,13 +76,13 @@ def test_versions_differ_where_mysql_does() -> None:
 
 
 def test_56_has_no_after_sync() -> None:
-    """A design would get a lossless mode that its version does not have."""
+    """If this fails, a design would get a lossless mode that its version does not have."""
     with pytest.raises(ValidationError, match=r"5\.7\.2"):
         MySqlSpec(master="a", version="5.6", rpl_semi_sync_master_wait_point="AFTER_SYNC")
 
 
 def test_the_sql_thread_applies_at_an_even_pace() -> None:
-    """Stopping the thread midway would lose or invent applied transactions."""
+    """If this fails, stopping the thread midway would lose or invent applied transactions."""
     thread, late = SqlThread(), GtidSet({A: 20.0})
     assert thread.executed_gtids(late, 0) == late
     thread.fall_behind(GtidSet({A: 10.0}), 100, 0)

@@ -12,7 +12,7 @@ from tests.support.mysql_worlds import IO_LAG_S, RATE_PER_S, SQL_LAG_S, MySqlWor
 
 
 def test_an_asynchronous_crash_loses_rate_times_lag() -> None:
-    """The loss window of asynchronous replication would differ from the lag."""
+    """If this fails, the loss window of asynchronous replication would differ from the lag."""
     world = MySqlWorld(2)
     world.run(100.0)
     world.do(world["db01"].process.kill)
@@ -23,7 +23,7 @@ def test_an_asynchronous_crash_loses_rate_times_lag() -> None:
 
 
 def test_catching_up_from_the_freshest_replica_saves_its_writes() -> None:
-    """Catching up from another replica would not save the writes that only it has."""
+    """Catching up from another replica saves the writes that only that replica has."""
     slow = make_mysql_spec(io_thread_lag=Fixed(2.0))
     world = MySqlWorld(3, specs={"db02": slow})
     world.run(100.0)
@@ -40,7 +40,7 @@ def test_catching_up_from_the_freshest_replica_saves_its_writes() -> None:
 
 
 def test_promotion_before_the_relay_log_is_applied_loses_it() -> None:
-    """RESET SLAVE ALL would keep the relay log."""
+    """If this fails, RESET SLAVE ALL would keep the relay log."""
     world = MySqlWorld(2)
     world.run(100.0)
     world.do(world["db01"].process.kill)
@@ -52,7 +52,7 @@ def test_promotion_before_the_relay_log_is_applied_loses_it() -> None:
 
 
 def test_fetched_but_unapplied_transactions_are_lost() -> None:
-    """A catch-up that times out would lose nothing."""
+    """If this fails, a catch-up that times out would lose nothing."""
     slow = make_mysql_spec(io_thread_lag=Fixed(2.0))
     world = MySqlWorld(3, specs={"db02": slow})
     world.run(100.0)
@@ -67,7 +67,7 @@ def test_fetched_but_unapplied_transactions_are_lost() -> None:
 
 
 def test_a_stopped_sql_thread_is_not_waited_for() -> None:
-    """A tool would wait for transactions that are never applied."""
+    """If this fails, a tool would wait for transactions that are never applied."""
     world = MySqlWorld(2)
     world.run(100.0)
     world.do(world["db02"].stop_sql_thread)
@@ -115,12 +115,12 @@ def detection_time_s(version: Version, fault: str) -> float | None:
 def test_a_slave_notices_silence_by_its_timeout_only(
     version: Version, fault: str, after_s: float
 ) -> None:
-    """A replica would detect a dead master at the wrong time for its version."""
+    """If this fails, a replica would detect a dead master at the wrong time for its version."""
     assert detection_time_s(version, fault) == pytest.approx(after_s)
 
 
 def test_a_rebooted_master_is_silent_too() -> None:
-    """A 5.6 replica would notice a power loss although it never sends anything."""
+    """If this fails, a 5.6 replica would notice a power loss although it never sends anything."""
     world = MySqlWorld(2, make_mysql_spec(version="5.6"), boot_s=60.0)
     world.run(10.0)
     world.do(world.hosts["db01"].power_off)
@@ -135,7 +135,7 @@ def test_a_rebooted_master_is_silent_too() -> None:
 
 
 def test_tcp_resumes_after_a_short_partition() -> None:
-    """A short partition would force a reconnect, or replication would resume too early."""
+    """A short partition forces no reconnect, and replication does not resume too early."""
     world = MySqlWorld(2)
     world.run(10.0)
     world.do(lambda: world.isolate("db01"))
@@ -150,7 +150,7 @@ def test_tcp_resumes_after_a_short_partition() -> None:
 
 @pytest.mark.parametrize(("cut_s", "back_s"), [(60, 102.2), (210, 324.6), (420, 444.6)])
 def test_tcp_tries_again_every_two_minutes(cut_s: float, back_s: float) -> None:
-    """Replication would resume at a time at which Linux does not retransmit."""
+    """If this fails, replication would resume at a time at which Linux does not retransmit."""
     world = MySqlWorld(2, make_mysql_spec(version="5.6"))
     world.run(10.0)
     world.do(lambda: world.isolate("db01"))
@@ -163,7 +163,7 @@ def test_tcp_tries_again_every_two_minutes(cut_s: float, back_s: float) -> None:
 
 
 def test_tcp_gives_up_after_a_long_partition() -> None:
-    """A connection would outlive the limit of tcp_retries2."""
+    """If this fails, a connection would outlive the limit of tcp_retries2."""
     world = MySqlWorld(2, make_mysql_spec(version="5.6"))
     world.run(10.0)
     world.do(lambda: world.isolate("db01"))
@@ -176,7 +176,7 @@ def test_tcp_gives_up_after_a_long_partition() -> None:
 
 
 def test_a_refusing_master_is_tried_every_minute() -> None:
-    """MASTER_CONNECT_RETRY would be ignored."""
+    """If this fails, MASTER_CONNECT_RETRY would be ignored."""
     world = MySqlWorld(2, supervisor_s=1.0)
     world.run(10.0)
     world.do(world["db01"].process.kill)
@@ -190,7 +190,7 @@ def test_a_refusing_master_is_tried_every_minute() -> None:
 
 
 def test_a_rejecting_path_also_rejects_for_a_dead_host() -> None:
-    """A replica would keep sending SYNs although a router has rejected them."""
+    """If this fails, a replica would keep sending SYNs although a router has rejected them."""
     world = MySqlWorld()
     world.do(world.hosts["db01"].power_off, world["db02"].io_thread.stop)
     path = world.network.fault_path("db02", "db01")
@@ -203,7 +203,7 @@ def test_a_rejecting_path_also_rejects_for_a_dead_host() -> None:
 
 
 def test_a_silent_attempt_succeeds_with_its_next_syn() -> None:
-    """A replica would reconnect at a time at which it sends no SYN."""
+    """If this fails, a replica would reconnect at a time at which it sends no SYN."""
     world = MySqlWorld(2, make_mysql_spec(version="5.7"))
     world.run(10.0)
     world.do(lambda: world.isolate("db01"))
@@ -217,7 +217,7 @@ def test_a_silent_attempt_succeeds_with_its_next_syn() -> None:
 
 
 def test_restarted_slave_threads_receive_at_once() -> None:
-    """STOP SLAVE and START SLAVE at the same instant would leave replication stalled."""
+    """STOP SLAVE and START SLAVE at the same instant do not leave replication stalled."""
     world = MySqlWorld(2)
     world.run(10.0)
     world["db02"].stop_slave()
@@ -228,7 +228,7 @@ def test_restarted_slave_threads_receive_at_once() -> None:
 
 
 def test_the_retry_count_limits_the_attempts() -> None:
-    """A replica would retry forever, or give up too early."""
+    """If this fails, a replica would retry forever, or give up too early."""
     world = MySqlWorld(2, make_mysql_spec(master_retry_count=3), supervisor_s=None)
     world.run(10.0)
     world.do(world["db01"].process.kill)
@@ -241,7 +241,7 @@ def test_the_retry_count_limits_the_attempts() -> None:
 
 
 def test_refused_logins_do_not_affect_open_connections() -> None:
-    """Too many connections would disconnect a replica, or would let a new one in."""
+    """If this fails, too many connections would disconnect a replica, or would let a new one in."""
     world = MySqlWorld(2)
     world["db01"].process.logins_refused += 1
     world.run(10.0)
@@ -254,7 +254,7 @@ def test_refused_logins_do_not_affect_open_connections() -> None:
 
 
 def test_servers_in_a_ring_do_not_follow_each_other() -> None:
-    """Two servers that name each other as master would replicate in a loop."""
+    """If this fails, two servers that name each other as master would replicate in a loop."""
     world = MySqlWorld(2)
     world.run(10.0)
     world.do(lambda: world["db01"].change_master(world["db02"]), world["db01"].start_slave)
@@ -265,7 +265,7 @@ def test_servers_in_a_ring_do_not_follow_each_other() -> None:
 
 
 def test_the_default_lag_is_as_documented() -> None:
-    """The default I/O thread lag would not have the documented median and tail."""
+    """If this fails, the default I/O thread lag would not have the documented median and tail."""
     lag = MySqlSpec(master="a").io_thread_lag
     assert lag.median_s == pytest.approx(0.005, rel=0.05)
     assert 1.0 - lag.cdf(10.0) == pytest.approx(0.005, rel=0.01)

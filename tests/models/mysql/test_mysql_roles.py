@@ -22,7 +22,7 @@ def run_failover(world: MySqlWorld, *, new: str = "db02") -> MySqlWorld:
 
 
 def test_promotion_keeps_clients_connected() -> None:
-    """RESET SLAVE ALL would not promote, or would drop clients as Redis does."""
+    """If this fails, RESET SLAVE ALL would not promote, or would drop clients as Redis does."""
     world = run_failover(MySqlWorld(3))
     new = world["db02"]
     assert (new.role, new.is_master, new.master, new.disconnections) == ("master", True, None, 0)
@@ -35,7 +35,7 @@ def test_promotion_keeps_clients_connected() -> None:
 
 
 def test_a_latent_fault_appears_at_promotion() -> None:
-    """Configuration drift would not matter when the replica is needed."""
+    """If this fails, configuration drift would not matter when the replica is needed."""
     world = MySqlWorld(2)
     replica = world["db02"].process
     replica.latent_faults = 1
@@ -45,7 +45,7 @@ def test_a_latent_fault_appears_at_promotion() -> None:
 
 
 def test_role_listeners_are_called_at_each_change() -> None:
-    """Checks and meters that depend on a role would not be notified."""
+    """If this fails, checks and meters that depend on a role would not be notified."""
     world = MySqlWorld(2)
     roles: list[str] = []
     world["db02"].role_listeners = (lambda: roles.append(world["db02"].role),)
@@ -55,7 +55,7 @@ def test_role_listeners_are_called_at_each_change() -> None:
 
 
 def test_the_old_master_returns_writable_and_unattached() -> None:
-    """A returning master would be fenced, although nothing fences it."""
+    """If this fails, a returning master would be fenced, although nothing fences it."""
     world = run_failover(MySqlWorld(2))
     world.run(60.0)
     old = world["db01"]
@@ -73,7 +73,7 @@ def test_the_old_master_returns_writable_and_unattached() -> None:
 
 
 def test_read_only_survives_only_in_the_configuration() -> None:
-    """SET GLOBAL read_only would survive a restart, or the configured value would not."""
+    """The configured read_only survives a restart, but SET GLOBAL read_only does not."""
     world = MySqlWorld(2, specs={"db02": make_mysql_spec(read_only=True)}, supervisor_s=1.0)
     world["db01"].set_read_only(True)
     assert not world.accepts("db01")
@@ -88,7 +88,7 @@ def test_read_only_survives_only_in_the_configuration() -> None:
 
 
 def test_a_writable_slave_takes_the_writes_of_its_clients() -> None:
-    """Writes to a writable replica would fail instead of being lost silently."""
+    """If this fails, writes to a writable replica would fail instead of being lost silently."""
     world = MySqlWorld(2)
     world.write("db02", 5.0)
     world.run(10.0)
@@ -105,7 +105,7 @@ def test_a_writable_slave_takes_the_writes_of_its_clients() -> None:
 
 
 def test_writes_to_a_backup_slave_are_lost_on_failback() -> None:
-    """Writes that HAProxy sent to its `backup` would survive the return to the master."""
+    """Writes that HAProxy sent to its `backup` are lost when clients return to the master."""
     world = MySqlWorld(2)
     world.do(world["db01"].process.kill)
     world.write("db01", 0.0)
@@ -121,7 +121,7 @@ def test_writes_to_a_backup_slave_are_lost_on_failback() -> None:
 
 
 def test_errant_writes_spread_by_catching_up() -> None:
-    """A candidate that fetches from a replica would not get its errant transactions."""
+    """A candidate that fetches from a replica also gets that replica's errant transactions."""
     world = MySqlWorld(3)
     world.write("db03", 5.0)
     world.run(10.0)
@@ -136,7 +136,7 @@ def test_errant_writes_spread_by_catching_up() -> None:
 
 
 def test_a_rebuild_discards_extra_transactions() -> None:
-    """A rebuild would keep errant or diverged transactions."""
+    """If this fails, a rebuild would keep errant or diverged transactions."""
     world = run_failover(MySqlWorld(2))
     world.run(60.0)
     world.write("db01", 10.0)
@@ -162,7 +162,7 @@ def test_a_rebuild_discards_extra_transactions() -> None:
 
 
 def test_rebuilding_the_authoritative_server_restores_no_lost_writes() -> None:
-    """Lost writes would reappear when another server becomes authoritative."""
+    """If this fails, lost writes would reappear when another server becomes authoritative."""
     world = MySqlWorld(2)
     world.run(10.0)
     world.do(world["db02"].reset_slave_all)
@@ -177,7 +177,7 @@ def test_rebuilding_the_authoritative_server_restores_no_lost_writes() -> None:
 
 
 def test_a_master_that_lacks_a_slaves_transactions_is_followed_silently() -> None:
-    """5.6 and 5.7 would notice that a replica is ahead of its new master."""
+    """If this fails, 5.6 and 5.7 would notice that a replica is ahead of its new master."""
     world = run_failover(MySqlWorld(2))
     world.run(60.0)
     old, new = world["db01"], world["db02"]
@@ -187,7 +187,7 @@ def test_a_master_that_lacks_a_slaves_transactions_is_followed_silently() -> Non
 
 
 def test_catching_up_with_an_unreachable_server_never_ends() -> None:
-    """A tool would believe that it has caught up with a dead server."""
+    """If this fails, a tool would believe that it has caught up with a dead server."""
     world = MySqlWorld(3)
     world.run(10.0)
     world.do(world["db01"].process.stop, world["db03"].process.stop)
@@ -195,7 +195,7 @@ def test_catching_up_with_an_unreachable_server_never_ends() -> None:
 
 
 def test_changing_the_master_drops_what_is_not_applied() -> None:
-    """CHANGE MASTER would keep the relay log."""
+    """If this fails, CHANGE MASTER would keep the relay log."""
     world = MySqlWorld(3)
     world.run(10.0)
     world.do(world["db01"].process.kill)
@@ -206,7 +206,7 @@ def test_changing_the_master_drops_what_is_not_applied() -> None:
 
 
 def test_eligibility_and_registration() -> None:
-    """A server without GTIDs would be promotable, or a restart would lose the registration."""
+    """A server without GTIDs cannot be promoted, and the registration survives a restart."""
     plain = MySqlWorld(2, make_mysql_spec(gtid_mode=False))
     assert not plain["db02"].is_eligible
     assert not MySqlWorld(2, make_mysql_spec(rpl_user=False))["db02"].is_eligible
@@ -219,14 +219,14 @@ def test_eligibility_and_registration() -> None:
 
 
 def test_killed_connections_are_counted() -> None:
-    """Clients would not notice that a hook script has disconnected them."""
+    """If this fails, clients would not notice that a hook script has disconnected them."""
     world = MySqlWorld(2)
     world.do(world["db01"].kill_connections)
     assert world["db01"].disconnections == 1
 
 
 def test_operators_can_choose_the_authoritative_server() -> None:
-    """Writes to an old master that operators returned to would keep counting as lost."""
+    """Once operators return to an old master, its writes no longer count as lost."""
     world = run_failover(MySqlWorld(2))
     world.run(60.0)
     world.write("db02", 0.0)
@@ -238,7 +238,7 @@ def test_operators_can_choose_the_authoritative_server() -> None:
 
 
 def test_a_group_counts_its_writes_together() -> None:
-    """Servers with separate write accounting would be accepted as one group."""
+    """If this fails, servers with separate write accounting would be accepted as one group."""
     world, other = MySqlWorld(2), MySqlWorld(1)
     with pytest.raises(ValueError, match="one AckedWrites"):
         MySqlGroup((world["db01"], other["db01"]))

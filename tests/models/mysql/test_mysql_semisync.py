@@ -12,7 +12,7 @@ POINTS = ("AFTER_COMMIT", "AFTER_SYNC")
 
 @pytest.mark.parametrize("point", POINTS)
 def test_a_crash_loses_no_acknowledged_writes(point: str) -> None:
-    """Semi-sync would lose writes that a replica had acknowledged."""
+    """If this fails, semi-sync would lose writes that a replica had acknowledged."""
     spec = semi_sync(version="5.7", rpl_semi_sync_master_wait_point=point)
     world = MySqlWorld(2, spec)
     world.run(100.0)
@@ -25,7 +25,7 @@ def test_a_crash_loses_no_acknowledged_writes(point: str) -> None:
 
 @pytest.mark.parametrize("point", POINTS)
 def test_a_restarted_master_has_an_unacknowledged_tail(point: str) -> None:
-    """A crashed master would recover without the commits that were waiting."""
+    """If this fails, a crashed master would recover without the commits that were waiting."""
     spec = semi_sync(version="5.7", rpl_semi_sync_master_wait_point=point)
     world = MySqlWorld(2, spec)
     world.run(100.0)
@@ -41,7 +41,7 @@ def test_a_restarted_master_has_an_unacknowledged_tail(point: str) -> None:
 
 
 def test_no_more_transactions_wait_than_there_are_connections() -> None:
-    """A long-blocked master would have more waiting commits than connections."""
+    """If this fails, a long-blocked master would have more waiting commits than connections."""
     spec = semi_sync(rpl_semi_sync_master_timeout="infinite", max_connections=20)
     world = MySqlWorld(2, spec)
     world.run(10.0)
@@ -53,7 +53,7 @@ def test_no_more_transactions_wait_than_there_are_connections() -> None:
 
 @pytest.mark.parametrize(("window_s", "diverged_s"), [(6.0, 0.0), (30.0, 20.0), (100.0, 90.0)])
 def test_an_isolated_master_diverges_after_the_timeout(window_s: float, diverged_s: float) -> None:
-    """Diverged writes would not equal rate x max(0, window - 10 s)."""
+    """If this fails, diverged writes would not equal rate x max(0, window - 10 s)."""
     world = MySqlWorld(2, semi_sync())
     world.run(50.0)
     world.do(lambda: world.isolate("db01"))
@@ -65,7 +65,7 @@ def test_an_isolated_master_diverges_after_the_timeout(window_s: float, diverged
 
 
 def test_an_infinite_timeout_fences() -> None:
-    """A master without replicas would accept writes despite an infinite timeout."""
+    """If this fails, a master without replicas would accept writes despite an infinite timeout."""
     world = MySqlWorld(2, semi_sync(rpl_semi_sync_master_timeout="infinite"))
     world.run(50.0)
     world.do(lambda: world.isolate("db01"))
@@ -75,7 +75,7 @@ def test_an_infinite_timeout_fences() -> None:
 
 
 def test_after_the_timeout_a_crash_loses_all_that_was_not_sent() -> None:
-    """A master that fell back to asynchronous replication would still count as lossless."""
+    """A master that fell back to asynchronous replication no longer counts as lossless."""
     world = MySqlWorld(2, semi_sync())
     world.run(50.0)
     world.do(lambda: world.isolate("db02"))
@@ -89,7 +89,7 @@ def test_after_the_timeout_a_crash_loses_all_that_was_not_sent() -> None:
 
 
 def test_semi_sync_resumes_when_a_replica_has_caught_up() -> None:
-    """One timeout would turn semi-sync off permanently."""
+    """If this fails, one timeout would turn semi-sync off permanently."""
     world = MySqlWorld(2, semi_sync())
     world.run(50.0)
     world.do(lambda: world.isolate("db02"))
@@ -101,7 +101,7 @@ def test_semi_sync_resumes_when_a_replica_has_caught_up() -> None:
 
 
 def test_a_hung_master_does_not_time_out() -> None:
-    """A hung server would fall back to asynchronous replication."""
+    """If this fails, a hung server would fall back to asynchronous replication."""
     world = MySqlWorld(2, semi_sync())
     world.run(50.0)
     world.do(world["db01"].process.hang)
@@ -113,7 +113,7 @@ def test_a_hung_master_does_not_time_out() -> None:
 
 
 def test_a_promoted_slave_does_not_wait_for_slaves() -> None:
-    """Each failover to the last server would take 10 s longer.
+    """If this fails, each failover to the last server would take 10 s longer.
 
     The server timed out long ago on the transactions that it applied (``repl_semi_report_commit``).
     """
@@ -127,7 +127,7 @@ def test_a_promoted_slave_does_not_wait_for_slaves() -> None:
 
 
 def test_without_gtids_a_promoted_server_blocks_its_first_writes() -> None:
-    """A replica that does not log applied transactions would time out on them anyway."""
+    """A replica that does not log applied transactions does not time out on them."""
     world = MySqlWorld(2, semi_sync(gtid_mode=False))
     world.run(50.0)
     world.do(world["db01"].process.stop)
@@ -142,7 +142,7 @@ def test_without_gtids_a_promoted_server_blocks_its_first_writes() -> None:
 
 
 def test_one_of_two_replicas_has_every_write() -> None:
-    """Semi-sync with two replicas would lose writes, or would keep both in sync."""
+    """If this fails, semi-sync with two replicas would lose writes, or would keep both in sync."""
     fast, slow = semi_sync(io_thread_lag=Fixed(0.1)), semi_sync(io_thread_lag=Fixed(3.0))
     world = MySqlWorld(3, specs={"db01": fast, "db02": slow, "db03": fast})
     world.run(50.0)
@@ -153,7 +153,7 @@ def test_one_of_two_replicas_has_every_write() -> None:
 
 
 def test_a_slave_without_the_plugin_acknowledges_nothing() -> None:
-    """A replica without the plugin would release waiting commits."""
+    """If this fails, a replica without the plugin would release waiting commits."""
     world = MySqlWorld(
         2, specs={"db01": semi_sync(), "db02": semi_sync(rpl_semi_sync_slave_enabled=False)}
     )
@@ -166,7 +166,7 @@ def test_a_slave_without_the_plugin_acknowledges_nothing() -> None:
 
 
 def test_a_run_starts_after_the_initial_timeout() -> None:
-    """Each run would begin with an outage of ``rpl-semi-sync-master-timeout``."""
+    """If this fails, each run would begin with an outage of ``rpl-semi-sync-master-timeout``."""
     world = MySqlWorld(
         2, specs={"db01": semi_sync(), "db02": semi_sync(rpl_semi_sync_slave_enabled=False)}
     )

@@ -18,7 +18,7 @@ FAILED_OVER = "failover-starting"
 
 
 def test_a_crash_while_it_sleeps_is_detected_after_the_sleep_and_24_s() -> None:
-    """One of the seven connects, or a wait between them, would be missing."""
+    """If this fails, one of the seven connects, or a wait between them, would be missing."""
     world = FailoverWorld(settled=SLEEP)
     world.servers["db01"].process.kill()
     world.run(60)
@@ -28,7 +28,7 @@ def test_a_crash_while_it_sleeps_is_detected_after_the_sleep_and_24_s() -> None:
 
 @pytest.mark.parametrize(("pings", "wait_s"), [(1, 3), (5, 3), (3, 10)])
 def test_each_ping_adds_its_wait_twice(pings: int, wait_s: int) -> None:
-    """The what-if keys would miss one of the two rounds of retries."""
+    """If this fails, the what-if keys would miss one of the two rounds of retries."""
     world = FailoverWorld(settled=SLEEP, pings=pings, ping_wait=wait_s * NS_PER_S)
     world.servers["db01"].process.kill()
     world.run(120)
@@ -38,7 +38,7 @@ def test_each_ping_adds_its_wait_twice(pings: int, wait_s: int) -> None:
 
 
 def test_a_crash_while_it_pings_is_detected_within_12_s() -> None:
-    """The tool would query the master before its 3 s ping has ended, or too late."""
+    """If this fails, the tool would query the master before its 3 s ping has ended, or too late."""
     world = FailoverWorld(settled=PING)
     world.servers["db01"].process.kill()
     world.run(60)
@@ -48,7 +48,7 @@ def test_a_crash_while_it_pings_is_detected_within_12_s() -> None:
 
 @pytest.mark.parametrize("moment", [ERRANT, REPORT])
 def test_a_crash_during_the_report_ends_the_console(moment: float) -> None:
-    """The tool would survive a failed query that has no error handling."""
+    """If this fails, the tool would survive a failed query that has no error handling."""
     world = FailoverWorld(settled=moment)
     world.servers["db01"].process.kill()
     world.run(100)
@@ -59,7 +59,7 @@ def test_a_crash_during_the_report_ends_the_console(moment: float) -> None:
 
 @pytest.mark.parametrize(("moment", "survives"), [(ERRANT, True), (REPORT, False), (SURVEY, True)])
 def test_a_daemon_checks_the_master_before_its_report(moment: float, survives: bool) -> None:
-    """The daemon would die in different steps than its source implies."""
+    """If this fails, the daemon would die in different steps than its source implies."""
     world = FailoverWorld(settled=moment, daemon=True)
     world.servers["db01"].process.kill()
     world.run(100)
@@ -68,7 +68,7 @@ def test_a_daemon_checks_the_master_before_its_report(moment: float, survives: b
 
 
 def test_a_hung_mysqld_is_never_detected() -> None:
-    """The tool would have a timeout that the real one lacks."""
+    """If this fails, the tool would have a timeout that the real one lacks."""
     world = FailoverWorld(settled=SLEEP)
     world.servers["db01"].process.hang()
     world.run(86_400)
@@ -80,7 +80,7 @@ def test_a_hung_mysqld_is_never_detected() -> None:
 
 
 def test_a_connector_timeout_would_detect_a_hung_mysqld() -> None:
-    """The what-if option `connector-timeout` would have no effect."""
+    """If this fails, the what-if option `connector-timeout` would have no effect."""
     world = FailoverWorld(settled=SLEEP, connector_timeout=10 * NS_PER_S)
     world.servers["db01"].process.hang()
     world.run(120)
@@ -88,7 +88,7 @@ def test_a_connector_timeout_would_detect_a_hung_mysqld() -> None:
 
 
 def test_a_hung_mysqld_whose_host_loses_power_blocks_forever() -> None:
-    """The tool would give up on an acknowledged query that is never answered."""
+    """If this fails, the tool would give up on an acknowledged query that is never answered."""
     world = FailoverWorld(settled=PING)
     world.servers["db01"].process.hang()
     world.at(600, world.hosts["db01"].power_off)
@@ -102,7 +102,7 @@ def test_a_hung_mysqld_whose_host_loses_power_blocks_forever() -> None:
 def test_detecting_a_dead_host_takes_seven_connection_attempts(
     far: int, retries: int, connect_s: int
 ) -> None:
-    """The connect timeouts would differ from those of Linux."""
+    """If this fails, the connect timeouts would differ from those of Linux."""
     world = FailoverWorld(settled=SLEEP, site_of=FAR if far else None, tcp_syn_retries=retries)
     world.tool.master_link.arp_stale_ns = None
     world.hosts["db01"].power_off()
@@ -117,7 +117,7 @@ def test_detecting_a_dead_host_takes_seven_connection_attempts(
 def test_a_fresh_arp_entry_delays_the_failure_of_a_connect(
     arp_stale_s: int | None, fails_s: int
 ) -> None:
-    """Linux would send ARP requests despite a valid entry. Measured: 3.1, 14, 23, 39 s."""
+    """Linux sends no ARP requests while an entry is valid. Measured: 3.1, 14, 23, 39 s."""
     world = FailoverWorld(syns_ns=SYNS_LINEAR_NS)
     link = world.tool.master_link
     link.arp_stale_ns = None if arp_stale_s is None else from_seconds(arp_stale_s)
@@ -125,7 +125,7 @@ def test_a_fresh_arp_entry_delays_the_failure_of_a_connect(
 
 
 def test_only_the_first_connect_to_a_silent_host_takes_longer() -> None:
-    """The ARP entry of a silent host would never expire, or never exist."""
+    """If this fails, the ARP entry of a silent host would never expire, or never exist."""
     world = FailoverWorld(settled=SLEEP, syns_ns=SYNS_LINEAR_NS)
     world.hosts["db01"].power_off()
     world.run(200)
@@ -134,7 +134,7 @@ def test_only_the_first_connect_to_a_silent_host_takes_longer() -> None:
 
 
 def test_a_newer_kernel_tries_for_four_seconds_more() -> None:
-    """A connect would ignore `tcp_syn_linear_timeouts` of Linux 6.5, and end after 127 s."""
+    """With `tcp_syn_linear_timeouts` of Linux 6.5, a connect lasts longer than 127 s."""
     world = FailoverWorld(settled=SLEEP, site_of=FAR, syns_ns=SYNS_LINEAR_NS)
     world.hosts["db01"].power_off()
     world.run(2000)
@@ -142,7 +142,7 @@ def test_a_newer_kernel_tries_for_four_seconds_more() -> None:
 
 
 def test_a_host_that_dies_under_an_open_connection_takes_924_s() -> None:
-    """A query to a silent host would time out before TCP does."""
+    """If this fails, a query to a silent host would time out before TCP does."""
     world = FailoverWorld(settled=PING)
     world.hosts["db01"].power_off()
     world.run(2000)
@@ -151,7 +151,7 @@ def test_a_host_that_dies_under_an_open_connection_takes_924_s() -> None:
 
 
 def test_an_open_connection_resumes_after_a_partition() -> None:
-    """A partition that begins during the ping would cause a failover although TCP survives it."""
+    """A partition that begins during the ping causes no failover if TCP survives it."""
     world = FailoverWorld(settled=PING)
     world.cut("admin01", "db01")
     world.at(300, lambda: world.cut("admin01", "db01", -1))
@@ -161,7 +161,7 @@ def test_an_open_connection_resumes_after_a_partition() -> None:
 
 
 def test_a_retransmitted_syn_completes_a_connect() -> None:
-    """A connect that is pending when the partition heals would still fail."""
+    """If this fails, a connect that is pending when the partition heals would still fail."""
     world = FailoverWorld(settled=SLEEP, site_of=FAR)
     world.cut("admin01", "db01")
     # The first connect begins at 8.046 s; its SYNs leave 0, 1, 3, 7, 15, 31, 63 s later.
@@ -174,7 +174,7 @@ def test_a_retransmitted_syn_completes_a_connect() -> None:
 
 
 def test_a_rejecting_path_fails_at_once_and_ends_the_ping() -> None:
-    """An interface that is down would take as long to detect as a black hole."""
+    """If this fails, an interface that is down would take as long to detect as a black hole."""
     world = FailoverWorld(settled=SLEEP)
     world.cut("admin01", "db01", refuse=True)
     world.run(60)
@@ -185,7 +185,7 @@ def test_a_rejecting_path_fails_at_once_and_ends_the_ping() -> None:
 def test_a_rejecting_link_causes_a_false_failover_after_18_s(
     lasts_s: float, fails_over: bool
 ) -> None:
-    """The model card would misstate the shortest outage that causes a failover."""
+    """If this fails, the model card would misstate the shortest outage that causes a failover."""
     world = FailoverWorld(settled=18.0)
     world.cut("admin01", "db01", refuse=True)
     world.at(lasts_s, lambda: world.cut("admin01", "db01", -1, refuse=True))
@@ -194,7 +194,7 @@ def test_a_rejecting_link_causes_a_false_failover_after_18_s(
 
 
 def test_blocked_icmp_alone_never_fails_over() -> None:
-    """A firewall that drops ICMP would cause a failover."""
+    """If this fails, a firewall that drops ICMP would cause a failover."""
     world = FailoverWorld(ping_answered=False)
     world.run(86_400)
     assert not world.events(FAILED_OVER)
@@ -202,7 +202,7 @@ def test_blocked_icmp_alone_never_fails_over() -> None:
 
 
 def test_a_master_without_a_free_connection_is_failed_over() -> None:
-    """Error 1040 (too many connections) would count as a sign of life."""
+    """If this fails, error 1040 (too many connections) would count as a sign of life."""
     world = FailoverWorld(settled=SLEEP)
     world.servers["db01"].refuses_logins = True
     world.run(60)
@@ -214,7 +214,7 @@ def test_a_master_without_a_free_connection_is_failed_over() -> None:
 def test_a_name_that_is_not_found_fails_over_from_a_healthy_master(
     candidates: tuple[str, ...],
 ) -> None:
-    """A getaddrinfo error would not count as a failed connect."""
+    """If this fails, a getaddrinfo error would not count as a failed connect."""
     world = FailoverWorld(settled=SLEEP, candidates=candidates)
     world.servers["db01"].named = False
     world.servers["db03"].named = False
@@ -226,7 +226,7 @@ def test_a_name_that_is_not_found_fails_over_from_a_healthy_master(
 
 @pytest.mark.parametrize(("recovers_s", "fails_over"), [(20.0, False), (40.0, True)])
 def test_crash_recovery_races_with_failure_detection(recovers_s: float, fails_over: bool) -> None:
-    """A mysqld that recovers in time would be replaced, or a slow one would not."""
+    """If this fails, a mysqld that recovers in time would be replaced, or a slow one would not."""
     world = FailoverWorld(settled=SLEEP)
     server = world.servers["db01"]
     server.process.kill()
@@ -239,7 +239,7 @@ def test_crash_recovery_races_with_failure_detection(recovers_s: float, fails_ov
 
 @pytest.mark.parametrize("ping", [1, 30])
 def test_the_option_ping_does_not_change_detection(ping: int) -> None:
-    """--ping would do what its help text claims, although the program ignores it."""
+    """If this fails, --ping would do what its help text claims, although the program ignores it."""
     world = FailoverWorld(settled=SLEEP, ping=ping * NS_PER_S)
     world.servers["db01"].process.kill()
     world.run(100)
@@ -247,7 +247,7 @@ def test_the_option_ping_does_not_change_detection(ping: int) -> None:
 
 
 def test_master_fail_retry_adds_its_wait() -> None:
-    """--master-fail-retry would not delay the failover."""
+    """If this fails, --master-fail-retry would not delay the failover."""
     world = FailoverWorld(settled=SLEEP, version="1.6.5", master_fail_retry=30 * NS_PER_S)
     world.servers["db01"].process.kill()
     world.run(100)
@@ -257,7 +257,7 @@ def test_master_fail_retry_adds_its_wait() -> None:
 
 @pytest.mark.parametrize("code", [0, 1])
 def test_the_fail_check_script_replaces_all_checks(code: int) -> None:
-    """A non-zero exit code would be retried, or exit code 0 would be ignored."""
+    """If this fails, a non-zero exit code would be retried, or exit code 0 would be ignored."""
 
     def hooks(kernel: Kernel) -> dict[str, Hook]:
         return {"exec_fail_check": Script(kernel, "check", 2.0, code)}
@@ -269,7 +269,7 @@ def test_the_fail_check_script_replaces_all_checks(code: int) -> None:
 
 
 def test_1_5_3_never_calls_the_fail_check_script() -> None:
-    """1.5.3 would run a script that it passes as fail_check but reads as exec_fail."""
+    """1.5.3 never runs the script, which it passes as fail_check but reads as exec_fail."""
 
     def hooks(kernel: Kernel) -> dict[str, Hook]:
         return {"exec_fail_check": Script(kernel, "check", 2.0, 1)}
@@ -281,7 +281,7 @@ def test_1_5_3_never_calls_the_fail_check_script() -> None:
 
 
 def test_a_slave_behind_a_black_hole_hides_the_masters_death() -> None:
-    """The loop would continue although its query to a replica blocks for 924 s."""
+    """If this fails, the loop would continue although its query to a replica blocks for 924 s."""
     world = FailoverWorld(settled=PING, site_of={"db03": "far"})
     world.hosts["db03"].power_off()
     world.at(30, world.servers["db01"].process.kill)
@@ -292,7 +292,7 @@ def test_a_slave_behind_a_black_hole_hides_the_masters_death() -> None:
 
 
 def test_a_dead_slave_makes_the_loop_longer() -> None:
-    """The report would skip its 3 s ping of an unreachable replica."""
+    """If this fails, the report would skip its 3 s ping of an unreachable replica."""
     world = FailoverWorld(settled=SLEEP, daemon=True)
     calm_s = world.tool.current_cycle().period_ns / 1e9
     world.servers["db03"].process.kill()
@@ -303,7 +303,7 @@ def test_a_dead_slave_makes_the_loop_longer() -> None:
 
 
 def test_a_slow_admin_host_lengthens_the_report() -> None:
-    """Slow queries would not widen the window in which a crash ends the tool."""
+    """If this fails, slow queries would not widen the window in which a crash ends the tool."""
     world = FailoverWorld(settled=SLEEP)
     world.hosts["admin01"].slow_factor = 30.0
     world.run(30)

@@ -104,7 +104,7 @@ def trace_random_faults(
 @pytest.mark.parametrize("daemon", [False, True])
 @pytest.mark.parametrize("seed", slow_unless(lambda seed: seed < 5, range(15)))
 def test_engines_agree(seed: int, daemon: bool) -> None:
-    """The fast engine would skip a tick that changes something."""
+    """If this fails, the fast engine would skip a tick that changes something."""
     fast = trace_random_faults(seed, "fast", daemon=daemon)
     assert trace_random_faults(seed, "naive", daemon=daemon) == fast
     assert trace_random_faults(seed, "audit", daemon=daemon) == fast
@@ -115,7 +115,7 @@ def test_engines_agree(seed: int, daemon: bool) -> None:
 @pytest.mark.parametrize("daemon", [False, True])
 @pytest.mark.parametrize("seed", slow_unless(lambda seed: seed < 4, range(10)))
 def test_engines_agree_on_a_lost_slave(seed: int, daemon: bool) -> None:
-    """The engines would disagree on the progress of probing a silent replica."""
+    """If this fails, the engines would disagree on the progress of probing a silent replica."""
     fast = trace_random_faults(seed, "fast", daemon=daemon, slaves=1)
     assert trace_random_faults(seed, "naive", daemon=daemon, slaves=1) == fast
     assert trace_random_faults(seed, "audit", daemon=daemon, slaves=1) == fast
@@ -126,7 +126,7 @@ def test_engines_agree_on_a_lost_slave(seed: int, daemon: bool) -> None:
 def test_skipping_probes_does_not_change_when_a_slave_is_found(
     far: bool, daemon: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Skipping the probes would find a returning replica at a different time."""
+    """If this fails, skipping the probes would find a returning replica at a different time."""
 
     def found_at_s(heal_s: float) -> list[float]:
         world = FailoverWorld(
@@ -159,7 +159,7 @@ def test_skipping_probes_does_not_change_when_a_slave_is_found(
 
 
 def test_probes_of_a_lost_replica_are_skipped() -> None:
-    """Every probe of a lost replica would be simulated, one per 22 s."""
+    """If this fails, every probe of a lost replica would be simulated, one per 22 s."""
     world = FailoverWorld(slaves=1)
     world.at(60.0, lambda: world.isolate("db02"), "lost")
     world.run(366 * 86_400.0)
@@ -168,7 +168,7 @@ def test_probes_of_a_lost_replica_are_skipped() -> None:
 
 
 def test_healthy_cycles_are_skipped() -> None:
-    """All 1.7 million healthy cycles of a year would be simulated."""
+    """If this fails, all 1.7 million healthy cycles of a year would be simulated."""
     world = FailoverWorld()
     world.run(366 * 86_400.0)
     assert world.kernel.events < 10

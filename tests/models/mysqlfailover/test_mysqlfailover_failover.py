@@ -43,7 +43,7 @@ def new_master(world: FailoverWorld) -> str:
 
 
 def test_failover_steps_run_in_the_real_order() -> None:
-    """A script would run at the wrong point of the failover."""
+    """If this fails, a script would run at the wrong point of the failover."""
     world = run_failover(
         hooks=scripts(exec_before=(1.0, 0), exec_after=(2.0, 0), exec_post_failover=(0.0, 0))
     )
@@ -61,7 +61,7 @@ def test_failover_steps_run_in_the_real_order() -> None:
 
 
 def test_it_monitors_the_new_master() -> None:
-    """The tool would monitor nothing after its first failover."""
+    """If this fails, the tool would monitor nothing after its first failover."""
     world = run_failover()
     assert world.phase() == "calm"
     assert not world.tool.busy
@@ -72,7 +72,7 @@ def test_it_monitors_the_new_master() -> None:
 
 
 def test_the_tool_exits_if_no_replica_is_left() -> None:
-    """A second failover with a single replica would pick a server that does not exist."""
+    """A second failover with a single replica does not pick a server that does not exist."""
     world = run_failover(slaves=1)
     assert new_master(world) == "db02"
     world.servers["db02"].process.kill()
@@ -81,7 +81,7 @@ def test_the_tool_exits_if_no_replica_is_left() -> None:
 
 
 def test_the_first_listed_replica_is_promoted_not_the_most_advanced() -> None:
-    """The tool would choose the most advanced replica, which the real one does not."""
+    """Like the real tool, the model does not look for the most advanced replica."""
     world = FailoverWorld(settled=BEGIN)
     world.servers["db03"].holds = ("db01",)
     world.servers["db01"].process.kill()
@@ -93,12 +93,12 @@ def test_the_first_listed_replica_is_promoted_not_the_most_advanced() -> None:
 
 
 def test_candidates_come_before_slaves() -> None:
-    """--candidates would not take precedence."""
+    """If this fails, --candidates would not take precedence."""
     assert new_master(run_failover(candidates=("db03",))) == "db03"
 
 
 def test_a_dead_candidate_aborts_the_whole_failover() -> None:
-    """Mode auto would fall back to the replicas after an unreachable candidate."""
+    """If this fails, mode auto would fall back to the replicas after an unreachable candidate."""
     world = FailoverWorld(settled=BEGIN, candidates=("db03", "db02"))
     world.servers["db03"].process.kill()
     world.servers["db01"].process.kill()
@@ -108,7 +108,7 @@ def test_a_dead_candidate_aborts_the_whole_failover() -> None:
 
 
 def test_the_promoted_candidate_blocks_the_next_failover() -> None:
-    """The tool would forget the candidates after a failover, or not connect to them."""
+    """After a failover, the tool still remembers its candidates and connects to them."""
     world = run_failover(candidates=("db02",))
     world.servers["db02"].process.kill()
     world.run(60)
@@ -116,7 +116,7 @@ def test_the_promoted_candidate_blocks_the_next_failover() -> None:
 
 
 def test_an_ineligible_candidate_is_skipped() -> None:
-    """A candidate without the replication user would be promoted, or would end the tool."""
+    """A candidate without the replication user is not promoted, and does not end the tool."""
     world = FailoverWorld(settled=BEGIN, candidates=("db02",))
     world.servers["db02"].is_eligible = False
     world.servers["db01"].process.kill()
@@ -126,7 +126,7 @@ def test_an_ineligible_candidate_is_skipped() -> None:
 
 
 def test_mode_elect_promotes_only_candidates() -> None:
-    """Mode elect would fall back to the list of replicas."""
+    """If this fails, mode elect would fall back to the list of replicas."""
     world = FailoverWorld(settled=BEGIN, candidates=("db02",), failover_mode="elect")
     world.servers["db02"].is_eligible = False
     world.servers["db01"].process.kill()
@@ -135,7 +135,7 @@ def test_mode_elect_promotes_only_candidates() -> None:
 
 
 def test_mode_fail_runs_its_script_and_exits() -> None:
-    """Mode fail would promote, or would skip its script for lack of a new master."""
+    """If this fails, mode fail would promote, or would skip its script for lack of a new master."""
     world = FailoverWorld(
         settled=BEGIN, failover_mode="fail", hooks=scripts(exec_post_failover=(4.0, 0))
     )
@@ -150,7 +150,7 @@ def test_mode_fail_runs_its_script_and_exits() -> None:
 
 
 def test_an_isolated_monitor_ends_without_promoting() -> None:
-    """A monitor that reaches no server would promote one."""
+    """If this fails, a monitor that reaches no server would promote one."""
     world = FailoverWorld(settled=BEGIN, candidates=("db02",))
     world.isolate("admin01")
     world.run(3000)
@@ -159,7 +159,7 @@ def test_an_isolated_monitor_ends_without_promoting() -> None:
 
 
 def test_an_isolated_monitor_without_candidates_blocks_for_each_slave() -> None:
-    """Replicas behind a black hole would be skipped at once, instead of after 924 s each."""
+    """Each replica behind a black hole is skipped only after 924 s."""
     world = FailoverWorld(settled=BEGIN)
     world.tool.master_link.arp_stale_ns = None
     world.isolate("admin01")
@@ -170,7 +170,7 @@ def test_an_isolated_monitor_without_candidates_blocks_for_each_slave() -> None:
 
 
 def test_a_monitor_partitioned_with_a_replica_causes_split_brain() -> None:
-    """The tool would fence the old master, or check whether clients can reach it."""
+    """If this fails, the tool would fence the old master, or check whether clients can reach it."""
     world = FailoverWorld(settled=BEGIN)
     world.cut("admin01", "db01")
     world.run(200)
@@ -180,7 +180,7 @@ def test_a_monitor_partitioned_with_a_replica_causes_split_brain() -> None:
 
 
 def test_promotion_waits_for_the_relay_log() -> None:
-    """A replica would be promoted before its SQL thread has applied its relay log."""
+    """A replica is promoted only after its SQL thread has applied the relay log."""
     world = FailoverWorld(settled=BEGIN)
     world.servers["db02"].relay_s = 40.0
     world.servers["db03"].relay_s = None
@@ -191,7 +191,7 @@ def test_promotion_waits_for_the_relay_log() -> None:
 
 
 def test_a_catch_up_timeout_is_ignored() -> None:
-    """A slow catch-up would abort the promotion instead of losing data."""
+    """If this fails, a slow catch-up would abort the promotion instead of losing data."""
     world = FailoverWorld(settled=BEGIN, timeout=30 * NS_PER_S)
     ahead, behind = world.servers["db03"], world.servers["db02"]
     ahead.holds, ahead.relay_s = ("db00", "db01"), 400.0
@@ -205,7 +205,7 @@ def test_a_catch_up_timeout_is_ignored() -> None:
 
 
 def test_host_alias_checks_stall_two_steps() -> None:
-    """Broken reverse DNS would not delay the failover."""
+    """If this fails, broken reverse DNS would not delay the failover."""
     world = run_failover(alias_check=Fixed(60.0))
     assert world.time_of("creating-replication-user") == pytest.approx(VERDICT_S + 60, abs=0.01)
     assert world.time_of("starting-slaves") == pytest.approx(VERDICT_S + 120.05, abs=0.01)
@@ -213,7 +213,7 @@ def test_host_alias_checks_stall_two_steps() -> None:
 
 @pytest.mark.parametrize("version", ["1.5.3", "1.6.5"])
 def test_a_script_over_the_threshold(version: str) -> None:
-    """A failed script would not end 1.5.3, or would still end 1.6.5."""
+    """If this fails, a failed script would not end 1.5.3, or would still end 1.6.5."""
     world = run_failover(version=version, script_threshold=1, hooks=scripts(exec_before=(1.0, 1)))
     assert world.events("script-failed")
     if version == "1.5.3":
@@ -224,20 +224,20 @@ def test_a_script_over_the_threshold(version: str) -> None:
 
 
 def test_a_failing_script_without_threshold_stops_nothing() -> None:
-    """A non-zero exit code would abort the failover without --script-threshold."""
+    """If this fails, a non-zero exit code would abort the failover without --script-threshold."""
     world = run_failover(hooks=scripts(exec_before=(1.0, 1)))
     assert world.events("failover-complete")
 
 
 def test_a_script_that_never_ends_blocks_the_failover() -> None:
-    """Scripts would have a timeout."""
+    """If this fails, scripts would have a timeout."""
     world = run_failover(86_400.0, hooks=scripts(exec_before=(1e6, 0)))
     assert world.phase() == "failing-over"
     assert not world.events("stopping-slaves")
 
 
 def test_a_new_master_that_dies_in_the_middle_leaves_half_a_topology() -> None:
-    """The tool would survive an exception that it does not catch."""
+    """If this fails, the tool would survive an exception that it does not catch."""
     world = FailoverWorld(settled=BEGIN, hooks=scripts(exec_before=(10.0, 0)))
     world.servers["db01"].process.kill()
     world.at(VERDICT_S + 5, world.servers["db02"].process.kill)
@@ -248,7 +248,7 @@ def test_a_new_master_that_dies_in_the_middle_leaves_half_a_topology() -> None:
 
 
 def test_a_slave_that_cannot_reach_the_new_master_costs_ping_seconds() -> None:
-    """The check of the replicas would wait forever, fail, or ignore --ping."""
+    """If this fails, the check of the replicas would wait forever, fail, or ignore --ping."""
     world = FailoverWorld(settled=BEGIN, ping=7 * NS_PER_S)
     world.cut("db02", "db03")
     world.servers["db01"].process.kill()
@@ -260,7 +260,7 @@ def test_a_slave_that_cannot_reach_the_new_master_costs_ping_seconds() -> None:
 
 @pytest.mark.parametrize("problem", ["dead", "sql-thread"])
 def test_pedantic_exits_instead_of_promoting(problem: str) -> None:
-    """--pedantic would only warn."""
+    """If this fails, --pedantic would only warn."""
     world = FailoverWorld(settled=BEGIN, pedantic=True)
     if problem == "dead":
         world.servers["db03"].process.kill()
@@ -272,7 +272,7 @@ def test_pedantic_exits_instead_of_promoting(problem: str) -> None:
 
 
 def test_errant_transactions_end_a_pedantic_tool() -> None:
-    """--pedantic would tolerate errant transactions, or detect them at the wrong time."""
+    """With --pedantic, errant transactions end the tool at the expected time."""
     world = FailoverWorld(settled=0.0, pedantic=True)
     world.at(20.0, lambda: setattr(world.servers["db03"], "holds", ("db03",)))
     world.run(100)
@@ -282,7 +282,7 @@ def test_errant_transactions_end_a_pedantic_tool() -> None:
 
 
 def test_errant_transactions_are_a_warning_otherwise() -> None:
-    """A tool without --pedantic would exit, or would not warn while running step by step."""
+    """Without --pedantic the tool keeps running, and warns even while it runs step by step."""
     world = FailoverWorld(settled=0.0)
     world.servers["db03"].holds = ("db03",)
     world.run(55)
@@ -296,7 +296,7 @@ def test_errant_transactions_are_a_warning_otherwise() -> None:
 
 
 def test_a_single_slave_is_never_errant() -> None:
-    """A pedantic tool with one replica would exit, although it only compares replicas."""
+    """A pedantic tool with one replica keeps running, as it only compares replicas."""
     world = FailoverWorld(settled=0.0, slaves=1, pedantic=True)
     world.servers["db02"].holds = ("db02",)
     world.run(100)
@@ -304,7 +304,7 @@ def test_a_single_slave_is_never_errant() -> None:
 
 
 def test_discovery_finds_a_slave_that_was_attached_later() -> None:
-    """An old master that has become a replica would never be a candidate."""
+    """If this fails, an old master that has become a replica would never be a candidate."""
     world = run_failover(discover_slaves_login=True)
     old = world.servers["db01"]
     old.process.start()

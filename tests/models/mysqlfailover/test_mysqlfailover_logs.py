@@ -37,7 +37,7 @@ def list_log_events(world: FailoverWorld, began: str, *events: str) -> list[tupl
 
 
 def test_vagrant_demo_of_2015() -> None:
-    """The time from suspicion to verdict would differ from the logged 15 s."""
+    """If this fails, the time from suspicion to verdict would differ from the logged 15 s."""
     # The log's first line is the suspicion, 24 - 15 = 9 s after the end of the sleep.
     world = FailoverWorld(settled=10.0)
     world.servers["db01"].process.kill()
@@ -48,7 +48,7 @@ def test_vagrant_demo_of_2015() -> None:
 
 
 def test_korean_lab_of_2014() -> None:
-    """Detection would not take the remaining sleep plus 24 s, or a cycle would not be 18 s."""
+    """Detection takes the remaining sleep plus 24 s, and a cycle takes 18 s."""
     world = FailoverWorld(settled=16.0)
     period_s = world.tool.current_cycle().period_ns / 1e9
     assert period_s == pytest.approx(18.0, abs=0.3)
@@ -59,7 +59,7 @@ def test_korean_lab_of_2014() -> None:
 
 
 def test_chinese_lab_of_2019() -> None:
-    """Two forced monitors, or slow DNS lookups, would behave differently than in the log.
+    """Two forced monitors and slow DNS lookups behave as in the log.
 
     The two alias checks took 60 and 70 s in the log; here each takes 65 s.
     """
@@ -92,7 +92,7 @@ def test_chinese_lab_of_2019() -> None:
 
 
 def test_pacemaker_recipe_of_2017() -> None:
-    """A script in the middle of a failover would be interrupted, or not waited for."""
+    """A script in the middle of a failover is waited for, and not interrupted."""
     scripts: list[Script] = []
 
     def hooks(kernel: Kernel) -> dict[str, Hook]:

@@ -12,7 +12,7 @@ ROW = "mysqlfailover@admin01"
 
 
 def test_a_second_monitor_falls_back_to_mode_fail_after_a_notice_of_10_s() -> None:
-    """Two monitors without --force would both fail over."""
+    """If this fails, two monitors without --force would both fail over."""
     world = FailoverWorld(admins=("admin01", "admin02"), settled=None)
     world.run(60)
     first, second = world.tools.values()
@@ -22,7 +22,7 @@ def test_a_second_monitor_falls_back_to_mode_fail_after_a_notice_of_10_s() -> No
 
 
 def test_a_monitor_in_mode_fail_exits_at_the_first_failure() -> None:
-    """A monitor in mode fail would keep monitoring after the first failure."""
+    """If this fails, a monitor in mode fail would keep monitoring after the first failure."""
     world = FailoverWorld(admins=("admin01", "admin02"))
     world.servers["db01"].process.kill()
     world.run(100)
@@ -32,7 +32,7 @@ def test_a_monitor_in_mode_fail_exits_at_the_first_failure() -> None:
 
 
 def test_a_supervised_restart_comes_back_in_mode_fail() -> None:
-    """A restarted monitor would still promote, despite its own old registration."""
+    """If this fails, a restarted monitor would still promote, despite its own old registration."""
     world = FailoverWorld(supervisor_s=2.0)
     world.at(30.0, world.tool.process.kill)
     world.run(60)
@@ -44,7 +44,7 @@ def test_a_supervised_restart_comes_back_in_mode_fail() -> None:
 
 
 def test_force_takes_the_registration_over() -> None:
-    """--force in the unit file would not restore a restarted monitor's mode."""
+    """If this fails, --force in the unit file would not restore a restarted monitor's mode."""
     world = FailoverWorld(supervisor_s=2.0, force=True)
     world.at(30.0, world.tool.process.kill)
     world.run(60)
@@ -52,7 +52,7 @@ def test_force_takes_the_registration_over() -> None:
 
 
 def test_a_restart_after_a_failover_cannot_start() -> None:
-    """The command line would be updated by a failover."""
+    """If this fails, the command line would be updated by a failover."""
     world = FailoverWorld(supervisor_s=600.0, settled=16.0)
     world.servers["db01"].process.kill()
     world.run(100)
@@ -64,7 +64,7 @@ def test_a_restart_after_a_failover_cannot_start() -> None:
 
 
 def test_a_restart_watches_the_old_master_if_it_is_back() -> None:
-    """A restarted monitor would find the new master instead of the old one."""
+    """If this fails, a restarted monitor would find the new master instead of the old one."""
     world = FailoverWorld(supervisor_s=5.0, settled=16.0, force=True)
     world.servers["db01"].process.kill()
     world.run(100)
@@ -76,7 +76,7 @@ def test_a_restart_watches_the_old_master_if_it_is_back() -> None:
 
 
 def test_a_candidate_that_is_down_keeps_the_tool_from_starting() -> None:
-    """The privilege check at start-up would skip the candidates."""
+    """If this fails, the privilege check at start-up would skip the candidates."""
     world = FailoverWorld(settled=None, candidates=("db03",), supervisor_s=5.0)
     world.servers["db03"].process.kill()
     world.tool.process.kill()
@@ -90,7 +90,7 @@ def test_a_candidate_that_is_down_keeps_the_tool_from_starting() -> None:
 def test_a_normal_stop_leaves_the_row_while_the_tool_sleeps(
     version: str, at_s: float, row: str
 ) -> None:
-    """Before 1.6.5, unregistering would work without a connection, or fail with one."""
+    """Before 1.6.5, unregistering works only while the tool has a connection."""
     world = FailoverWorld(version=version)
     world.at(at_s, world.tool.process.stop)
     world.run(20)
@@ -98,7 +98,7 @@ def test_a_normal_stop_leaves_the_row_while_the_tool_sleeps(
 
 
 def test_a_killed_tool_leaves_its_row() -> None:
-    """SIGKILL would remove the registration."""
+    """If this fails, SIGKILL would remove the registration."""
     world = FailoverWorld(version="1.6.5")
     world.at(1.0, world.tool.process.kill)
     world.run(20)
@@ -106,7 +106,7 @@ def test_a_killed_tool_leaves_its_row() -> None:
 
 
 def test_two_forced_monitors_both_fail_over() -> None:
-    """Monitors with --force would still exclude each other."""
+    """If this fails, monitors with --force would still exclude each other."""
     world = FailoverWorld(admins=("admin01", "admin02"), force=True)
     world.servers["db01"].process.kill()
     world.run(100)
@@ -115,7 +115,7 @@ def test_two_forced_monitors_both_fail_over() -> None:
 
 
 def test_a_hung_monitor_is_only_delayed() -> None:
-    """A paused monitor would lose its position, or fail over when it resumes."""
+    """If this fails, a paused monitor would lose its position, or fail over when it resumes."""
     world = FailoverWorld(settled=10.0)
     world.at(1.0, world.tool.process.hang)
     world.at(501.0, world.tool.process.end_hang)
@@ -132,7 +132,7 @@ def test_a_hung_monitor_is_only_delayed() -> None:
 
 
 def test_it_can_be_restarted_with_a_new_topology() -> None:
-    """An operator who repairs the topology could not repair its monitor."""
+    """If this fails, an operator who repairs the topology could not repair its monitor."""
     world = FailoverWorld(settled=16.0, candidates=("db03",))
     world.servers["db01"].process.kill()
     world.run(100)
@@ -164,6 +164,6 @@ def test_it_can_be_restarted_with_a_new_topology() -> None:
     ],
 )
 def test_invalid_options_are_rejected(options: dict[str, object], message: str) -> None:
-    """An option that the real program rejects or ignores would be accepted."""
+    """If this fails, an option that the real program rejects or ignores would be accepted."""
     with pytest.raises(ValueError, match=message):
         MysqlFailoverSpec.model_validate({"master": "a", **options})

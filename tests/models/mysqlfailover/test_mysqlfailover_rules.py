@@ -14,7 +14,7 @@ FAILED_OVER = "failover-starting"
 
 @pytest.mark.parametrize("ping_answered", [True, False])
 def test_an_unanswered_ping_forces_a_reconnect(ping_answered: bool) -> None:
-    """With ICMP blocked, the open connection would hide a master that refuses new logins."""
+    """With ICMP blocked, the open connection does not hide a master that refuses new logins."""
     world = FailoverWorld(settled=PING, ping_answered=ping_answered)
     world.servers["db01"].refuses_logins = True
     world.run(12)
@@ -22,7 +22,7 @@ def test_an_unanswered_ping_forces_a_reconnect(ping_answered: bool) -> None:
 
 
 def test_blocked_icmp_is_logged_in_each_cycle_while_the_only_slave_is_silent() -> None:
-    """The reconnects would be skipped together with the probes of the silent replica."""
+    """The reconnects are not skipped together with the probes of the silent replica."""
     world = FailoverWorld(slaves=1, ping_answered=False)
     world.isolate("db02")
     world.run(2000)
@@ -30,7 +30,7 @@ def test_blocked_icmp_is_logged_in_each_cycle_while_the_only_slave_is_silent() -
 
 
 def test_a_crash_at_the_end_of_the_report_is_noticed_after_the_full_sleep() -> None:
-    """A console that stops skipping ticks during its report would forget its alarm."""
+    """A console that stops skipping ticks during its report keeps its alarm."""
     world = FailoverWorld(settled=SURVEY)
     world.servers["db01"].process.kill()
     world.run(60)
@@ -38,7 +38,7 @@ def test_a_crash_at_the_end_of_the_report_is_noticed_after_the_full_sleep() -> N
 
 
 def test_killing_a_hung_mysqld_ends_the_wait() -> None:
-    """The tool would keep waiting although the connection has been reset."""
+    """If this fails, the tool would keep waiting although the connection has been reset."""
     world = FailoverWorld(settled=SLEEP)
     world.servers["db01"].process.hang()
     world.at(100, world.servers["db01"].process.kill)
@@ -48,7 +48,7 @@ def test_killing_a_hung_mysqld_ends_the_wait() -> None:
 
 @pytest.mark.parametrize(("is_dead", "period_s"), [(False, 15.215), (True, 18.215)])
 def test_every_report_pings_a_dead_slave(is_dead: bool, period_s: float) -> None:
-    """A tool that runs step by step would not spend 3 s on a dead replica in each cycle."""
+    """A tool that runs step by step spends 3 s on a dead replica in each cycle."""
     world = FailoverWorld(
         version="1.6.2",
         daemon=True,
@@ -63,7 +63,7 @@ def test_every_report_pings_a_dead_slave(is_dead: bool, period_s: float) -> None
 
 
 def test_the_slowest_slave_determines_the_query_time() -> None:
-    """One slow replica among fast ones would not lengthen the cycle."""
+    """If this fails, one slow replica among fast ones would not lengthen the cycle."""
     world = FailoverWorld()
     normal_ns = world.tool.current_cycle().errant_check_ns
     world.hosts["db03"].slow_factor = 10.0
@@ -71,7 +71,7 @@ def test_the_slowest_slave_determines_the_query_time() -> None:
 
 
 def test_a_slave_that_dies_while_it_applies_its_relay_log_ends_the_tool() -> None:
-    """The wait for the relay log would survive an exception that nothing catches."""
+    """If this fails, the wait for the relay log would survive an exception that nothing catches."""
     world = FailoverWorld(settled=SLEEP)
     world.servers["db03"].relay_s = 40.0
     world.servers["db01"].process.kill()
@@ -81,7 +81,7 @@ def test_a_slave_that_dies_while_it_applies_its_relay_log_ends_the_tool() -> Non
 
 
 def test_discovered_slaves_are_forgotten_after_a_failover() -> None:
-    """A discovered replica that is dead would stay in the topology of the new master."""
+    """A discovered replica that is dead is not part of the new master's topology."""
     world = FailoverWorld(discover_slaves_login=True)
     world.tool.restart_with("db01", ("db02",))
     world.run(10)
@@ -93,7 +93,7 @@ def test_discovered_slaves_are_forgotten_after_a_failover() -> None:
 
 
 def test_a_restart_in_mode_elect_makes_the_remaining_slaves_candidates() -> None:
-    """Once its only candidate was the master, a restarted tool could never fail over."""
+    """A restarted tool can still fail over after its only candidate became the master."""
     world = FailoverWorld(failover_mode="elect", candidates=("db02",))
     world.servers["db01"].process.kill()
     world.run(100)

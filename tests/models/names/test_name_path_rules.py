@@ -21,7 +21,7 @@ def template_world(version: str, fetch_delay: str) -> tuple[NamesWorld, float]:
 
 
 def test_a_change_during_a_fetch_starts_no_second_fetch() -> None:
-    """One blocking query would have two answers in flight, and see later changes too early."""
+    """A blocking query has only one answer in flight, and sees no later change too early."""
     world, start_s = template_world("0.10", "1s")
     for number, wait_s in enumerate((0.5, 0.7, 5.0)):
         world.consul.catalogue.register_node(f"node{number}", "db01")
@@ -35,7 +35,7 @@ def test_a_change_during_a_fetch_starts_no_second_fetch() -> None:
 def test_newer_versions_leave_100_ms_between_answers(
     version: str, low_s: float, high_s: float
 ) -> None:
-    """The rate limit of a query would be missing in 0.39, or be present in 0.10."""
+    """If this fails, the rate limit of a query would be missing in 0.39, or be present in 0.10."""
     world, start_s = template_world(version, "1ms")
     for number, wait_s in enumerate((0.05, 5.0)):
         world.consul.catalogue.register_node(f"node{number}", "db01")
@@ -45,7 +45,7 @@ def test_newer_versions_leave_100_ms_between_answers(
 
 
 def test_killing_a_hung_dnsmasq_lets_its_restart_continue() -> None:
-    """A restart that waits for a hung process would never start the new one."""
+    """If this fails, a restart that waits for a hung process would never start the new one."""
     world = NamesWorld(names={"dnsmasq": {"init": "systemd"}})
     process = world.process("dnsmasq@a")
     exit_codes: list[int] = []
@@ -59,7 +59,7 @@ def test_killing_a_hung_dnsmasq_lets_its_restart_continue() -> None:
 
 
 def test_a_restart_that_hits_the_start_limit_after_a_hang_is_not_repeated() -> None:
-    """The stop timeout of the failed restart would start dnsmasq again later."""
+    """If this fails, the stop timeout of the failed restart would start dnsmasq again later."""
     world = NamesWorld(names={"dnsmasq": {"init": "systemd"}})
     world.run(60)
     dnsmasq, process = world.names.dnsmasqs["a"], world.process("dnsmasq@a")
@@ -76,7 +76,7 @@ def test_a_restart_that_hits_the_start_limit_after_a_hang_is_not_repeated() -> N
 
 
 def test_a_hung_go_program_does_not_reread_the_hosts_file() -> None:
-    """A frozen process would refresh its cache, and resume with the new address."""
+    """If this fails, a frozen process would refresh its cache, and resume with the new address."""
     world = NamesWorld()
     process = world.table.make("app", "a", None)
     process.start()
@@ -91,7 +91,7 @@ def test_a_hung_go_program_does_not_reread_the_hosts_file() -> None:
 
 
 def test_a_service_that_disappears_during_its_fetch_is_dropped() -> None:
-    """The answer for a service that no longer exists would crash the simulation."""
+    """If this fails, the answer for a service that no longer exists would crash the simulation."""
     template = {"version": "0.10", "fetch-delay": "15s"}
     world = NamesWorld("abcd", {"app": "d"}, names={"consul-template": template})
     world.run(60)
@@ -107,7 +107,7 @@ def test_a_service_that_disappears_during_its_fetch_is_dropped() -> None:
 
 
 def test_a_new_restart_cancels_the_pending_start_of_an_earlier_one() -> None:
-    """A restart that hits the start limit would be followed by the earlier restart's start."""
+    """If a restart hits the start limit, the start from an earlier restart does not follow."""
     world = NamesWorld(names={"dnsmasq": {"init": "systemd"}})
     world.run(60)
     dnsmasq, process = world.names.dnsmasqs["a"], world.process("dnsmasq@a")

@@ -47,7 +47,7 @@ def down_s(trial: Trial) -> float:
 
 
 def test_silent_source_is_replaced_after_the_replica_timeout() -> None:
-    """The most important timeout would appear to have no effect."""
+    """If this fails, the most important timeout would appear to have no effect."""
     quick, usual = run_faults(DEAD), run_faults(DEAD, "mysql.db.replica-net-timeout=60s")
     assert writers(quick) == writers(usual) == "b"
     assert 4 < down_s(quick) < 15
@@ -56,26 +56,26 @@ def test_silent_source_is_replaced_after_the_replica_timeout() -> None:
 
 @pytest.mark.parametrize("fault", ["cut a-y at 10s for 1h", "cut a-b at 10s; cut a-c at 10s"])
 def test_failover_needs_both_orchestrator_and_replicas_to_lose_the_source(fault: str) -> None:
-    """One broken link would cause a failover, as with a monitor that consults no replicas."""
+    """One broken link causes no failover, unlike with a monitor that consults no replicas."""
     trial = run_faults(fault)
     assert (writers(trial), down_s(trial)) == ("a", 0)
 
 
 def test_isolated_source_is_not_fenced() -> None:
-    """Orchestrator would look as safe as Group Replication."""
+    """If this fails, Orchestrator would look as safe as Group Replication."""
     assert writers(run_faults("isolate a at 10s for 60s")) == "ab"
 
 
 @pytest.mark.parametrize(("read_only", "writing"), [("yes", "b"), ("replicas", "ab")])
 def test_old_source_restarts_with_its_configured_read_only(read_only: str, writing: str) -> None:
-    """The most common split brain behind ProxySQL would be missed."""
+    """If this fails, the most common split brain behind ProxySQL would be missed."""
     trial = run_faults("down a at 10s for 30s", f"mysql.db.read-only={read_only}", lasts_s=1200)
     assert writers(trial) == writing
     assert (trial.writes_lost > 100) == (writing == "ab")
 
 
 def test_second_failover_waits_for_an_hour_or_an_operator() -> None:
-    """Two failures in quick succession would cost no more than two separate ones."""
+    """If this fails, two failures in quick succession would cost no more than two separate ones."""
     twice = f"{DEAD}; down b at 60s for 1h"
     assert writers(run_faults(twice, lasts_s=600)) == ""
     assert writers(run_faults(twice, f"{ORCHESTRATOR}.recovery-period-block-seconds=30")) == "c"
@@ -91,7 +91,7 @@ def test_second_failover_waits_for_an_hour_or_an_operator() -> None:
     ],
 )
 def test_making_a_source_writable_counts_as_a_recovery(faults: str) -> None:
-    """RecoverNonWriteableMaster would seem harmless, but it blocks failovers for an hour."""
+    """RecoverNonWriteableMaster blocks failovers for an hour."""
     settings = (f"{ORCHESTRATOR}.recover-non-writeable-master=yes", "mysql.db.read-only=yes")
     assert writers(run_faults(faults, *settings, lasts_s=600)) == ""
     assert writers(
@@ -104,7 +104,7 @@ def test_making_a_source_writable_counts_as_a_recovery(faults: str) -> None:
 
 @pytest.mark.parametrize(("raft", "promoted"), [("yes", ""), ("no", "b")])
 def test_an_unfinished_failover_blocks_the_next_raft_leader(raft: str, promoted: str) -> None:
-    """The loss of the leader during a failover would cost seconds instead of an hour."""
+    """The loss of the leader during a failover costs an hour, not seconds."""
     settings = ("hosts=[y, b, c]", f"raft-enabled={raft}", "pre-failover-processes=30s")
     trial = run_faults(
         f"{DEAD}; down y at 35s for 1h", *(f"{ORCHESTRATOR}.{x}" for x in settings), lasts_s=600
@@ -124,7 +124,7 @@ def test_an_unfinished_failover_blocks_the_next_raft_leader(raft: str, promoted:
     ],
 )
 def test_promotion_rules_choose_the_replica(setting: str, promoted: str) -> None:
-    """The wrong server would become the source."""
+    """If this fails, the wrong server would become the source."""
     trial = run_faults(DEAD, f"{ORCHESTRATOR}.{setting}")
     assert writers(trial) == promoted
     assert trial.writes_lost < 1
@@ -134,7 +134,7 @@ def test_promotion_rules_choose_the_replica(setting: str, promoted: str) -> None
 
 
 def test_cross_site_failover_can_be_forbidden() -> None:
-    """A design that forbids a cross-site failover would survive the loss of a site."""
+    """A design that forbids a cross-site failover does not survive the loss of a site."""
     near = f"{ORCHESTRATOR}.prevent-cross-data-center-master-failover=yes"
     assert writers(run_faults("down east at 10s for 1h")) == "c"
     assert writers(run_faults("down east at 10s for 1h", near)) == ""
@@ -145,7 +145,7 @@ def test_cross_site_failover_can_be_forbidden() -> None:
     ("option", "promoted", "loses"), [("", "b", True), ("delay", "b", False), ("fail", "", False)]
 )
 def test_a_relay_log_that_is_not_applied(option: str, promoted: str, loses: bool) -> None:
-    """Semi-synchronous replication would look safe on its own."""
+    """If this fails, semi-synchronous replication would look safe on its own."""
     semi_sync = [f"mysql.db.rpl-semi-sync-{side}-enabled=yes" for side in ("source", "replica")]
     options = [f"{ORCHESTRATOR}.{option}-master-promotion-if-sql-thread-not-up-to-date=yes"] * bool(
         option
@@ -163,7 +163,7 @@ def test_a_relay_log_that_is_not_applied(option: str, promoted: str, loses: bool
     ],
 )
 def test_its_leader_needs_a_majority(settings: list[str], promoted: str) -> None:
-    """Two Orchestrators would look as good as three."""
+    """If this fails, two Orchestrators would look as good as three."""
     assert (
         writers(run_faults(DEAD, *(f"{ORCHESTRATOR}.{setting}" for setting in settings)))
         == promoted
@@ -171,14 +171,14 @@ def test_its_leader_needs_a_majority(settings: list[str], promoted: str) -> None
 
 
 def test_delay_and_fail_options_are_mutually_exclusive() -> None:
-    """A configuration that Orchestrator rejects at startup would be simulated."""
+    """If this fails, a configuration that Orchestrator rejects at startup would be simulated."""
     option = "master-promotion-if-sql-thread-not-up-to-date=yes"
     with pytest.raises(sengu.SpecError, match="does not start with both"):
         run_faults(DEAD, f"{ORCHESTRATOR}.delay-{option}", f"{ORCHESTRATOR}.fail-{option}")
 
 
 def test_a_takeover_loses_nothing_and_turns_the_source_into_a_replica() -> None:
-    """Planned work would look like a failure."""
+    """If this fails, planned work would look like a failure."""
     trial = run_faults("switchover db at 10s", "mysql.db.io-thread-lag=1s")
     store = trial.world.stores["db"]
     assert (writers(trial), round(trial.writes_lost)) == ("b", 0)
@@ -188,7 +188,7 @@ def test_a_takeover_loses_nothing_and_turns_the_source_into_a_replica() -> None:
 
 @pytest.mark.parametrize(("count", "stops"), [(1, False), (2, True)])
 def test_commit_waits_for_the_configured_number_of_replicas(count: int, stops: bool) -> None:
-    """Waiting for both of two replicas would appear to cost nothing."""
+    """If this fails, waiting for both of two replicas would appear to cost nothing."""
     semi_sync = [f"mysql.db.rpl-semi-sync-{side}-enabled=yes" for side in ("source", "replica")]
     wait_count = f"mysql.db.rpl-semi-sync-source-wait-for-replica-count={count}"
     assert (9 < down_s(run_faults("down c at 10s", *semi_sync, wait_count)) < 12) == stops
@@ -198,14 +198,14 @@ def test_commit_waits_for_the_configured_number_of_replicas(count: int, stops: b
 
 @pytest.mark.parametrize(("version", "replicas"), [("8.0", 2), ("8.4", 1)])
 def test_a_replica_of_8_4_gives_up_after_ten_attempts(version: str, replicas: int) -> None:
-    """Replication would resume after a long partition, although it needs an operator."""
+    """After a long partition, replication does not resume without an operator."""
     trial = run_faults("cut a-c at 10s for 20min", f"mysql.db.version='{version}'", lasts_s=1500)
     store = trial.world.stores["db"]
     assert len([*store.in_sync_replicas(store.first_master)]) == replicas
 
 
 def test_proxysql_follows_the_primary_of_a_group() -> None:
-    """A group behind ProxySQL would stay down after its primary dies."""
+    """If this fails, a group behind ProxySQL would stay down after its primary dies."""
     group = {"mysql": {}, "orchestrator": {}, "group-replication": {"db": ["a", "b", "c"]}}
     design = sengu.design(SHORT | group).spec
     trial = run_trial(TrialConfig(design, parse_script(design, (DEAD,)), from_seconds(120)))
@@ -213,7 +213,7 @@ def test_proxysql_follows_the_primary_of_a_group() -> None:
 
 
 def test_tune_includes_the_replica_timeout() -> None:
-    """Only the poll interval would be tuned, which has little effect."""
+    """If this fails, only the poll interval would be tuned, which has little effect."""
     current = {timeout.key: timeout.today for timeout in list_timeouts(sengu.design(SHORT).spec)}
     assert current == {
         "instance-poll-seconds": "5s",
@@ -234,7 +234,7 @@ def draft_design(versions: dict[str, str] | None = None, **own: Any) -> str:
 
 
 def test_its_file_becomes_a_design() -> None:
-    """The file's restrictions and omissions would be ignored in the simulation."""
+    """If this fails, the file's restrictions and omissions would be ignored in the simulation."""
     text = draft_design(
         MySQLTopologyPassword="s3cret",
         RaftEnabled=True,
@@ -260,7 +260,7 @@ def test_its_file_becomes_a_design() -> None:
     ("runs", "version"), [("5.7.44", "5.7"), ("8.0.36", "8.0"), ("9.1", "8.4")]
 )
 def test_manual_promotion_uses_the_syntax_of_the_version(runs: str, version: str) -> None:
-    """A runbook for MySQL 8.4 would use statements that it does not support."""
+    """If this fails, a runbook for MySQL 8.4 would use statements that it does not support."""
     design = sengu.parse_design(draft_design({"mysql": runs})).spec
     assert design.mysql["mysql"].version == version
     assert design.operator is not None
@@ -268,6 +268,6 @@ def test_manual_promotion_uses_the_syntax_of_the_version(runs: str, version: str
 
 
 def test_proxysql_spreads_writes_over_two_sources() -> None:
-    """A client would stay on one source, so a split brain might lose no writes."""
+    """If this fails, a client would stay on one source, so a split brain might lose no writes."""
     trials = sengu.inject("mysql-orchestrator", "isolate a at 60s for 3min", trials=4)
     assert trials.milestones["db_lost"].min() > 1000

@@ -8,7 +8,7 @@ FULL = "disk-full postgresql@a at 0s for 2min"
 
 
 def test_patroni_3_0_does_not_fail_over() -> None:
-    """An old Patroni would appear to recover from a full disk.
+    """If this fails, an old Patroni would appear to recover from a full disk.
 
     The real 3.0.2 started the server as a standby, promoted it, saw it crash, and repeated this
     while the disk was full: 2 min without writes.
@@ -21,7 +21,7 @@ def test_patroni_3_0_does_not_fail_over() -> None:
 
 
 def test_patroni_4_1_fails_over() -> None:
-    """A full disk would appear to take down a cluster that really fails over.
+    """If this fails, a full disk would appear to take down a cluster that really fails over.
 
     The real 4.1.5 failed to start the primary and released the key; another server had it after
     13.7 s.
@@ -34,7 +34,7 @@ def test_patroni_4_1_fails_over() -> None:
 
 
 def test_full_standby_stops_streaming() -> None:
-    """A standby with a full disk would count as a copy of the data."""
+    """If this fails, a standby with a full disk would count as a copy of the data."""
     result = PatroniTrial("disk-full postgresql@b at 0s", until_s=30)
     streaming = {
         standby.address for standby in result.store.servers["postgresql@a"].streaming_standbys

@@ -15,7 +15,7 @@ ETCD_GONE = ("kill etcd@b at 0s", "kill etcd@c at 0s")
 
 
 def test_isolated_primary_is_replaced_when_its_key_expires() -> None:
-    """The failover would not follow Patroni's order: demote, key expires, key acquired."""
+    """The failover follows Patroni's order: demote, key expires, key acquired."""
     result = PatroniTrial(ISOLATE_PRIMARY)
     stops, key_ends = result.at("shutdown", "postgresql@a"), result.at("lease-expired", "etcd")
     assert 10 < stops < 21 < key_ends < 34
@@ -26,20 +26,20 @@ def test_isolated_primary_is_replaced_when_its_key_expires() -> None:
 
 @pytest.mark.parametrize("replication", range(4))
 def test_unresponsive_primary_is_polled_before_its_key_is_taken(replication: int) -> None:
-    """Replicas with skipped cycles would forget the old leader, and promote 2 s too early."""
+    """If this fails, replicas with skipped cycles forget the old leader and promote 2 s early."""
     result = PatroniTrial(ISOLATE_PRIMARY, until_s=45.0, replication=replication)
     waits_s = result.at("acquired-lock") - result.at("lease-expired", "etcd")
     assert 2.0 < waits_s < 2.5
 
 
 def test_killed_patroni_leaves_two_primaries() -> None:
-    """PostgreSQL would stop together with its Patroni, which it does not in reality."""
+    """As in reality, PostgreSQL keeps running when its Patroni is killed."""
     result = PatroniTrial("kill patroni@a at 0s", sets=("restart=1h",))
     assert result.writes_to == ["a", result.new_primary]
 
 
 def test_a_watchdog_stops_a_primary_without_patroni() -> None:
-    """The watchdog would fire too late, or never."""
+    """If this fails, the watchdog would fire too late, or never."""
     watchdog = "watchdog={device: /dev/watchdog}"
     result = PatroniTrial("kill patroni@a at 0s", sets=("restart=1h", watchdog))
     assert 15 < result.at("watchdog-resets-host") <= 25
@@ -47,7 +47,7 @@ def test_a_watchdog_stops_a_primary_without_patroni() -> None:
 
 
 def test_quick_patroni_restart_causes_no_failover() -> None:
-    """Every restart of Patroni would cost a failover."""
+    """If this fails, every restart of Patroni would cost a failover."""
     result = PatroniTrial("restart patroni@a at 0s after 100ms")
     assert result.writes_to == ["a"]
     assert not result.log.find_all("demoting-self") and not result.log.find_all("acquired-lock")
@@ -55,7 +55,7 @@ def test_quick_patroni_restart_causes_no_failover() -> None:
 
 @pytest.mark.parametrize("failsafe", ["yes", "no"])
 def test_failsafe_mode_outlives_the_loss_of_etcd(failsafe: str) -> None:
-    """``failsafe_mode`` would not keep the primary running without etcd."""
+    """If this fails, ``failsafe_mode`` would not keep the primary running without etcd."""
 
     def without_supervisors(trial: Trial) -> None:
         for member in ("etcd@b", "etcd@c"):
@@ -67,7 +67,7 @@ def test_failsafe_mode_outlives_the_loss_of_etcd(failsafe: str) -> None:
 
 
 def test_pause_prevents_failover() -> None:
-    """``patronictl pause`` would not prevent a failover."""
+    """If this fails, ``patronictl pause`` would not prevent a failover."""
     result = PatroniTrial(ISOLATE_PRIMARY, sets=("pause=yes",))
     assert not result.log.find_all("acquired-lock") and not result.log.find_all("demoting-self")
     assert result.writes_to == ["a"]
@@ -75,7 +75,7 @@ def test_pause_prevents_failover() -> None:
 
 @pytest.mark.parametrize("tags", ["nofailover: yes", "failover-priority: 0"])
 def test_a_nofailover_member_is_never_promoted(tags: str) -> None:
-    """A replica tagged as not promotable would be promoted."""
+    """If this fails, a replica tagged as not promotable would be promoted."""
     winners = {
         PatroniTrial(ISOLATE_PRIMARY, sets=(f"tags={{b: {{{tags}}}}}",), replication=n).new_primary
         for n in range(4)
@@ -84,7 +84,7 @@ def test_a_nofailover_member_is_never_promoted(tags: str) -> None:
 
 
 def test_a_higher_priority_wins() -> None:
-    """``failover_priority`` would not break a tie."""
+    """If this fails, ``failover_priority`` would not break a tie."""
     sets = ("tags={c: {failover-priority: 2}}",)
     assert {
         PatroniTrial(ISOLATE_PRIMARY, sets=sets, replication=n).new_primary for n in range(4)
@@ -92,7 +92,7 @@ def test_a_higher_priority_wins() -> None:
 
 
 def test_crashed_primary_is_restarted_or_replaced() -> None:
-    """``primary_start_timeout`` would not choose between a restart and a failover."""
+    """``primary_start_timeout`` decides between a restart and a failover."""
     crash = "kill postgresql@a at 0s"
     assert PatroniTrial(crash).writes_to == ["a"]
     replaced = PatroniTrial(crash, sets=("primary-start-timeout=0s",))
@@ -101,7 +101,7 @@ def test_crashed_primary_is_restarted_or_replaced() -> None:
 
 @pytest.mark.parametrize("tag", ["nofailover: yes", "failover-priority: 0"])
 def test_unpromotable_member_is_the_last_choice_of_synchronous_standby(tag: str) -> None:
-    """No failover would be possible, because all promotable replicas lack the last writes."""
+    """If this fails, all promotable replicas lack the last writes, so no failover is possible."""
     sets = ("synchronous-mode=yes", f"tags={{b: {{{tag}}}}}")
     away, later = "down c at 10s for 1min", "down a at 5min"
     result = PatroniTrial(away, later, sets=sets, until_s=400.0)
@@ -109,7 +109,7 @@ def test_unpromotable_member_is_the_last_choice_of_synchronous_standby(tag: str)
 
 
 def test_strict_synchronous_mode_refuses_to_write_alone() -> None:
-    """A primary without standbys would acknowledge writes that a failover would lose."""
+    """A primary without standbys acknowledges no writes, since a failover could lose them."""
     standbys = ("kill patroni@b at 0s", "kill patroni@c at 0s")
     standbys += ("isolate b at 0s for 20min", "isolate c at 0s for 20min")
     sets = ("synchronous-mode=yes", "synchronous-mode-strict=yes")
@@ -117,7 +117,7 @@ def test_strict_synchronous_mode_refuses_to_write_alone() -> None:
 
 
 def test_a_switchover_loses_nothing() -> None:
-    """A planned switchover would lose writes or take too long."""
+    """If this fails, a planned switchover would lose writes or take too long."""
 
     def switch_over(trial: Trial) -> None:
         old = cluster_of(trial).patronis["a"]
@@ -130,7 +130,7 @@ def test_a_switchover_loses_nothing() -> None:
 
 
 def test_an_old_primary_returns_only_if_it_may_be_rewound() -> None:
-    """``use_pg_rewind`` would make no difference."""
+    """If this fails, ``use_pg_rewind`` would make no difference."""
     parted = ("cut a-b at 0s for 60s", "cut a-c at 0s for 60s")
 
     def is_in_sync(rewinds: str) -> bool:
@@ -145,7 +145,7 @@ def test_an_old_primary_returns_only_if_it_may_be_rewound() -> None:
 
 
 def test_rest_api_reports_the_leader() -> None:
-    """A proxy would send writes to the wrong server."""
+    """If this fails, a proxy would send writes to the wrong server."""
     codes: dict[str, list[int | None]] = {}
 
     def ask(patroni: Patroni) -> list[int | None]:
@@ -170,7 +170,7 @@ def test_rest_api_reports_the_leader() -> None:
 def test_timers_are_corrected_as_patroni_does(
     written: tuple[str, str, str], in_force: tuple[int, int, int]
 ) -> None:
-    """A run would use timer values that a real Patroni 4.1 would have corrected."""
+    """If this fails, a run would use timer values that a real Patroni 4.1 would have corrected."""
     names = ("ttl", "loop-wait", "retry-timeout")
     sets = [f"patroni.pg.{name}={value}" for name, value in zip(names, written, strict=True)]
     with pytest.warns(UserWarning, match="loop-wait"):
@@ -180,7 +180,7 @@ def test_timers_are_corrected_as_patroni_does(
 
 @pytest.mark.parametrize(("version", "least_s"), [("3.0", 10.0), ("4.1", 20.0)])
 def test_a_replica_renews_its_key(version: str, least_s: float) -> None:
-    """An unresponsive synchronous standby would block writes for the wrong length of time.
+    """An unresponsive synchronous standby blocks writes for the expected time.
 
     The ttl is 30 s, and a 3.0 replica renews its key only in every other 10 s cycle.
     """
@@ -197,7 +197,7 @@ def test_a_replica_renews_its_key(version: str, least_s: float) -> None:
 
 
 def test_only_patroni_starts_its_server() -> None:
-    """A restart of PostgreSQL would cause a split brain that Patroni prevents."""
+    """If this fails, a restart of PostgreSQL would cause a split brain that Patroni prevents."""
     for replication in range(8):
         result = PatroniTrial("restart postgresql@a at 0s after 5s", replication=replication)
         assert all(second != "split-brain" for second, _, _ in result.trial.classes)

@@ -26,7 +26,7 @@ HANG = "hang etcd@a at 40s for 50s; hang etcd@b at 40s for 50s; hang etcd@c at 4
     ],
 )
 def test_engines_agree(script: str, option: str) -> None:
-    """A guard would read state that is not declared as observable."""
+    """If this fails, a guard would read state that is not declared as observable."""
     _, design = load_design("patroni-3-hosts", [f"patroni.pg.{option}"])
     faults = parse_script(design, tuple(script.split("; ")))
     fast, naive = (

@@ -34,20 +34,20 @@ def _events(fault: str, engine: Engine) -> list[Record]:
     ["isolate a at 10s for 60s", "down a at 10s for 60s", "kill patroni@a at 10s", "hang a at 10s"],
 )
 def test_engines_agree(fault: str) -> None:
-    """A guard of Patroni's Consul client would read state that is not observable."""
+    """If this fails, a guard of Patroni's Consul client would read state that is not observable."""
     fast = _events(fault, "fast")
     assert _events(fault, "naive") == fast
     assert _events(fault, "audit") == fast
 
 
 def test_a_silent_host_is_replaced_after_the_ttl() -> None:
-    """Patroni could not fail over with Consul as its DCS."""
+    """If this fails, Patroni could not fail over with Consul as its DCS."""
     result = PatroniTrial("isolate a at 0s", also=IN_CONSUL)
     assert 20.0 < result.at("acquired-lock") < 37.0
 
 
 def test_stopping_the_local_agent_releases_the_leader_key() -> None:
-    """Stopping the primary's agent would cost only a failover, not a lasting outage.
+    """Stopping the primary's agent causes a lasting outage, not just a failover.
 
     Measured with Patroni 3.0.2 by removing the key at that moment: in 3 of 3 trials there was no
     primary until the DCS was reachable again. The replicas see that the old primary still writes,
@@ -62,14 +62,14 @@ def test_stopping_the_local_agent_releases_the_leader_key() -> None:
 
 
 def test_crashed_agent_keeps_its_sessions() -> None:
-    """A crash of the agent would end its sessions as a graceful leave does."""
+    """If this fails, a crash of the agent would end its sessions as a graceful leave does."""
     consul = "consul={era: new, servers: [k], restart: null}"
     result = PatroniTrial("kill consul@a at 0s", also=("etcd=null", consul), until_s=15)
     assert result.at("lease-expired", "consul") > 15
 
 
 def test_session_ends_when_its_consul_server_is_deregistered() -> None:
-    """With Consul servers on the database hosts, the failover would be too late.
+    """If this fails, with Consul servers on the database hosts, the failover would be too late.
 
     ``deleteNodeTxn`` of Consul 1.19.2 deletes a node's sessions, and autopilot removes an
     unresponsive server.
@@ -82,7 +82,7 @@ def test_session_ends_when_its_consul_server_is_deregistered() -> None:
 
 
 def test_leader_key_stays_known_during_a_read() -> None:
-    """A switchover might not release the key, and the leader would demote itself forever."""
+    """If this fails, a switchover may keep the key, and the leader demotes itself forever."""
     dcs = PatroniTrial("kill patroni@a at 0s", also=IN_CONSUL, until_s=60).cluster.patronis["a"].dcs
     known = find(dcs.seen, "leader")
     assert known is not None
@@ -92,7 +92,7 @@ def test_leader_key_stays_known_during_a_read() -> None:
 
 @pytest.mark.parametrize("store", [IN_CONSUL, ("patroni.pg.version=3.0.2",)])
 def test_a_patroni_that_is_stopped_hands_over(store: tuple[str, ...]) -> None:
-    """A planned stop would cost as much as a crash."""
+    """If this fails, a planned stop would cost as much as a crash."""
     result = PatroniTrial("down patroni@a at 0s", also=store)
     assert result.at("released-lock", "patroni@a") < 3.0
     assert result.at("acquired-lock") < 4.0

@@ -29,13 +29,13 @@ from tests.support.patroni_trials import PatroniTrial
 def test_a_backported_change_applies_to_its_release_series(
     version: str, demotes_in_cycle: bool
 ) -> None:
-    """4.0.5 would have a fix that was backported to 3.3.7, or 3.3.7 would lack it."""
+    """3.3.7 has a fix that was backported to it, but 4.0.5 does not."""
     assert versions.DEMOTES_IN_CYCLE.applies_to(version) is demotes_in_cycle
 
 
 @pytest.mark.parametrize(("version", "takes_back"), [("3.0", True), ("3.0.3", False)])
 def test_an_old_primary_takes_the_key_back_until_3_0_3(version: str, takes_back: bool) -> None:
-    """3.0.3 to 3.3 would lose the new leader's writes, as only 3.0.2 does."""
+    """If this fails, 3.0.3 to 3.3 would lose the new leader's writes, as only 3.0.2 does."""
     thefts = 0
     for replication in range(6):
         result = PatroniTrial(
@@ -50,13 +50,13 @@ def test_an_old_primary_takes_the_key_back_until_3_0_3(version: str, takes_back:
 
 @pytest.mark.parametrize(("version", "word"), [("2.1.4", "older"), ("5.0.1", "newer")])
 def test_unknown_version_gives_a_warning(version: str, word: str) -> None:
-    """A user would trust rules that were never compared with their version."""
+    """If this fails, a user would trust rules that were never compared with their version."""
     with pytest.warns(UserWarning, match=f"Patroni {version} is {word}"):
         assert RELEASES.read(version) == version
 
 
 def test_invalid_version_is_rejected() -> None:
-    """A typo would be simulated as some version."""
+    """If this fails, a typo would be simulated as some version."""
     with warnings.catch_warnings():
         warnings.simplefilter("error")
         assert [RELEASES.read(text) for text in ("v3.3.2", 4.1, " 4.0.5 ")] == [

@@ -17,7 +17,7 @@ def waited_s(result: PatroniTrial) -> float:
 
 
 def test_a_silent_standby_stops_no_commit() -> None:
-    """Quorum commit would be no better than a single synchronous standby."""
+    """If this fails, quorum commit would be no better than a single synchronous standby."""
     silent = "isolate b at 0s for 5min"
     assert waited_s(PatroniTrial(silent, sets=(QUORUM,))) == 0
     assert waited_s(PatroniTrial(silent, sets=BOTH)) > 10
@@ -25,7 +25,7 @@ def test_a_silent_standby_stops_no_commit() -> None:
 
 @pytest.mark.parametrize("sets", [(QUORUM,), BOTH])
 def test_a_failover_loses_no_commit(sets: tuple[str, ...]) -> None:
-    """A standby without the last commits could be promoted."""
+    """If this fails, a standby without the last commits could be promoted."""
     for replication in range(4):
         result = PatroniTrial(ISOLATE_PRIMARY, sets=sets, replication=replication)
         assert result.writes_to == [result.new_primary] != ["a"]
@@ -33,7 +33,7 @@ def test_a_failover_loses_no_commit(sets: tuple[str, ...]) -> None:
 
 
 def test_standby_without_enough_votes_is_not_promoted() -> None:
-    """A standby that may have missed a commit would be promoted.
+    """If this fails, a standby that may have missed a commit would be promoted.
 
     Either standby may have the last commit, and one of them is unreachable along with the primary.
     """
@@ -43,7 +43,7 @@ def test_standby_without_enough_votes_is_not_promoted() -> None:
 
 
 def test_voters_follow_the_live_standbys() -> None:
-    """A long-dead standby would still be a voter, and block any failover."""
+    """If this fails, a long-dead standby would still be a voter, and block any failover."""
     result = PatroniTrial("down c at 0s", sets=(QUORUM,), until_s=60)
     sync = result.cluster.patronis["a"].cached_cluster.sync
     assert (sync.leader, sync.standbys, sync.quorum) == ("a", ("b",), 0)
@@ -53,7 +53,7 @@ def test_voters_follow_the_live_standbys() -> None:
 
 
 def test_rest_api_reports_quorum_standbys() -> None:
-    """A load balancer that checks /quorum would find no server."""
+    """If this fails, a load balancer that checks /quorum would find no server."""
     result = PatroniTrial(sets=(QUORUM,), until_s=1)
     codes = {
         page: [patroni.api.status_code(page) for patroni in result.cluster.patronis.values()]
@@ -68,6 +68,6 @@ def test_rest_api_reports_quorum_standbys() -> None:
 
 
 def test_quorum_needs_patroni_4() -> None:
-    """A design would use a mode that its Patroni treats as off."""
+    """If this fails, a design would use a mode that its Patroni treats as off."""
     with pytest.raises(SpecError, match=r"4\.0\.0"):
         PatroniTrial(sets=("version=3.3.2", QUORUM), until_s=1)

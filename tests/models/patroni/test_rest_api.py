@@ -29,12 +29,12 @@ def codes(result: PatroniTrial, endpoint: str) -> list[int | None]:
     ],
 )
 def test_each_endpoint_selects_the_right_servers(endpoint: str, expected: list[int]) -> None:
-    """A proxy would have no server, or the wrong one."""
+    """If this fails, a proxy would have no server, or the wrong one."""
     assert codes(PatroniTrial(sets=("synchronous-mode=yes",), until_s=1), endpoint) == expected
 
 
 def test_synchronous_role_is_unknown_without_etcd() -> None:
-    """/sync would keep returning 200 where the real Patroni returns 503."""
+    """If this fails, /sync would keep returning 200 where the real Patroni returns 503."""
     result = PatroniTrial(
         *NO_ETCD,
         sets=("synchronous-mode=yes", "failsafe-mode=yes"),
@@ -46,7 +46,7 @@ def test_synchronous_role_is_unknown_without_etcd() -> None:
 
 
 def test_a_replica_that_lags_is_left_out() -> None:
-    """`?lag=` and /readiness would pass on a replica that is not streaming."""
+    """If this fails, `?lag=` and /readiness would pass on a replica that is not streaming."""
     result = PatroniTrial("cut a-c at 0s", until_s=60)
     assert codes(result, "/replica") == [503, 200, 200]
     assert codes(result, "/replica?lag=1MB") == [503, 200, 503]
@@ -56,6 +56,6 @@ def test_a_replica_that_lags_is_left_out() -> None:
 
 
 def test_endpoint_filters_by_tag() -> None:
-    """A proxy that selects replicas by tag would get all of them."""
+    """If this fails, a proxy that selects replicas by tag would get all of them."""
     result = PatroniTrial(sets=("tags={c: {nosync: yes}}",), until_s=1)
     assert codes(result, "/replica?tag_nosync=true") == [503, 503, 200]

@@ -21,7 +21,7 @@ def follows(result: PatroniTrial, host: str) -> bool:
 
 
 def test_a_shutdown_alone_keeps_an_old_primary_out() -> None:
-    """A server would rejoin that PostgreSQL rejects with "new timeline forked off".
+    """A server that PostgreSQL rejects with "new timeline forked off" does not rejoin.
 
     Measured with PostgreSQL 15.18 and Patroni 4.1.5: after a partition without a single write, the
     old primary never received another row.
@@ -34,14 +34,14 @@ def test_a_shutdown_alone_keeps_an_old_primary_out() -> None:
 
 
 def test_a_crashed_primary_follows_without_a_rewind() -> None:
-    """Every crash would need a base backup; the real PostgreSQL 15.18 resumed streaming."""
+    """A crash needs no base backup; the real PostgreSQL 15.18 resumed streaming."""
     result = PatroniTrial("down a at 0s for 60s", sets=(NO_REWIND,), until_s=300)
     assert result.new_primary
     assert follows(result, "a")
 
 
 def test_two_servers_do_not_survive_a_second_failure_without_a_rewind() -> None:
-    """A design would count as protected by a copy that no longer receives writes."""
+    """If this fails, a design would count as protected by a copy that no longer receives writes."""
     result = PatroniTrial(
         ISOLATE_PRIMARY, sets=(NO_REWIND,), also=("postgresql.pg.replicas=[b]",), until_s=300
     )
@@ -52,7 +52,7 @@ def test_two_servers_do_not_survive_a_second_failure_without_a_rewind() -> None:
 
 
 def test_diverged_standby_is_reported() -> None:
-    """A trial would look healthy although one of three servers is permanently out."""
+    """A trial does not look healthy if one of three servers is permanently out."""
     remarks = " ".join(
         list_remarks(PatroniTrial(ISOLATE_PRIMARY, sets=(NO_REWIND,), until_s=300).trial)
     )
@@ -73,7 +73,7 @@ applications:
 
 
 def test_advice_without_patroni_does_not_mention_it() -> None:
-    """The user would be told to run a program that the design does not have."""
+    """If this fails, the user would be told to run a program that the design does not have."""
     design = sengu.parse_design(MANUAL_FAILOVER).spec
     script = parse_script(design, ["kill web1@c at 60s"])
     trial = run_trial(TrialConfig(design, script, 600 * NS_PER_S))
@@ -90,7 +90,7 @@ def test_advice_without_patroni_does_not_mention_it() -> None:
 
 
 def test_operator_rebuilds_a_diverged_server() -> None:
-    """An old primary would stay out forever, although an operator is there to repair it."""
+    """An old primary does not stay out forever if an operator is there to repair it."""
     world = OperatorWorld(
         "patroni-3-hosts",
         f"patroni.pg.{NO_REWIND}",

@@ -10,7 +10,7 @@ from tests.support.postgresql_worlds import RATE_PER_S, PostgresqlWorld, make_sp
 
 
 def test_standbys_have_all_acknowledged_writes() -> None:
-    """A standby would lag for no reason, or refuse to follow."""
+    """If this fails, a standby would lag for no reason, or refuse to follow."""
     world = PostgresqlWorld()
     world.run(100.0)
     primary, standby = world["db01"], world["db02"]
@@ -28,7 +28,7 @@ def test_standbys_have_all_acknowledged_writes() -> None:
 def test_a_lagging_standby_lacks_the_latest_writes(
     synchronous: bool, orderly: bool, lost: float
 ) -> None:
-    """Synchronous replication would seem worthless, or a switchover would lose writes."""
+    """If this fails, synchronous replication seems worthless, or a switchover loses writes."""
     world = PostgresqlWorld(spec=make_spec(write_lag=Fixed(3.0)))
     primary, standby = world["db01"], world["db02"]
     if synchronous:
@@ -44,7 +44,7 @@ def test_a_lagging_standby_lacks_the_latest_writes(
 
 
 def test_isolated_primary_keeps_writing_and_loses_those_writes() -> None:
-    """A partition would cost the wrong number of writes."""
+    """If this fails, a partition would cost the wrong number of writes."""
     world = PostgresqlWorld()
     world.run(10.0)
     world.isolate("db01")
@@ -71,7 +71,7 @@ def test_isolated_primary_keeps_writing_and_loses_those_writes() -> None:
 
 
 def test_a_server_that_diverged_cannot_follow() -> None:
-    """An old primary would rejoin without a rewind."""
+    """If this fails, an old primary would rejoin without a rewind."""
     world = PostgresqlWorld()
     world.run(10.0)
     world.isolate("db01")
@@ -89,7 +89,7 @@ def test_a_server_that_diverged_cannot_follow() -> None:
 
 
 def test_a_starting_standby_can_be_promoted() -> None:
-    """Patroni would treat as primary a server that stays a standby forever."""
+    """If this fails, Patroni would treat as primary a server that stays a standby forever."""
     world = PostgresqlWorld()
     standby = world["db02"]
     world.do(standby.process.kill)
@@ -100,7 +100,7 @@ def test_a_starting_standby_can_be_promoted() -> None:
 
 
 def test_a_synchronous_commit_waits_for_its_standby() -> None:
-    """An unresponsive synchronous standby would cost nothing, or writes would be lost."""
+    """An unresponsive synchronous standby blocks commits, and no writes are lost."""
     world = PostgresqlWorld()
     world["db01"].set_synchronous_standby_names(("postgres@db02",))
     world.run(5.0)
@@ -116,7 +116,7 @@ def test_a_synchronous_commit_waits_for_its_standby() -> None:
 
 
 def test_a_standby_without_power_is_silent() -> None:
-    """Patroni would replace the synchronous standby within seconds.
+    """If this fails, Patroni would replace the synchronous standby within seconds.
 
     In the measurements it took until the member key expired.
     """
@@ -130,7 +130,7 @@ def test_a_standby_without_power_is_silent() -> None:
 
 
 def test_a_fast_shutdown_waits_for_a_silent_standby() -> None:
-    """An isolated primary would shut down too early, or never."""
+    """If this fails, an isolated primary would shut down too early, or never."""
     world = PostgresqlWorld(spec=make_spec(wal_sender_timeout=30 * 10**9))
     world.run(10.0)
     world.isolate("db01")
@@ -144,7 +144,7 @@ def test_a_fast_shutdown_waits_for_a_silent_standby() -> None:
 
 
 def test_a_crash_costs_a_recovery() -> None:
-    """A killed server would be back too early."""
+    """If this fails, a killed server would be back too early."""
     world = PostgresqlWorld()
     world.run(10.0)
     server = world["db01"]
@@ -161,7 +161,7 @@ def test_a_crash_costs_a_recovery() -> None:
 
 
 def test_a_killed_backend_costs_a_recovery_and_no_failover() -> None:
-    """An OOM kill of a backend would cause a failover, or no outage at all.
+    """If this fails, an OOM kill of a backend would cause a failover, or no outage at all.
 
     The real PostgreSQL 15.18 under Patroni 4.1.5 recovered by itself, in 2.2 to 3.8 s.
     """

@@ -98,7 +98,7 @@ def trace_random_faults(seed: int, engine: Engine) -> tuple[list[Record], float]
 
 @pytest.mark.parametrize("seed", range(15))
 def test_engines_agree(seed: int) -> None:
-    """A guard of the PostgreSQL model would read state that is not observable."""
+    """If this fails, a guard of the PostgreSQL model would read state that is not observable."""
     fast = trace_random_faults(seed, "fast")
     assert trace_random_faults(seed, "naive") == fast
     assert trace_random_faults(seed, "audit") == fast
@@ -106,7 +106,7 @@ def test_engines_agree(seed: int) -> None:
 
 
 def test_healthy_cluster_generates_no_events() -> None:
-    """The PostgreSQL model would tick while nothing happens."""
+    """If this fails, the PostgreSQL model would tick while nothing happens."""
     world = PostgresqlWorld()
     world.run(100.0)
     events_before = world.kernel.events
@@ -115,7 +115,7 @@ def test_healthy_cluster_generates_no_events() -> None:
 
 
 def test_lasting_failure_generates_no_events() -> None:
-    """The model would tick for as long as something stays broken."""
+    """If this fails, the model would tick for as long as something stays broken."""
     world = PostgresqlWorld()
     world.isolate("db03")
     world.do(world["db01"].process.kill)

@@ -54,7 +54,7 @@ def test_every_acknowledged_write_survives_or_is_lost(
     version: str,
     delay_s: float,
 ) -> None:
-    """Writes would be lost twice, reappear, or go unaccounted for."""
+    """If this fails, writes would be lost twice, reappear, or go unaccounted for."""
     spec = RedisSpec.model_validate({"save": save, "appendonly": appendonly, "version": version})
     world = RedisWorld(3, spec, delay_s=delay_s)
     for name, target, seconds in steps:

@@ -15,7 +15,7 @@ FAULTS = "kill redis@b at 60s", "kill redis@a at 61s", "restart redis@b at 62s a
     ("version", "promoted"), [("3.0.7", False), ("6.2.1", False), ("6.2.2", True), ("7.0.15", True)]
 )
 def test_redis_since_6_2_2_promotes_a_replica_that_never_saw_its_master(version, promoted) -> None:
-    """A Redis of 2015 would recover by itself from a power failure of both hosts.
+    """If this fails, a Redis of 2015 would recover by itself from a power failure of both hosts.
 
     On real servers, 7.0.15 was promoted at the first attempt, and 3.0.7 in none of five.
     """

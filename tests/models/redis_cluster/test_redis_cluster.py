@@ -64,7 +64,7 @@ def masters(trial: Trial) -> list[str]:
 
 
 def test_a_lost_host_costs_seconds() -> None:
-    """The smallest sound cluster would not survive the loss of a host."""
+    """If this fails, the smallest sound cluster would not survive the loss of a host."""
     trial = run_faults("down a at 5s")
     assert masters(trial) == ["cache-1@b", "cache-2@b", "cache-3@c"]
     assert 5 < trial.class_seconds()["down"] < 20
@@ -80,14 +80,14 @@ def test_a_lost_host_costs_seconds() -> None:
     ],
 )
 def test_badly_placed_cluster_does_not_survive_a_host_loss(shards: list[list[str]]) -> None:
-    """A layout whose replicas are never promoted would count as redundant."""
+    """If this fails, a layout whose replicas are never promoted would count as redundant."""
     trial = run_faults("down a at 5s", shards)
     assert masters(trial) == []
     assert trial.classes[-1][0] == "down"
 
 
 def test_other_shards_keep_serving_without_full_coverage() -> None:
-    """`cluster-require-full-coverage no` would have no effect on the other shards."""
+    """With `cluster-require-full-coverage no`, a lost shard does not stop the others."""
     alone = [["a"], ["b"], ["c"]]
     assert masters(run_faults("down a at 5s", alone)) == []
     trial = run_faults("down a at 5s", alone, **{"cluster-require-full-coverage": "no"})
@@ -96,7 +96,7 @@ def test_other_shards_keep_serving_without_full_coverage() -> None:
 
 
 def test_a_replica_that_lost_its_master_long_ago_is_not_promoted() -> None:
-    """A failover would silently lose minutes of acknowledged writes."""
+    """If this fails, a failover would silently lose minutes of acknowledged writes."""
     apart = "cut a-d at 5s for 5min; kill cache-1@a at 4min"
     spread = [["a", "d"], ["b", "e"], ["c", "f"]]
     assert "cache-1@d" not in masters(run_faults(apart, spread, 285))
@@ -105,13 +105,13 @@ def test_a_replica_that_lost_its_master_long_ago_is_not_promoted() -> None:
 
 
 def test_short_hang_causes_no_failover() -> None:
-    """A pause that is shorter than the timeout would cost a failover."""
+    """If this fails, a pause that is shorter than the timeout would cost a failover."""
     trial = run_faults("hang cache-1@a at 5s for 3s")
     assert masters(trial) == ["cache-1@a", "cache-2@b", "cache-3@c"]
 
 
 def test_operator_swaps_master_and_replica() -> None:
-    """Planned work on a cluster host could not be simulated."""
+    """If this fails, planned work on a cluster host could not be simulated."""
     trial = run_faults("swap cache-1 at 5s", operator={"swaps": SWAPS})
     assert masters(trial) == ["cache-1@b", "cache-2@b", "cache-3@c"]
     assert trial.world.stores["cache-1"].lost_writes == 0
@@ -119,7 +119,7 @@ def test_operator_swaps_master_and_replica() -> None:
 
 @pytest.mark.parametrize("shards", [THREE, [["a", "b"]], [["a", "b"], ["b", "a"]]])
 def test_bus_is_idle_while_nothing_can_change(shards: list[list[str]]) -> None:
-    """A host that is down for hours would cost minutes of CPU time."""
+    """If this fails, a host that is down for hours would cost minutes of CPU time."""
     trial = run_faults("isolate b at 5s for 10min", shards, 120)
     manager = trial.world.managers["cache-1"]
     assert isinstance(manager, ShardManager)
@@ -127,7 +127,7 @@ def test_bus_is_idle_while_nothing_can_change(shards: list[list[str]]) -> None:
 
 
 def test_operator_separates_masters_that_share_a_host() -> None:
-    """A cluster would stay one host failure away from an outage, despite its operator."""
+    """With an operator, a cluster does not stay one host failure away from an outage."""
     operator = {"restore-redundancy": {"after": "5min"}}
     trial = run_faults("down a at 5s for 1min", lasts_s=600, operator=operator)
     assert masters(trial) == ["cache-1@a", "cache-2@b", "cache-3@c"]
@@ -135,7 +135,7 @@ def test_operator_separates_masters_that_share_a_host() -> None:
 
 
 def test_operator_takes_over_when_most_masters_are_lost() -> None:
-    """Only repairing the hosts would help, although an operator can force a takeover."""
+    """An operator can force a takeover, without waiting for the hosts to be repaired."""
     together = [["a", "b"], ["a", "c"], ["b", "c"]]
     assert masters(run_faults("down a at 5s", together, 600)) == []
     operator = {"alert-after": "1min", "promote-by-hand": ["cache-1", "cache-2", "cache-3"]}
@@ -144,7 +144,7 @@ def test_operator_takes_over_when_most_masters_are_lost() -> None:
 
 
 def test_a_spare_replica_moves_to_a_master_that_has_none() -> None:
-    """A seventh server would protect only one shard instead of all."""
+    """If this fails, a seventh server would protect only one shard instead of all."""
     spare = [["a", "d", "e"], ["b", "f"], ["c", "a"]]
     trial = run_faults("down f at 5s; kill cache-2@b at 2min", spare, 180)
     moved = [record for record in trial.world.trace.records if record.event == "migrating"]
@@ -161,7 +161,7 @@ def test_a_spare_replica_moves_to_a_master_that_has_none() -> None:
 
 
 def test_client_without_topology_refresh_stays_on_the_old_master() -> None:
-    """A cluster would look safe for an application that stays on a dead master."""
+    """If this fails, a cluster would look safe for an application that stays on a dead master."""
     fault = "down a at 5s for 5min"
     trial = run_faults(fault, lasts_s=400, **{"keeps-slots": "yes"})
     assert 300 < trial.class_seconds()["down"] < 320
@@ -180,7 +180,7 @@ def times(trial: Trial, event: str) -> dict[str, list[float]]:
 
 
 def test_simultaneous_elections_interfere() -> None:
-    """All shards of a lost host would recover together, although one may be late."""
+    """If this fails, all shards of a lost host would recover together, although one may be late."""
     far = [
         run_faults("kill cache-1@a at 5s; kill cache-2@b at 5s", FIVE, delay="150ms", number=number)
         for number in range(5)
@@ -195,7 +195,7 @@ def test_simultaneous_elections_interfere() -> None:
 
 
 def test_before_6_0_6_a_replica_that_detects_the_failure_first_gets_no_vote() -> None:
-    """A cluster before 6.0.6 would always recover in seconds, which it often does not."""
+    """A cluster before 6.0.6 often fails to recover within seconds."""
 
     def longest(version: str) -> float:
         trials = (
@@ -209,7 +209,7 @@ def test_before_6_0_6_a_replica_that_detects_the_failure_first_gets_no_vote() ->
 
 @pytest.mark.parametrize(("version", "most_s"), [("7.0", 20), ("valkey-8.0.1", 10)])
 def test_a_second_failover_of_a_shard(version: str, most_s: float) -> None:
-    """Redis and Valkey would wait equally long when the new master dies too."""
+    """If this fails, Redis and Valkey would wait equally long when the new master dies too."""
     shards = [["a", "d", "e"], ["b"], ["c"]]
     first = run_faults("kill cache-1@a at 5s", shards, version=version)
     new = next(address for address in masters(first) if address.startswith("cache-1"))
@@ -221,7 +221,7 @@ def test_a_second_failover_of_a_shard(version: str, most_s: float) -> None:
 
 
 def test_before_3_0_6_a_promoted_master_gets_no_spare() -> None:
-    """An old cluster with a spare replica would look as safe as a new one."""
+    """If this fails, an old cluster with a spare replica would look as safe as a new one."""
     spare = [["a", "d", "e"], ["b", "f"], ["c", "a"]]
     for version, moves in {"3.0.5": 0, "3.0.6": 1}.items():
         trial = run_faults("kill cache-2@b at 5s", spare, version=version)
@@ -229,13 +229,13 @@ def test_before_3_0_6_a_promoted_master_gets_no_spare() -> None:
 
 
 def test_a_shard_may_be_handed_back_at_once() -> None:
-    """An upgrade that hands a shard over and back would cost a failover."""
+    """If this fails, an upgrade that hands a shard over and back would cost a failover."""
     trial = run_faults("swap cache-1 at 5s; swap cache-1 at 9s", operator={"swaps": SWAPS})
     assert masters(trial) == ["cache-1@a", "cache-2@b", "cache-3@c"]
 
 
 def test_some_releases_leave_writers_waiting_after_a_swap() -> None:
-    """An upgrade from 6.2.6 would appear to cost 1 s, although some clients wait 10 s."""
+    """In an upgrade from 6.2.6, some clients wait 10 s instead of 1 s."""
 
     def down_s(version: str) -> float:
         more = {"version": version, "delay": "20ms", "client": "ioredis"}
@@ -249,7 +249,7 @@ def test_some_releases_leave_writers_waiting_after_a_swap() -> None:
 
 
 def test_slot_map_refresh_blocks_few_workers() -> None:
-    """redis-py would look too bad with many threads, or too good with few."""
+    """If this fails, redis-py would look too bad with many threads, or too good with few."""
 
     def longest(**more: Any) -> float:
         trials = (

@@ -104,5 +104,5 @@ def answers(stores: dict[str, object], asks: list[tuple[str, str]]) -> list[obje
     ],
 )
 def test_answers(stores: dict[str, object], expected: dict[tuple[str, str], object]) -> None:
-    """A script would receive a wrong reply."""
+    """If this fails, a script would receive a wrong reply."""
     assert dict(zip(expected, answers(stores, [*expected]), strict=True)) == expected

@@ -66,13 +66,13 @@ def own(host):
     ],
 )
 def test_silence_and_refusal_differ(fault: str, expected: str) -> None:
-    """A script could not distinguish a dead program from a dead host."""
+    """If this fails, a script could not distinguish a dead program from a dead host."""
     assert logged(run(PROMOTER, fault)) == [expected] * 3 + ["master"]
 
 
 @pytest.mark.parametrize("engine", ENGINES)
 def test_a_script_dies_and_starts_with_its_process(engine: str) -> None:
-    """A script would keep running on a host that is down, or never restart."""
+    """If this fails, a script would keep running on a host that is down, or never restart."""
     code = """
 def own(host):
     host.log("begins")
@@ -94,7 +94,7 @@ def own(host):
 
 
 def test_an_uncaught_os_error_ends_only_the_script() -> None:
-    """A failure of the simulated network would end the simulation."""
+    """If this fails, a failure of the simulated network would end the simulation."""
     code = """
 def own(host):
     while True:
@@ -139,14 +139,14 @@ def own(host):
     ],
 )
 def test_a_mistake_in_a_script_names_its_line(code: str, message: str) -> None:
-    """A script's author would get an internal error without a line number."""
+    """If this fails, a script's author would get an internal error without a line number."""
     with pytest.raises(CodeError) as error:
         run(code, "down a at 10s")
     assert str(error.value).startswith(message)
 
 
 def test_an_endless_loop_is_reported_with_its_location(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The command would hang without saying where."""
+    """If this fails, the command would hang without saying where."""
     monkeypatch.setattr(cpu_limit, "CPU_LIMIT_S", 0.1)
     code = "def own(host):\n    yield host.timeout(1)\n    while True:\n        pass"
     with pytest.raises(CodeError, match=r"own\.py:[34]: an endless loop"):
@@ -154,7 +154,7 @@ def test_an_endless_loop_is_reported_with_its_location(monkeypatch: pytest.Monke
 
 
 def test_a_design_runs_no_code_by_itself() -> None:
-    """Simulating someone else's design would run their code."""
+    """If this fails, simulating someone else's design would run their code."""
     design = sengu.parse_design(SHOP)
     with pytest.raises(
         sengu.SpecError, match=r"pass its function own\(host\) with scripts='FILE\.py'"
@@ -165,7 +165,7 @@ def test_a_design_runs_no_code_by_itself() -> None:
 
 
 def test_a_late_script_error_aborts_the_study(tmp_path: Path) -> None:
-    """A study would run for hours, with every year failing."""
+    """If this fails, a study would run for hours, with every year failing."""
     code = 'def own(host):\n    yield host.timeout(3600)\n    yield host.ask("redis@a", "PNIG")'
     (tmp_path / "own.py").write_text(code, encoding="utf-8")
     design = sengu.design(SHOP, scripts=tmp_path / "own.py")
@@ -209,7 +209,7 @@ def own(host):
 def test_state_is_preserved_wherever_a_script_stores_it(
     place: str, kind: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A promoter that counts in `host.failures` would take over ten minutes late."""
+    """If this fails, a promoter that counts in `host.failures` would take over ten minutes late."""
     monkeypatch.setenv("SENGU_TEST_FAILURES", "0")
     monkeypatch.setattr(math, "failures", 0, raising=False)
     file_backed = f"""
@@ -233,7 +233,7 @@ class File(metaclass=Kept):
 
 
 def test_random_numbers_in_a_script_follow_the_seed(capsys: pytest.CaptureFixture[str]) -> None:
-    """The same command would give different numbers, or print script output into JSON."""
+    """The same command gives the same numbers, and prints no script output into JSON."""
     code = """
 import random
 from random import choice
@@ -251,7 +251,7 @@ def own(host):
 
 
 def test_a_growing_state_is_not_compared_forever() -> None:
-    """A year of a script that appends the time each hour would take minutes."""
+    """If this fails, a year of a script that appends the time each hour would take minutes."""
     code = """
 seen = []
 
@@ -268,7 +268,7 @@ def own(host):
 
 
 def test_suspicious_code_causes_warnings() -> None:
-    """A real sleep, a duplicate function or an unused file would go unreported."""
+    """If this fails, a real sleep, a duplicate function or an unused file would go unreported."""
     own = Code.from_text("import time\ndef own(host):\n    time.sleep(1)\n    yield", "own.py")
     other = Code.from_text("def own(host):\n    yield\ndef more(host):\n    yield", "other.py")
     clock, name = code_warnings([own, other])

@@ -120,7 +120,7 @@ def simulated(design: DesignSpec, engine: Engine, minutes: int) -> tuple[list[Re
 
 
 def test_the_engines_agree(design: DesignSpec) -> None:
-    """A script would behave differently when its rounds are skipped."""
+    """If this fails, a script would behave differently when its rounds are skipped."""
     naive, naive_events = simulated(design, "naive", 60)
     fast, fast_events = simulated(design, "fast", 60)
     assert fast == naive
@@ -130,7 +130,7 @@ def test_the_engines_agree(design: DesignSpec) -> None:
 
 
 def test_idle_rounds_are_skipped() -> None:
-    """A year with a watchdog that polls every second would take minutes."""
+    """If this fails, a year with a watchdog that polls every second would take minutes."""
     with use_code([Code.from_text(CODE, "own.py")]):
         spec = sengu.parse_design(DESIGN.partition(", beats")[0] + "}").spec
     kernel = Kernel()
@@ -140,7 +140,7 @@ def test_idle_rounds_are_skipped() -> None:
 
 
 def test_trials_in_a_reused_world_match_fresh_ones(design: DesignSpec) -> None:
-    """`sengu faults` would report different effects from `sengu inject`."""
+    """If this fails, `sengu faults` would report different effects from `sengu inject`."""
     runner = TrialRunner(TrialConfig(design, (), 0))
     for fault in possible_faults(design, 60 * NS_PER_S)[::9]:
         config = TrialConfig(design, fault.script, 150 * NS_PER_S)

@@ -31,7 +31,7 @@ def _links(sentinel: Sentinel) -> set[str]:
 
 @pytest.mark.usefixtures("_no_collection")
 def test_a_reset_frees_links_without_garbage_collection() -> None:
-    """A year of resets would leave hundreds of closed links, which keep being woken."""
+    """If this fails, a year of resets leaves hundreds of closed links that keep being woken."""
     world = trial("hang redis@a at 1s for 10ms", until_s=20).world
     sentinel = world.managers["foo"].group.members[0]
     assert _links(sentinel) == {"redis@a", "redis@b", "redis@c", "s2@b", "s3@c"}
@@ -50,7 +50,7 @@ class Lamp(Entity):
 
 
 def test_readers_of_a_retired_entity_are_still_notified() -> None:
-    """A reader of a closed connection would keep a stale value."""
+    """If this fails, a reader of a closed connection would keep a stale value."""
     kernel = Kernel()
     lamp, seen = Lamp(kernel, "lamp"), []
     Watch(kernel, "reader", lambda: lamp.dark, seen.append, initial=True)
@@ -63,7 +63,7 @@ def test_readers_of_a_retired_entity_are_still_notified() -> None:
 
 
 def test_a_retired_watch_does_not_react() -> None:
-    """A connection that was closed at this instant would still react."""
+    """If this fails, a connection that was closed at this instant would still react."""
     kernel = Kernel()
     lamp, seen = Lamp(kernel, "lamp"), []
     second = Watch(kernel, "second", lambda: lamp.lit, seen.append, initial=False)

@@ -57,7 +57,7 @@ def view_of(sentinel: Sentinel, address: str) -> RedisView:
 
 
 def test_a_majority_below_the_quorum_does_not_elect() -> None:
-    """With quorum 3, two of three votes would promote a replica (``sentinelGetLeader``)."""
+    """With quorum 3, two of three votes do not promote a replica (``sentinelGetLeader``)."""
     sentinel = Cluster("sentinel.foo.quorum=3").s1
     sentinel.election.vote(1, sentinel.name)
     winners = []
@@ -68,7 +68,7 @@ def test_a_majority_below_the_quorum_does_not_elect() -> None:
 
 
 def test_a_lost_election_ends_after_10_s_and_is_retried_after_twice_the_timeout() -> None:
-    """A Sentinel without a majority would wait for votes too long, or retry too early."""
+    """A Sentinel without a majority neither waits too long for votes nor retries too early."""
     cluster = Cluster("sentinel.foo.quorum=1")
     cluster.kill("s2@b", "s3@c", "redis@a")
     cluster.run(260)
@@ -80,7 +80,7 @@ def test_a_lost_election_ends_after_10_s_and_is_retried_after_twice_the_timeout(
 
 
 def test_only_a_forced_failover_skips_the_election() -> None:
-    """SENTINEL FAILOVER would need a majority, or would exempt all later failovers from one."""
+    """SENTINEL FAILOVER needs no majority, but later automatic failovers do."""
     cluster = Cluster("sentinel.foo.quorum=1")
     cluster.kill("s2@b", "s3@c")
     assert cluster.s1.failover.force()
@@ -93,7 +93,7 @@ def test_only_a_forced_failover_skips_the_election() -> None:
 
 
 def test_an_answered_peer_is_not_asked_at_every_tick() -> None:
-    """Peers would be polled ten times a second, and ODOWN would come too early."""
+    """If this fails, peers would be polled ten times a second, and ODOWN would come too early."""
     cluster = Cluster()
     cluster.cut("a", "b")
     cluster.run(10)
@@ -109,7 +109,7 @@ def test_an_answered_peer_is_not_asked_at_every_tick() -> None:
 def test_a_replica_is_promotable_for_ten_down_after_periods_without_its_master(
     cut_s: int, is_promotable: bool
 ) -> None:
-    """A stale replica would be promoted, or a recent one not (``sentinelSelectSlave``)."""
+    """A recent replica is promoted, but a stale one is not (``sentinelSelectSlave``)."""
     cluster = Cluster("redis.foo.repl-timeout=5s", "redis.foo.replica-priorities={c: 0}")
     cluster.cut("a", "b")
     cluster.run(cut_s)
@@ -118,7 +118,7 @@ def test_a_replica_is_promotable_for_ten_down_after_periods_without_its_master(
 
 @pytest.mark.parametrize("is_down", [False, True])
 def test_a_failover_does_not_end_while_the_promoted_replica_is_down(is_down: bool) -> None:
-    """Sentinel would switch to a master that is down (``sentinelFailoverDetectEnd``)."""
+    """Sentinel does not switch to a master that is down (``sentinelFailoverDetectEnd``)."""
     sentinel = Cluster().s1
     promoted = view_of(sentinel, "redis@b")
     sentinel.failover.stage, sentinel.failover.chosen = "reconf-slaves", promoted
@@ -129,7 +129,7 @@ def test_a_failover_does_not_end_while_the_promoted_replica_is_down(is_down: boo
 
 @pytest.mark.parametrize(("down_ago_s", "may_convert"), [(7, False), (9, True)])
 def test_a_server_that_was_recently_down_is_not_demoted(down_ago_s: int, may_convert: bool) -> None:
-    """A master would be demoted before hellos can arrive (``sentinelRedisInstanceNoDownFor``)."""
+    """No master is demoted before hellos can arrive (``sentinelRedisInstanceNoDownFor``)."""
     cluster = Cluster()
     view = view_of(cluster.s1, "redis@b")
     view.down_since_ns = cluster.kernel.now - down_ago_s * NS_PER_S
@@ -138,7 +138,7 @@ def test_a_server_that_was_recently_down_is_not_demoted(down_ago_s: int, may_con
 
 @pytest.mark.parametrize("replication", range(3))
 def test_a_promotion_is_announced_at_the_next_tick(replication: int) -> None:
-    """The others would wait up to 2 s for a hello (``sentinelForceHelloUpdateForMaster``)."""
+    """Peers need not wait up to 2 s for a hello (``sentinelForceHelloUpdateForMaster``)."""
     cluster = Cluster(replication=replication)
     cluster.kill("redis@a")
     cluster.run(15)
@@ -149,7 +149,7 @@ def test_a_promotion_is_announced_at_the_next_tick(replication: int) -> None:
 
 
 def test_a_server_relays_a_hello_to_its_subscribers() -> None:
-    """A relayed hello would skip the network between the Redis server and the listener."""
+    """A relayed hello crosses the network between the Redis server and the listener."""
     cluster = Cluster()
     cluster.cut("a", "c")
     cluster.world.network.fault_path("b", "c").added_delay_ns = 3 * NS_PER_S
@@ -164,7 +164,7 @@ def test_a_server_relays_a_hello_to_its_subscribers() -> None:
 
 
 def test_replicas_are_polled_every_second_only_during_trouble() -> None:
-    """Healthy replicas would be polled too often, or the period would be under a second."""
+    """Healthy replicas are not polled too often, and the period is never under a second."""
     cluster = Cluster("sentinel.foo.quorum=1")
     view = view_of(cluster.s1, "redis@b")
     assert not view.is_fast_polling
@@ -175,14 +175,14 @@ def test_replicas_are_polled_every_second_only_during_trouble() -> None:
 
 
 def test_an_overdue_info_is_answered_when_the_link_recovers() -> None:
-    """Sentinel would need up to 10 s more to learn the role of a server that has returned."""
+    """If this fails, Sentinel needs up to 10 s more to learn a returned server's role."""
     cluster = Cluster()
     cluster.hang("redis@b", 15)
     assert view_of(cluster.s1, "redis@b").last_answer_ns() == cluster.kernel.now
 
 
 def test_an_info_at_the_same_tick_as_a_command_shows_its_effect() -> None:
-    """A promotion at an INFO tick would be noticed one period too late."""
+    """If this fails, a promotion at an INFO tick would be noticed one period too late."""
     cluster = Cluster()
     view, kernel = view_of(cluster.s1, "redis@b"), cluster.kernel
     tick_ns = view.info.grid.first_tick_after(kernel.now)
@@ -192,7 +192,7 @@ def test_an_info_at_the_same_tick_as_a_command_shows_its_effect() -> None:
 
 
 def test_the_last_pong_ages_from_the_last_ping_before_a_silence() -> None:
-    """A replica that has been silent for a moment would be excluded from promotion."""
+    """A replica that has been silent only for a moment can still be promoted."""
     cluster = Cluster()
     cluster.processes["redis@b"].hang()
     cluster.run(2)
@@ -201,7 +201,7 @@ def test_the_last_pong_ages_from_the_last_ping_before_a_silence() -> None:
 
 @pytest.mark.parametrize("hang_s", [3.0, 3.5])
 def test_the_next_ping_is_due_a_period_after_a_late_reply(hang_s: float) -> None:
-    """A late reply would not reset the phase of the PINGs."""
+    """If this fails, a late reply would not reset the phase of the PINGs."""
     cluster = Cluster()
     cluster.hang("redis@b", hang_s)
     now = cluster.kernel.now
@@ -210,7 +210,7 @@ def test_the_next_ping_is_due_a_period_after_a_late_reply(hang_s: float) -> None
 
 
 def test_a_killed_master_is_down_after_down_after_and_two_ticks() -> None:
-    """A reset connection would wait up to a second before its first unanswered PING."""
+    """After a reset, the first unanswered PING is not delayed by up to a second."""
     cluster = Cluster()
     killed_s = to_seconds(cluster.kernel.now)
     cluster.kill("redis@a")
@@ -220,7 +220,7 @@ def test_a_killed_master_is_down_after_down_after_and_two_ticks() -> None:
 
 
 def test_a_connection_attempt_succeeds_with_the_first_syn_after_a_partition() -> None:
-    """A link would connect through a partition, or only at the retry after it has healed."""
+    """A link connects neither through a partition nor as late as the retry after it heals."""
     cluster = Cluster()
     link = view_of(cluster.s1, "redis@b").link
     cluster.kill("redis@b")
@@ -260,7 +260,7 @@ def stall_s(monkeypatch: pytest.MonkeyPatch, age_s: float, *draws: float) -> flo
 def test_a_stalled_connection_is_replaced_after_half_of_down_after_if_15_s_old(
     monkeypatch: pytest.MonkeyPatch, age_s: float, closed_s: float
 ) -> None:
-    """The two conditions of ``sentinelCheckSubjectivelyDown`` for reconnecting would be wrong."""
+    """A link reconnects under the two conditions of ``sentinelCheckSubjectivelyDown``."""
     length_s = stall_s(monkeypatch, age_s, ARRIVES, ARRIVES, ARRIVES)
     assert length_s == pytest.approx(closed_s + 0.11, abs=0.01)
 
@@ -268,7 +268,7 @@ def test_a_stalled_connection_is_replaced_after_half_of_down_after_if_15_s_old(
 def test_a_peer_that_has_received_a_syn_retransmits_its_reply(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """A lost SYN-ACK would need a second SYN to arrive, making stalls too long."""
+    """If this fails, a lost SYN-ACK would need a second SYN to arrive, making stalls too long."""
     # With two SYN-ACKs under way, 0.2 is above the probability 0.3**2 that both are lost.
     length_s = stall_s(monkeypatch, 20, ARRIVES, LOST, 0.2, ARRIVES)
     assert length_s == pytest.approx(2.5 + 0.11 + 1, abs=0.03)

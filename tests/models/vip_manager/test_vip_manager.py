@@ -47,7 +47,7 @@ def acquired_s(trial: Trial) -> float:
 
 
 def test_the_address_follows_the_leader_at_once() -> None:
-    """Clients of the address would see a longer failover than all others."""
+    """If this fails, clients of the address would see a longer failover than all others."""
     trial = run_faults("down a at 10s for 10min")
     ((taken_s, host),) = moves(trial, "Configuring")
     assert holders(trial) == [host]
@@ -56,7 +56,7 @@ def test_the_address_follows_the_leader_at_once() -> None:
 
 @pytest.mark.parametrize("verb", ["kill vip-manager@a at 5s", "down vip-manager@a at 5s for 10min"])
 def test_stopped_daemon_leaves_the_address_behind(verb: str) -> None:
-    """The old leader would lose the address although no vip-manager runs there.
+    """If this fails, the old leader would lose the address although no vip-manager runs there.
 
     systemd stops vip-manager with SIGTERM, which it does not handle.
     """
@@ -65,14 +65,14 @@ def test_stopped_daemon_leaves_the_address_behind(verb: str) -> None:
 
 
 def test_restarted_daemon_removes_a_leftover_address() -> None:
-    """Two hosts would have the address forever after one crash."""
+    """If this fails, two hosts would have the address forever after one crash."""
     trial = run_faults("kill vip-manager@a at 5s", STOP_PATRONI, sets=(f"{DAEMON}.restart=20s",))
     assert moves(trial, "Removing") == [(20.0, "a")]
 
 
 @pytest.mark.parametrize(("version", "gives_up"), [("5.0.0", True), ("4.2.0", False)])
 def test_a_leader_without_etcd_releases_the_address(version: str, gives_up: bool) -> None:
-    """Clients would keep writing to an isolated leader, or stop too early.
+    """If this fails, clients would keep writing to an isolated leader, or stop too early.
 
     The real 5.0.0 took 5.5 to 7 s, and 4.2.0 kept the address until the partition ended.
     """
@@ -84,7 +84,7 @@ def test_a_leader_without_etcd_releases_the_address(version: str, gives_up: bool
 
 
 def test_daemon_without_its_etcd_member_misses_the_failover() -> None:
-    """The address would leave an old leader whose etcd member is down.
+    """If this fails, the address would leave an old leader whose etcd member is down.
 
     With all members as endpoints, the daemon does see the new leader.
     """
@@ -106,7 +106,7 @@ def test_daemon_without_its_etcd_member_misses_the_failover() -> None:
     ],
 )
 def test_polling_delays_the_address_move(sets: tuple[str, ...], most_s: float) -> None:
-    """The polling interval would have no effect."""
+    """If this fails, the polling interval would have no effect."""
     late_s = []
     for replication in range(5):
         trial = run_faults(STOP_PATRONI, sets=sets, replication=replication)
@@ -117,14 +117,14 @@ def test_polling_delays_the_address_move(sets: tuple[str, ...], most_s: float) -
 
 
 def test_the_same_trigger_value_on_all_hosts() -> None:
-    """A file copied unchanged between hosts would appear to work."""
+    """If this fails, a file copied unchanged between hosts would appear to work."""
     trial = run_faults(STOP_PATRONI, sets=(f"{DAEMON}.trigger-value=a",))
     assert holders(trial) == []
     assert sorted(host for _, host in moves(trial, "Removing")) == ["a", "b", "c"]
 
 
 def test_the_address_returns_when_consul_recovers() -> None:
-    """A change that arrives together with an older one would be lost, and the address with it."""
+    """A change that arrives together with an older one is applied, so the address returns."""
     design = {
         "hosts": ["h1", "h2"],
         "postgresql": {"pg": ["h1"]},
@@ -138,7 +138,7 @@ def test_the_address_returns_when_consul_recovers() -> None:
 
 
 def test_old_versions_block_on_an_unresponsive_member() -> None:
-    """Clients of 2.2 would be down for 30 s, although TCP really takes 15 min.
+    """If this fails, clients of 2.2 would be down for 30 s, although TCP really takes 15 min.
 
     Measured with ``tcp_retries2`` 8, which gives 102 s: 2.2.0 saw the new leader 77 s after the key
     had changed, and later versions immediately.
@@ -155,7 +155,7 @@ def test_old_versions_block_on_an_unresponsive_member() -> None:
 
 
 def test_version_5_never_recovers_from_a_start_without_etcd() -> None:
-    """The address would come back, although 5.0 waits for the next failover.
+    """If this fails, the address would come back, although 5.0 waits for the next failover.
 
     Measured with etcd down for the first 10 s: 4.2.0 had the value 1.1 s after etcd was back, and
     5.0.0 had none within 60 s.
@@ -177,7 +177,7 @@ def test_version_5_never_recovers_from_a_start_without_etcd() -> None:
 
 
 def test_a_pause_of_the_etcd_leader_does_not_remove_the_address() -> None:
-    """A 2.4 s pause of etcd's leader would remove the address, possibly for good."""
+    """If this fails, a 2.4 s pause of etcd's leader would remove the address, possibly for good."""
     faults = "down etcd@b at 10s for 1h", "hang etcd@c at 60s for 2.4s"
     sets = (f"{DAEMON}.dcs-endpoints=[a, b, c]",)
     for replication in range(6):
@@ -186,7 +186,7 @@ def test_a_pause_of_the_etcd_leader_does_not_remove_the_address() -> None:
 
 
 def test_rebooted_client_reaches_either_holder() -> None:
-    """Clients would always, or never, reach the host that kept the address by mistake."""
+    """Clients sometimes, but not always, reach the host that kept the address by mistake."""
     faults = "down patroni@a at 10s for 1h", "down c at 30s for 10s"
     sets = (
         f"{DAEMON}.dcs-type=patroni",
@@ -205,7 +205,7 @@ def test_rebooted_client_reaches_either_holder() -> None:
 
 
 def test_old_versions_cannot_check_patroni() -> None:
-    """A design that cannot be built would be simulated without a warning."""
+    """If this fails, a design that cannot be built would be simulated without a warning."""
     values = {"hosts": ("a",), "trigger-key": "/leader", "dcs-type": "patroni"}
     VipManagerSpec.model_validate({**values, "version": "2.8.0"})
     with pytest.warns(UserWarning, match="requires 2.8.0"):
