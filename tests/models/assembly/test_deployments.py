@@ -141,7 +141,7 @@ def test_compose_gives_options_and_versions() -> None:
 
 
 def test_rules_use_the_version_and_members_of_the_design() -> None:
-    """Rules use the same timeout as the trial (an hour), and never point a node at itself."""
+    """Rules use the design's timeout (an hour), and advise a node to list all members."""
     (late,) = (
         finding for finding in sengu.check(DATA / "mysql-5.6") if "notice-late" in finding.rule.name
     )

@@ -81,7 +81,7 @@ def test_super_read_only_is_refused_where_unsupported() -> None:
 def test_allow_stale_sets_how_long_names_resolve_without_a_leader(
     era: Era, options: dict[str, object], answers_s: int
 ) -> None:
-    """Without a leader, the model answers exactly the queries that a real Consul answers."""
+    """Without a leader, Consul answers DNS queries only for as long as its options allow."""
     dns_config = DnsConfigSpec.model_validate(options)
     world = ConsulWorld("abcde", 3, era=era, redis="de", dns_config=dns_config)
     world.run(50.0)

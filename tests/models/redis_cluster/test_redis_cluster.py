@@ -235,7 +235,7 @@ def test_a_shard_may_be_handed_back_at_once() -> None:
 
 
 def test_some_releases_leave_writers_waiting_after_a_swap() -> None:
-    """In an upgrade from 6.2.6, some clients wait 10 s instead of 1 s."""
+    """After a switchover, some clients wait 10 s on 6.2.7, but under 1 s on 6.2.8."""
 
     def down_s(version: str) -> float:
         more = {"version": version, "delay": "20ms", "client": "ioredis"}

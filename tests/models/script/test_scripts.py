@@ -157,7 +157,7 @@ def test_a_design_runs_no_code_by_itself() -> None:
     """If this fails, simulating someone else's design would run their code."""
     design = sengu.parse_design(SHOP)
     with pytest.raises(
-        sengu.SpecError, match=r"pass its function own\(host\) with scripts='FILE\.py'"
+        sengu.SpecError, match=r"pass the function own\(host\) with scripts='FILE\.py'"
     ):
         sengu.inject(design, "down a at 10s")
     with pytest.raises(sengu.SpecError, match="a design contains no code"):
