@@ -128,7 +128,7 @@ class CloudNativePgSpec(StrictModel):
         ("primary", "instances", "replicas", "hosts"),
         "list the servers in a postgresql block with the same name",
     )
-    runs_beside: ClassVar[tuple[str, ...]] = ("postgresql",)
+    host_blocks: ClassVar[tuple[str, ...]] = ("postgresql",)
 
     @property
     def has_data_durability(self) -> bool:

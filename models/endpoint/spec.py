@@ -86,7 +86,7 @@ class EndpointSpec(StrictModel):
         "failover-time": "failover",
         "service": "leads-by: service",
     }
-    runs_beside: ClassVar[tuple[str, ...]] = ("redis", "mysql", "postgresql")
+    host_blocks: ClassVar[tuple[str, ...]] = ("redis", "mysql", "postgresql")
 
     @model_validator(mode="before")
     @classmethod

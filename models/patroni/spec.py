@@ -174,7 +174,7 @@ class PatroniSpec(StrictModel):
         ("primary", "master", "replicas", "hosts"),
         "list the servers in a postgresql block with the same name",
     )
-    runs_beside: ClassVar[tuple[str, ...]] = ("postgresql",)
+    host_blocks: ClassVar[tuple[str, ...]] = ("postgresql",)
     """The blocks whose group of the same name supplies the hosts."""
     tags: dict[Name, TagsSpec] = Field(default={})
     """Tags by host, such as `{a03: {nofailover: yes}}`."""

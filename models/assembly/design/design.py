@@ -212,7 +212,7 @@ class DesignSpec(StrictModel):
 
     def hosts_of(self, block: object, name: str) -> Iterable[str]:
         """Return the hosts on which a block may run: those of the group it serves, or else all."""
-        groups = (getattr(self, key).get(name) for key in getattr(block, "runs_beside", ()))
+        groups = (getattr(self, key).get(name) for key in getattr(block, "host_blocks", ()))
         group = next((candidate for candidate in groups if candidate is not None), None)
         return self.hosts if group is None else group.hosts
 

@@ -138,7 +138,7 @@ def resolve_target(kind: str, text: str, names: TargetNames) -> Target:
         examples = [f", or cut {text}-{peer}" for peer in sorted(peers) if peer != text]
         advice = f"isolate {text} to cut it off from all others{''.join(examples[:1])}"
         raise ValueError(f"'{text}' is only one end of a link; use {advice}")
-    if kind in _HOST_EQUIVALENTS and (host := names.aliases.get(text, text)) in names.site_of:
+    if kind in _HOST_EQUIVALENTS and (host := names.also.get(text, text)) in names.site_of:
         _require_process(kind, host, names)
     target = names.resolve(text, tuple(fault_kind.rows))
     if fault_kind.programs and names.program_of(target.text) not in fault_kind.programs:

@@ -51,7 +51,7 @@ class TargetNames:
         site_of: The site of each host.
         processes: Full process names, such as ``redis@a01``.
         stores: The data stores.
-        aliases: The host that each alias refers to.
+        also: The host that each alias refers to.
         swapped: The stores whose master and replica are swapped on a schedule.
         runs: The program of each process.
         pods: The hosts that are Kubernetes pods.
@@ -62,7 +62,7 @@ class TargetNames:
     site_of: Mapping[str, str]
     processes: tuple[str, ...]
     stores: tuple[str, ...] = ()
-    aliases: Mapping[str, str] = field(default_factory=dict)
+    also: Mapping[str, str] = field(default_factory=dict)
     swapped: tuple[str, ...] = ()
     runs: Mapping[str, str] = field(default_factory=dict)
     pods: tuple[str, ...] = ()
@@ -71,7 +71,7 @@ class TargetNames:
 
     def find_leader_alias(self, text: str) -> str | None:
         """Return the leader alias that a target uses, unless a host or process has that name."""
-        names = (*self.link_endpoints, *self.aliases, *self.processes, *self.stores)
+        names = (*self.link_endpoints, *self.also, *self.processes, *self.stores)
         aliases = (alias for alias in self.leaders if alias in text)
         return next((alias for alias in aliases if all(alias not in name for name in names)), None)
 
@@ -110,8 +110,8 @@ class TargetNames:
         if "process" in target_types and (bare := self._find_process(text)) is not None:
             return bare
         program, separator, host = text.rpartition("@")
-        if host in self.aliases:
-            return self.resolve(f"{program}{separator}{self.aliases[host]}", target_types)
+        if host in self.also:
+            return self.resolve(f"{program}{separator}{self.also[host]}", target_types)
         *others, last = (_LABELS[sort] for sort in target_types)
         expected = f"{', '.join(others)} or {last}" if others else last
         for sort, label in _LABELS.items():

@@ -397,9 +397,9 @@ def test_the_share_of_faulty_boots_matches_the_probability() -> None:
     """If this fails, the share of faulty boots is not the probability in the profile."""
     world = _simulate_boots(0.3, lasts=Fixed(1.0))
     world.run(400_000.0)
-    struck, boots = len(_fault_times_s(world, "db01")), len(_boot_times_s(world, "db01"))
+    affected, boots = len(_fault_times_s(world, "db01")), len(_boot_times_s(world, "db01"))
     assert boots == 400
-    assert abs(struck - 120) < 4 * (400 * 0.3 * 0.7) ** 0.5
+    assert abs(affected - 120) < 4 * (400 * 0.3 * 0.7) ** 0.5
 
 
 def test_boot_faults_are_independent_of_other_hosts_and_durations() -> None:

@@ -202,8 +202,8 @@ def test_advice_on_pods_prevents_the_harm(rule: str) -> None:
     for text in texts:  # without --site, which would override the zones
         result = sengu.parse_design(draft_yaml(Deployment(read({"db.yaml": text}))))
         (host,) = find_master_hosts(result.spec)
-        struck = fault.format(host=host, site=result.spec.hosts[host].site)
-        harms_s.append(harm_s(f"{struck} at 60s for 10min", result))
+        affected = fault.format(host=host, site=result.spec.hosts[host].site)
+        harms_s.append(harm_s(f"{affected} at 60s for 10min", result))
     assert harms_s[0] - harms_s[1] > 60
 
 

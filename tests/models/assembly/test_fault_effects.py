@@ -400,7 +400,7 @@ def test_packet_loss_delays_replies_and_total_loss_is_a_cut(p_loss: float) -> No
 
 def test_a_partial_zone_failure_affects_some_hosts() -> None:
     """If this fails, a partial zone failure affects all hosts, or always the same ones."""
-    world, struck = World(), {"a01": 0, "a02": 0}
+    world, affected = World(), {"a01": 0, "a02": 0}
     both = 0
     for second in range(400):
         world.order("down", "east", 10.0 + 2 * second, 1.0, share=0.25)
@@ -408,11 +408,11 @@ def test_a_partial_zone_failure_affects_some_hosts() -> None:
         world.run(10.5 + 2 * second)
         down = [name for name, host in world.hosts.items() if host.down]
         for name in down:
-            struck[name] += 1
+            affected[name] += 1
         both += len(down) == 2
     world.run(900.0)
     assert not any(host.down for host in world.hosts.values())
-    assert all(70 <= number <= 130 for number in struck.values())
+    assert all(70 <= number <= 130 for number in affected.values())
     assert 10 <= both <= 40
 
 
