@@ -129,10 +129,10 @@ class _Lifecycle:
         """Draw the duration of the fault in ns, or return None if a crew ends it."""
         if self.crew is not None:
             return None
-        length = self.duration_source
-        if length is None:
+        source = self.duration_source
+        if source is None:
             return 0
-        distribution, stream = length
+        distribution, stream = source
         lasts_ns = distribution.sample_ns(stream)
         known_in_advance = self.effect.on_duration is not None or self.threshold_ns > 0
         self.kernel.controls.add_duration(
@@ -239,9 +239,9 @@ class FaultSource:
 
     @property
     def random_duration_source(self) -> tuple[Distribution, Stream] | None:
-        """Like ``length``, but None if the duration is deterministic."""
-        length = self.duration_source
-        return None if length is None or isinstance(length[0], Fixed | Replay) else length
+        """Like `duration_source`, but None if the duration is deterministic."""
+        source = self.duration_source
+        return None if source is None or isinstance(source[0], Fixed | Replay) else source
 
     @property
     def is_active(self) -> bool:

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     import pandas as pd
     from matplotlib.axes import Axes
 
-BAD_YEAR = 0.95
+P_BAD_YEAR = 0.95
 """The percentile that defines a bad year."""
 
 _LOG_FROM_RUNS = 500
@@ -110,7 +110,7 @@ def _draw_series(
     n = minutes.size
     positive = minutes[minutes > 0]
     zeros = n - positive.size
-    p, percentile = (BAD_YEAR, "p95") if n >= 20 else (0.5, "median")
+    p, percentile = (P_BAD_YEAR, "p95") if n >= 20 else (0.5, "median")
     label = f"{name}: {percentile} {quantile(minutes, p).text(format_minutes)}"
     if zeros:
         label += f"; no downtime in {format_percent(zeros / n)} of the {period}s"
@@ -127,7 +127,7 @@ def _draw_series(
 
 def _is_resolved(p: float, n: int) -> bool:
     """Return whether ``n`` runs suffice to estimate a percentile that the y-axis can show."""
-    return n * (1 - p) >= 1 and (p <= BAD_YEAR or n >= _LOG_FROM_RUNS)
+    return n * (1 - p) >= 1 and (p <= P_BAD_YEAR or n >= _LOG_FROM_RUNS)
 
 
 def _limits(series: dict[str, Floats]) -> tuple[float, float]:
@@ -180,13 +180,13 @@ def downtime_title(downtime: DowntimeSample) -> str:
 
     With fewer than 20 years, the median is used instead.
     """
-    p = BAD_YEAR if min(minutes.size for minutes in downtime.minutes.values()) >= 20 else 0.5
+    p = P_BAD_YEAR if min(minutes.size for minutes in downtime.minutes.values()) >= 20 else 0.5
     percentiles = {
         name: quantile(minutes, p).estimate for name, minutes in downtime.minutes.items()
     }
     prefix = (
         f"1 {downtime.period} in 20 has"
-        if p == BAD_YEAR
+        if p == P_BAD_YEAR
         else f"Half of the {downtime.period}s have"
     )
     *better, worst = sorted(percentiles, key=percentiles.__getitem__)

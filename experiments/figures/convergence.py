@@ -41,7 +41,7 @@ _NUMBERS: Final = {
     "availability": "availability",
     "recovery-debt": "recovery_debt_s_per_year",
 }
-LABELS: Final = {word: metric_title(number) for word, number in _NUMBERS.items()} | {
+LABELS: Final = {name: metric_title(number) for name, number in _NUMBERS.items()} | {
     "availability": "share of requests that failed"
 }
 """Axis labels of the metrics that a stopping rule can use (`sengu.experiments.study.precision`)."""

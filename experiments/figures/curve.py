@@ -49,7 +49,7 @@ def plot_curve(
     summaries: Sequence[DesignSummary],
     ax: Axes,
     metrics: Sequence[Metric],
-    along: str,
+    x_parameter: str,
     *,
     title: str,
     x_label: str = "",
@@ -63,14 +63,14 @@ def plot_curve(
         summaries: the points of a sweep.
         ax: the axes to draw on; returned.
         metrics: one, or two for a trade-off; the second gets its own panel below the first.
-        along: the parameter on the x-axis.
+        x_parameter: the parameter on the x-axis.
         title: the title, which should state the result.
-        x_label: the label of the x-axis; by default ``along``.
+        x_label: the label of the x-axis; by default ``x_parameter``.
         seed: the seed of the study, for the subtitle.
 
     Raises NotDrawable if no point has a metric, or there are too many lines.
     """
-    lines = group_into_lines(summaries, along)
+    lines = group_into_lines(summaries, x_parameter)
     if len(lines) > len(MARKERS):
         raise NotDrawable(
             f"{len(lines)} lines are too many for one plot; the limit is "
@@ -81,13 +81,13 @@ def plot_curve(
             raise NotDrawable(f"no point of the sweep has a value for {metric.word}")
     with figure_style(em(ax)):
         panels = [ax, add_panel_below(ax)] if len(metrics) > 1 else [ax]
-        texts = [*dict.fromkeys(swept_values(point.design)[along] for point in summaries)]
-        positions, is_numeric = _set_x_axis(panels, texts, x_label or along)
+        texts = [*dict.fromkeys(swept_values(point.design)[x_parameter] for point in summaries)]
+        positions, is_numeric = _set_x_axis(panels, texts, x_label or x_parameter)
         values: list[Interval] = []
         for panel, metric in zip(panels, metrics, strict=True):
             curves = [
                 {
-                    positions[swept_values(point.design)[along]]: value
+                    positions[swept_values(point.design)[x_parameter]]: value
                     for point in line
                     if (value := display_value(point, metric)) is not None
                 }
@@ -97,7 +97,7 @@ def plot_curve(
             _set_y_axis(panel, panel_values, display_label(summaries[0], metric))
             handles = _draw_lines(panel, curves, metric, is_joined=is_numeric)
             for handle, line in zip(handles, lines, strict=True):
-                handle.set_label(_legend_label(line[0], along))
+                handle.set_label(_legend_label(line[0], x_parameter))
             values += panel_values
         finish_axis_labels(panels[-1])
         if len(handles) > 1:
@@ -172,9 +172,9 @@ def _draw_lines(
     return handles
 
 
-def _legend_label(point: DesignSummary, along: str) -> str:
+def _legend_label(point: DesignSummary, x_parameter: str) -> str:
     values = swept_values(point.design)
-    return ", ".join(f"{key}={text}" for key, text in values.items() if key != along)
+    return ", ".join(f"{key}={text}" for key, text in values.items() if key != x_parameter)
 
 
 def _is_rough(value: Interval) -> bool:

@@ -54,10 +54,10 @@ def set_heading(ax: Axes, title: str, subtitle: str = "") -> None:
 
     finish_axis_labels(ax)
     points = em(ax)
-    left, room_px = _text_column(ax)
-    lines = wrap_text(subtitle, room_px, ax)
+    left, available_px = _text_column(ax)
+    lines = wrap_text(subtitle, available_px, ax)
     base = _height_above(ax) + 0.8 * points
-    wrapped = wrap_title(title, count_fitting_characters(title, room_px, ax, LARGE, "bold"))
+    wrapped = wrap_title(title, count_fitting_characters(title, available_px, ax, LARGE, "bold"))
     heading = ax.set_title(wrapped, pad=base + len(lines) * points * LINE_EMS, gid="title")
     figure = ax.get_figure(root=True)
     heading.set_transform(offset_copy(heading.get_transform(), figure, left, units="points"))
@@ -90,8 +90,10 @@ def relabel(panels: Sequence[Axes], title: str, x_label: str, y_labels: Sequence
     with figure_style(em(top)):
         for heading in top.findobj(Text) if title else ():
             if heading.get_gid() == "title":
-                letters = count_fitting_characters(title, _text_column(top)[1], top, LARGE, "bold")
-                heading.set_text(wrap_title(title, letters))
+                max_chars = count_fitting_characters(
+                    title, _text_column(top)[1], top, LARGE, "bold"
+                )
+                heading.set_text(wrap_title(title, max_chars))
         if x_label:
             panels[-1].xaxis.label.set_text(x_label)
         for panel, y_label in zip(panels, y_labels, strict=False):
@@ -129,42 +131,44 @@ def _height_below(ax: Axes) -> float:
 
 
 def count_fitting_characters(
-    text: str, room_px: float, ax: Axes, size: float = 1.0, weight: str = "normal"
+    text: str, available_px: float, ax: Axes, size: float = 1.0, weight: str = "normal"
 ) -> int:
-    """Return the number of characters of this text that fit into ``room_px`` pixels.
+    """Return the number of characters of this text that fit into ``available_px`` pixels.
 
     ``size`` is the font size relative to that of the axis labels.
     """
     lines = text.split("\n")
-    letter_ems = max(_width_ems(line, weight) / max(1, len(line)) for line in lines)
-    letter_px = letter_ems * size * em(ax) * figure_dpi(ax) / 72
+    char_ems = max(_width_ems(line, weight) / max(1, len(line)) for line in lines)
+    char_px = char_ems * size * em(ax) * figure_dpi(ax) / 72
     # Leave a margin, because some lines have more wide characters than the average.
-    return max(12, int(0.92 * room_px / letter_px)) if letter_px else 80
+    return max(12, int(0.92 * available_px / char_px)) if char_px else 80
 
 
-def wrap_title(title: str, letters: int) -> str:
-    """Wrap a title into balanced lines of at most ``letters`` characters.
+def wrap_title(title: str, max_chars: int) -> str:
+    """Wrap a title into balanced lines of at most ``max_chars`` characters.
 
     Existing line breaks are preserved. Text beyond `TITLE_LINES` is replaced by an ellipsis.
     """
     lines = []
     for line in title.splitlines():
-        words_fit = max(map(len, line.split()), default=0) <= letters
+        words_fit = max(map(len, line.split()), default=0) <= max_chars
         wrap_at = partial(wrap, line, break_on_hyphens=not words_fit)
-        count = len(wrap_at(letters))
+        count = len(wrap_at(max_chars))
         # Balanced lines avoid an orphaned last word. The slack allows for word boundaries.
-        widths = range(math.ceil(len(line) / max(count, 1)) + 8, letters)
-        lines += wrap_at(next((width for width in widths if len(wrap_at(width)) <= count), letters))
+        widths = range(math.ceil(len(line) / max(count, 1)) + 8, max_chars)
+        lines += wrap_at(
+            next((width for width in widths if len(wrap_at(width)) <= count), max_chars)
+        )
     if len(lines) > TITLE_LINES:
-        lines = [*lines[: TITLE_LINES - 1], lines[TITLE_LINES - 1][: letters - 1] + "…"]
+        lines = [*lines[: TITLE_LINES - 1], lines[TITLE_LINES - 1][: max_chars - 1] + "…"]
     return "\n".join(lines)
 
 
 def set_footnote(ax: Axes, note: str) -> None:
     """Add a footnote below the axis labels and the legend. Call this after `set_heading`."""
     apply_layout(ax)
-    left, room_px = _text_column(ax)
-    if lines := wrap_text(note, room_px, ax, SMALL):
+    left, available_px = _text_column(ax)
+    if lines := wrap_text(note, available_px, ax, SMALL):
         ax.annotate("\n".join(lines), (0, 0), xycoords="axes fraction", ha="left",
                     xytext=(left, -_height_below(ax) - 0.6 * em(ax)), textcoords="offset points",
                     va="top", fontsize="small", color=SECONDARY_TEXT, annotation_clip=False,
@@ -178,7 +182,7 @@ def add_legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> N
 
     apply_layout(ax)
     cell, dpi, points = cell_bbox(ax), figure_dpi(ax), em(ax)
-    left, room_px = _text_column(ax)
+    left, available_px = _text_column(ax)
     offset = ScaledTranslation(
         left / 72,
         -(_height_below(ax) + 0.6 * points) / 72,
@@ -186,9 +190,9 @@ def add_legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> N
     )
     # Long dash patterns need a long handle to be distinguishable.
     handle_length = 1.3 if all(isinstance(handle, Patch) for handle in handles) else 3.5
-    room_px -= (handle_length + 1.5) * points * dpi / 72
+    available_px -= (handle_length + 1.5) * points * dpi / 72
     names = [str(handle.get_label()) for handle in handles]
-    labels = ["\n".join(wrap_text(name, room_px, ax, SMALL)) for name in names]
+    labels = ["\n".join(wrap_text(name, available_px, ax, SMALL)) for name in names]
     for number in range(min(columns, len(handles)), 0, -1):
         legend = ax.legend(handles=handles, labels=labels, loc="upper left", ncols=number,
                            bbox_to_anchor=(0, 0), bbox_transform=ax.transAxes + offset,
@@ -327,16 +331,16 @@ def point_names(table: pd.DataFrame) -> list[str]:
 
 
 def wrap_text(
-    text: str, room_px: float, ax: Axes, size: float = 1.0, weight: str = "normal"
+    text: str, available_px: float, ax: Axes, size: float = 1.0, weight: str = "normal"
 ) -> list[str]:
-    """Wrap a text into lines of at most ``room_px`` pixels."""
-    return wrap(text, count_fitting_characters(text, room_px, ax, size, weight))
+    """Wrap a text into lines of at most ``available_px`` pixels."""
+    return wrap(text, count_fitting_characters(text, available_px, ax, size, weight))
 
 
-def wrap_name(name: str, ax: Axes, letters: int = 26) -> str:
-    """Wrap a name into lines of about ``letters`` characters, breaking at spaces and hyphens."""
-    letters = letters // 2 if is_narrow(ax) else letters
-    return "\n".join(wrap(name, letters, break_long_words=False))
+def wrap_name(name: str, ax: Axes, max_chars: int = 26) -> str:
+    """Wrap a name into lines of about ``max_chars`` characters, breaking at spaces and hyphens."""
+    max_chars = max_chars // 2 if is_narrow(ax) else max_chars
+    return "\n".join(wrap(name, max_chars, break_long_words=False))
 
 
 def text_width_px(text: str, ax: Axes, size: float = SMALL, weight: str = "normal") -> float:

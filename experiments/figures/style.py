@@ -83,7 +83,7 @@ PALETTE: dict[Look, Style] = {
     "failed": Style(palette.DOWN, "//"),
 }
 
-LOOKS: dict[str, dict[str, Style]] = {
+STATE_STYLES: dict[str, dict[str, Style]] = {
     kind: {state: PALETTE[name] for state, name in states.items()}
     for kind, states in STATES.items()
 }
@@ -115,7 +115,7 @@ def harm_colour(metric: str) -> str:
 
 def state_style(kind: str, state: str) -> Style:
     """Return the style of a state in a lane of this kind, or `UNKNOWN`."""
-    return LOOKS.get(kind, {}).get(state, UNKNOWN)
+    return STATE_STYLES.get(kind, {}).get(state, UNKNOWN)
 
 
 @contextmanager

@@ -100,7 +100,7 @@ def plot_timeline(
     """Draw the lanes, with the users on top and the length of each outage on its bar.
 
     Args:
-        intervals: the columns lane, kind (a key of `style.LOOKS`), state, start_s and end_s.
+        intervals: the columns lane, kind (a key of `style.STATE_STYLES`), state, start_s and end_s.
         marks: the columns lane, time_s and label (such as `+switch-master`); may be empty.
         ax: the axes to draw on; returned.
         origin_s: the time of the fault, shown as 0; by default the first start_s.
@@ -308,17 +308,17 @@ def _add_legend(ax: Axes, lanes: Sequence[_Lane]) -> None:
 
 def draw_timeline(
     timeline: Timeline,
-    place: PlotTarget,
+    target: PlotTarget,
     *,
     title: str = "",
     subtitle: str = "",
     rows: int = MAX_ROWS,
     shorten: bool = False,
 ) -> Axes:
-    """Draw a `Timeline` on the axes of ``place``; see `plot_timeline` for the options."""
-    return plot_timeline(timeline.intervals, timeline.marks, place.axes(), title=title,
+    """Draw a `Timeline` on the axes of ``target``; see `plot_timeline` for the options."""
+    return plot_timeline(timeline.intervals, timeline.marks, target.axes(), title=title,
                          origin_s=timeline.origin_s, subtitle=subtitle, rows=rows,
-                         grow=place.is_resizable, shorten=shorten)  # fmt: skip
+                         grow=target.is_resizable, shorten=shorten)  # fmt: skip
 
 
 def harm_title(down_s: float, split_brain_s: float, writes_lost: float) -> str:
@@ -338,7 +338,7 @@ def harm_title(down_s: float, split_brain_s: float, writes_lost: float) -> str:
 
 
 def draw_trial(
-    config: TrialConfig, design_title: str, place: PlotTarget, rows: int = MAX_ROWS
+    config: TrialConfig, design_title: str, target: PlotTarget, rows: int = MAX_ROWS
 ) -> Picture:
     """Run a trial and draw its timeline, titled with its impact and its faults."""
     trial, timeline = record_timeline(config)
@@ -348,7 +348,7 @@ def draw_trial(
         title += "; not recovered when the trial ends"
     from_fault = Timeline(timeline.intervals, timeline.marks, to_seconds(trial.fault_ns))
     subtitle = f"{design_title}: {_describe_faults(config)}"
-    ax = draw_timeline(from_fault, place, title=title, subtitle=subtitle, rows=rows, shorten=True)
+    ax = draw_timeline(from_fault, target, title=title, subtitle=subtitle, rows=rows, shorten=True)
     return to_picture(ax, subtitle)
 
 

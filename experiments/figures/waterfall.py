@@ -55,7 +55,8 @@ def plot_waterfall(
     Stages are in the order of an outage, and causes in order of size.
 
     Args:
-        parts: the result of `downtime_by_stage` or `downtime_by_cause`.
+        parts: the result of `downtime_by_stage`, which describes the columns, or of
+            `downtime_by_cause`.
         ax: the axes to draw on; returned.
         by: the column that names the parts.
         sample: the subtitle, which describes the sample.
@@ -66,25 +67,27 @@ def plot_waterfall(
     """
     if parts.empty:
         raise NotDrawable(f"no downtime by {by} to draw")
-    parts = parts.assign(point=point_names(parts), part=parts[by].map(_part_name))
-    points = {str(name): rows for name, rows in parts.groupby("point", sort=False)}
+    parts = parts.assign(design_label=point_names(parts), part=parts[by].map(_part_name))
+    rows_by_design = {str(name): rows for name, rows in parts.groupby("design_label", sort=False)}
     shown = _select_parts(parts, by)
     others = pluralise(parts["part"].nunique() - len(shown), f"other {by}")
     names = [*shown, *[others] * (len(shown) < parts["part"].nunique())]
-    steps = {point: _waterfall_bars(rows, names, others) for point, rows in points.items()}
+    steps = {
+        design: _waterfall_bars(rows, names, others) for design, rows in rows_by_design.items()
+    }
     with figure_style(em(ax)):
-        if len(points) == 1:
+        if len(rows_by_design) == 1:
             (bars,) = steps.values()
             rows = {name: [bar] for name, bar in zip([*names, TOTAL], bars, strict=True)}
             set_up_bar_axes(ax, rows, (), _X_LABEL)
-            set_heading(ax, _title(points), sample)
+            set_heading(ax, _title(rows_by_design), sample)
             draw_bars(ax, rows, grow=grow)
         else:
             colours = dict(zip(shown, _PART_COLOURS, strict=False)) | {others: MUTED}
             styles = {name: (colours[name], choose_hatch(ax, n)) for n, name in enumerate(names)}
             set_up_bar_axes(ax, steps, (), _X_LABEL)
             _add_legend(ax, styles)
-            set_heading(ax, _title(points), sample)
+            set_heading(ax, _title(rows_by_design), sample)
             _draw_stacks(ax, steps, styles, grow=grow)
     return ax
 
@@ -109,10 +112,10 @@ def _draw_stacks(ax: Axes, steps: Rows, styles: _Styles, *, grow: bool) -> None:
     ends, widest = [total.length for total in totals], [max(t.split("\n"), key=len) for t in labels]
     ax.set_xlim(0, fit_xlim_to_labels(ends, widest, max(ends), ax))
     px_per_minute = ax.bbox.width / ax.get_xlim()[1]
-    for row, (point, bars) in enumerate(steps.items()):
+    for row, (design, bars) in enumerate(steps.items()):
         for (name, (colour, hatch)), bar in zip(styles.items(), bars[:-1], strict=True):
             ax.barh(row, bar.length, 0.6, left=bar.start, color=colour, hatch=hatch, linewidth=0,
-                    edgecolor="white", gid=f"{name}/{point}")  # fmt: skip
+                    edgecolor="white", gid=f"{name}/{design}")  # fmt: skip
             text = format_minutes(bar.length)
             if (
                 not hatch
@@ -130,9 +133,9 @@ def _part_name(part: str) -> str:
 
 def _select_parts(parts: pd.DataFrame, by: By) -> list[str]:
     """Return the parts with the largest share of any design's downtime, in drawing order."""
-    shares = parts[_MINUTES] / parts.groupby("point")[_MINUTES].transform("sum")
+    shares = parts[_MINUTES] / parts.groupby("design_label")[_MINUTES].transform("sum")
     largest = shares.groupby(parts["part"]).max().sort_values(ascending=False, kind="stable")
-    if parts["point"].nunique() > 1:
+    if parts["design_label"].nunique() > 1:
         largest = largest[largest >= _MIN_STACKED_SHARE]
     # A single remaining part needs no "other" row.
     shown = [*map(str, largest.index[: _MAX_PARTS + (len(largest) == _MAX_PARTS + 1)])]
@@ -150,27 +153,27 @@ def _waterfall_bars(rows: pd.DataFrame, names: list[str], others: str) -> list[B
             rows[~rows["part"].isin(names)] if name == others else rows[rows["part"] == name]
         )
         minutes = float(part_rows[_MINUTES].sum())
-        label = format_minutes(minutes) + " (rough)" * bool(part_rows["thin"].all())
+        label = format_minutes(minutes) + " (rough)" * bool(part_rows["is_rough"].all())
         if name != others and not part_rows.empty:
-            label = str(part_rows["said"].iloc[0]) or label
+            label = str(part_rows["mean_text"].iloc[0]) or label
         colour = DOWN if minutes == rows[_MINUTES].max() else MUTED
         bars.append(Bar(start, minutes, label, colour))
         start += minutes
-    return [*bars, Bar(0.0, start, str(rows["whole"].iloc[0]), INK)]
+    return [*bars, Bar(0.0, start, str(rows["total_text"].iloc[0]), INK)]
 
 
-def _title(points: dict[str, pd.DataFrame]) -> str:
+def _title(rows_by_design: dict[str, pd.DataFrame]) -> str:
     """Name the largest part of each design's downtime, or of the worst one if there are many."""
-    totals = {name: rows[_MINUTES].sum() for name, rows in points.items()}
-    names = [*points] if len(points) <= 2 else [max(totals, key=totals.__getitem__)]
+    totals = {name: rows[_MINUTES].sum() for name, rows in rows_by_design.items()}
+    names = [*rows_by_design] if len(rows_by_design) <= 2 else [max(totals, key=totals.__getitem__)]
     shares_by_part: dict[str, list[str]] = {}
     for name in names:
-        largest = points[name].sort_values(_MINUTES).iloc[-1]
+        largest = rows_by_design[name].sort_values(_MINUTES).iloc[-1]
         ratio = largest[_MINUTES] / totals[name]
         share = "over 99 %" if 0.99 < ratio < 1 else format_percent(ratio)
-        share += f" with {name}" * (len(points) > 1)
+        share += f" with {name}" * (len(rows_by_design) > 1)
         shares_by_part.setdefault(largest["part"], []).append(share)
-    is_significant = all(points[name]["leads"].any() for name in names)
+    is_significant = all(rows_by_design[name]["is_largest"].any() for name in names)
     parts = (f"{part} ({', '.join(shares)})" for part, shares in shares_by_part.items())
     scope = "" if is_significant else " in this sample"
     return f"Largest part of the downtime{scope}: {'; '.join(parts)}"

@@ -45,8 +45,11 @@ def temporary_path(path: Path) -> Path:
     return path.with_name(f".{path.name}.{os.getpid()}.tmp")
 
 
-def remove_unfinished(directory: Path, is_ours: Callable[[str], object]) -> None:
-    """Remove temporary files left by a killed process, if ``is_ours`` accepts the target name."""
+def remove_unfinished(directory: Path, is_own_file: Callable[[str], object]) -> None:
+    """Remove temporary files left by a killed process.
+
+    ``is_own_file`` is called with the name of each file's target, and selects those to remove.
+    """
     for path in directory.glob(".*.tmp"):
-        if (match := _TEMPORARY.fullmatch(path.name)) and is_ours(match[1]):
+        if (match := _TEMPORARY.fullmatch(path.name)) and is_own_file(match[1]):
             path.unlink(missing_ok=True)

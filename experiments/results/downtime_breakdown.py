@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
     from sengu.experiments.results.summary import DesignSummary
 
-COLUMNS: Final = ("downtime_min_per_year", "thin", "leads", "said", "whole")
+COLUMNS: Final = ("downtime_min_per_year", "is_rough", "is_largest", "mean_text", "total_text")
 
 
 def downtime_by_stage(directory: Path, summaries: Sequence[DesignSummary] = ()) -> pd.DataFrame:
@@ -28,10 +28,10 @@ def downtime_by_stage(directory: Path, summaries: Sequence[DesignSummary] = ()) 
 
     The columns are ``design``, ``profile``, ``stage``, ``downtime_min_per_year`` and:
 
-    - ``thin``: the stage occurred in too few years to quote a mean.
-    - ``leads``: it has significantly more downtime than every other stage.
-    - ``said``: the formatted mean and confidence interval.
-    - ``whole``: the same for the point's total downtime, taken from ``summaries`` if given.
+    - ``is_rough``: the stage occurred in too few years to quote a mean.
+    - ``is_largest``: the stage has significantly more downtime than every other stage.
+    - ``mean_text``: the formatted mean and confidence interval.
+    - ``total_text``: the same for the point's total downtime, taken from ``summaries`` if given.
 
     Stages follow the order of `STAGES`, and points the order of their first run. The rows of a
     point add up to its downtime; unserved time during a split brain is the stage ``split-brain``.
@@ -59,12 +59,12 @@ def _read_breakdown(
         for summary in summaries
         if summary.numbers
     }
-    places = {name: read_row_ranges(directory, name) for name in ("runs", "incidents", table)}
+    row_ranges = {name: read_row_ranges(directory, name) for name in ("runs", "incidents", table)}
     # Stages cover only the class "down"; the sample attributes the rest to the split brain.
     unserved = "downtime_s" if part == "stage" else DOWNTIME.column
     rows: list[tuple[Any, ...]] = []
-    for point in places["runs"]:
-        ranges = {name: by_point.get(point, Rows(0, 0)) for name, by_point in places.items()}
+    for point in row_ranges["runs"]:
+        ranges = {name: by_point.get(point, Rows(0, 0)) for name, by_point in row_ranges.items()}
         runs, incidents, parts = (
             iter_batches(directory, name, columns, *ranges[name]) if ranges[name].number else ()
             for name, columns in (
@@ -90,7 +90,7 @@ def _breakdown_rows(sample: Sample, part: str) -> Iterator[tuple[str, float, boo
     means = {name: mean for name, mean in by_part.items() if mean.estimate}
     first = next(iter(means), "")
     seconds = sample.causes[DOWNTIME.column]
-    leads = bool(first) and all(
+    is_largest = bool(first) and all(
         (difference(seconds[first] - seconds[other]).low or 0.0) > 0
         for other in means
         if other != first
@@ -103,7 +103,7 @@ def _breakdown_rows(sample: Sample, part: str) -> Iterator[tuple[str, float, boo
         ]
     for name in order:
         mean = means[name]
-        yield name, mean.estimate, mean.thin, leads and name == first, _format_mean(mean)
+        yield name, mean.estimate, mean.thin, is_largest and name == first, _format_mean(mean)
 
 
 def _format_mean(mean: Interval) -> str:

@@ -56,12 +56,12 @@ def unavailability(sample: Sample) -> Interval:
     return sample.estimate_outage_mean(failed, *FAILING_CLASSES, largest=1.0, per_s=per_s)
 
 
-def complement(missing: Interval, whole: float) -> Interval:
+def complement(missing: Interval, total: float) -> Interval:
     """Return the interval of ``whole - missing``."""
     return Interval(
-        estimate=whole - missing.estimate,
-        low=None if missing.high is None else whole - missing.high,
-        high=None if missing.low is None else whole - missing.low,
+        estimate=total - missing.estimate,
+        low=None if missing.high is None else total - missing.high,
+        high=None if missing.low is None else total - missing.low,
         method=missing.method,
         n=missing.n,
         events=missing.events,
@@ -134,11 +134,11 @@ def split_brain_unserved_s(sample: Sample) -> Interval:
     )
 
 
-def _cap_at_total(part: Interval, whole: Interval) -> Interval:
+def _cap_at_total(part: Interval, total: Interval) -> Interval:
     """Limit the upper bound of a part to that of the whole."""
-    if whole.high is None or (part.high is not None and part.high <= whole.high):
+    if total.high is None or (part.high is not None and part.high <= total.high):
         return part
-    return replace(part, high=whole.high, method=f"{part.method}; at most the whole")
+    return replace(part, high=total.high, method=f"{part.method}; at most the whole")
 
 
 def p_split_brain(sample: Sample) -> Interval:
@@ -243,14 +243,14 @@ def estimate_minutes_by_cause(sample: Sample, column: str) -> dict[str, Interval
 
     No upper bound exceeds that of the total.
     """
-    whole = _estimate_minutes(sample, column)
+    total = _estimate_minutes(sample, column)
     by_cause = {}
     for cause in sorted(sample.causes[column]):
         minutes = sample.causes[column][cause] / 60.0 / sample.years
         part = sample.estimate_run_mean(
             minutes, largest=MINUTES_PER_YEAR, per_s=1.0 / 60.0 / float(sample.years.min())
         )
-        by_cause[cause] = _cap_at_total(part, whole)
+        by_cause[cause] = _cap_at_total(part, total)
     return dict(sorted(by_cause.items(), key=lambda item: (-item[1].estimate, item[0])))
 
 
@@ -262,8 +262,8 @@ def harm_by_cause(sample: Sample) -> HarmByCause:
 def _estimate_by_cause(sample: Sample, causes: Causes) -> HarmByCause:
     return {
         f"{column}_per_year": {
-            cause: sample.estimate_run_mean(charged / sample.years)
-            for cause, charged in sorted(causes[column].items())
+            cause: sample.estimate_run_mean(attributed / sample.years)
+            for cause, attributed in sorted(causes[column].items())
         }
         for column in ATTRIBUTED_COLUMNS
     }

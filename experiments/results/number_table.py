@@ -7,14 +7,14 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.results.formatting import Formatter, short_number
-from sengu.experiments.results.statistics.interval import THIN_EVENTS, Interval
+from sengu.experiments.results.statistics.interval import MIN_RELIABLE_EVENTS, Interval
 from sengu.experiments.results.wrapping import wrap
 
 if TYPE_CHECKING:
     from rich.table import Table
 
 
-ROUGH_NOTE: Final = f"Rough: based on fewer than {THIN_EVENTS} events."
+ROUGH_NOTE: Final = f"Rough: based on fewer than {MIN_RELIABLE_EVENTS} events."
 """The caption line for a table that contains rough estimates."""
 
 

@@ -110,19 +110,19 @@ class Outages:
         """
         sums = self._sums[columns]
         split = (values > 0) & (sums.total > 0)
-        whole = values[(values > 0) & (sums.total <= 0)]
+        unsplit = values[(values > 0) & (sums.total <= 0)]
         scale = values[split] / sums.total[split]
         longest = max(
-            float((scale * sums.longest[split]).max(initial=0.0)), float(whole.max(initial=0.0))
+            float((scale * sums.longest[split]).max(initial=0.0)), float(unsplit.max(initial=0.0))
         )
         if longest == 0.0:
             return Parts(0, 0.0, 0.0, 0.0)
         squares = float(np.sum((scale / longest) ** 2 * sums.squares[split]))
         return Parts(
-            events=int(sums.events[split].sum()) + int(whole.size),
-            total=float(values[split].sum() + whole.sum()),
+            events=int(sums.events[split].sum()) + int(unsplit.size),
+            total=float(values[split].sum() + unsplit.sum()),
             longest=longest,
-            squares=squares + float(np.sum((whole / longest) ** 2)),
+            squares=squares + float(np.sum((unsplit / longest) ** 2)),
         )
 
 

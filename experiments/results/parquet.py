@@ -214,10 +214,10 @@ def read_columns(directory: Path, name: str, columns: Sequence[str]) -> pd.DataF
     return cast("pd.DataFrame", frame)
 
 
-def read_rows(directory: Path, name: str, columns: Sequence[str], place: Rows) -> Any:
+def read_rows(directory: Path, name: str, columns: Sequence[str], row_range: Rows) -> Any:
     """Read columns of a range of rows as one Arrow table."""
     # Avoid reading a row group for an empty range.
-    pieces = iter_batches(directory, name, columns, *place) if place.number else ()
+    pieces = iter_batches(directory, name, columns, *row_range) if row_range.number else ()
     return _concatenate(name, columns, pieces)
 
 

@@ -166,7 +166,7 @@ class Sample:
             longest=self._scaled_longest(per_s),
             largest=largest,
             period=self.period,
-            least_unseen=unseen_s * per_s,
+            unseen_floor=unseen_s * per_s,
         )
         return widen_for_clustering(interval, values, self.runs_per_life, (0.0, largest))
 
@@ -232,7 +232,9 @@ def read_sample(
 
     failed, numbers, columns = _read_runs(runs, measured)
     outages = Outages(numbers)
-    charged: Causes = {column: {} for column in ("downtime_s", "unserved_s", *ATTRIBUTED_COLUMNS)}
+    attributed: Causes = {
+        column: {} for column in ("downtime_s", "unserved_s", *ATTRIBUTED_COLUMNS)
+    }
     longest_s = 0.0
     for batch in incidents:
         seconds = {name: _to_numpy(batch[name], np.float64) for name in FAILING_CLASSES}
@@ -245,14 +247,14 @@ def read_sample(
         longest_s = _to_numpy(batch["duration_s"], np.float64).max(initial=longest_s)
         for column in ATTRIBUTED_COLUMNS:
             harmful = batch.filter(compute.greater(batch[column], 0))
-            _add_by_cause(charged, harmful, outages, column)
+            _add_by_cause(attributed, harmful, outages, column)
     for batch in causes:
-        _add_by_cause(charged, batch, outages, "downtime_s")
-        _add_by_cause(charged, _fill_unserved(batch), outages, "unserved_s")
+        _add_by_cause(attributed, batch, outages, "downtime_s")
+        _add_by_cause(attributed, _fill_unserved(batch), outages, "unserved_s")
     if "split_brain_unserved_s" in columns:
-        _attribute_remainder(charged["unserved_s"], columns)
+        _attribute_remainder(attributed["unserved_s"], columns)
     return Sample(
-        failed, columns, outages, charged, _read_stores(stores, outages), float(longest_s)
+        failed, columns, outages, attributed, _read_stores(stores, outages), float(longest_s)
     )
 
 
@@ -322,7 +324,7 @@ def _to_numpy(column: Any, kind: Any) -> Any:
     return column.to_numpy().astype(kind, copy=False)
 
 
-def _add_by_cause(charged: Causes, batch: Any, outages: Outages, column: str) -> None:
+def _add_by_cause(attributed: Causes, batch: Any, outages: Outages, column: str) -> None:
     """Add a batch's values to the per-run sums of each cause."""
     coded = batch["cause"].combine_chunks().dictionary_encode()
     indices, is_known = outages.find_indices(_to_numpy(batch["replication"], np.int64))
@@ -331,5 +333,5 @@ def _add_by_cause(charged: Causes, batch: Any, outages: Outages, column: str) ->
     for code, cause in enumerate(coded.dictionary.to_pylist()):
         has_cause = codes == code
         if has_cause.any():
-            sums = charged[column].setdefault(cause, np.zeros(outages.runs))
+            sums = attributed[column].setdefault(cause, np.zeros(outages.runs))
             np.add.at(sums, indices[has_cause], values[has_cause])

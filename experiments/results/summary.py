@@ -149,10 +149,10 @@ def summarise_stored(
     A million years have a million runs and many more incidents, so tables are streamed by row group
     and incident rows are not retained.
     """
-    places = {name: read_row_ranges(directory, name) for name in NEEDED}
+    row_ranges = {name: read_row_ranges(directory, name) for name in NEEDED}
     summaries = []
-    for point in places["runs"]:
-        ranges = {name: by_point.get(point, Rows(0, 0)) for name, by_point in places.items()}
+    for point in row_ranges["runs"]:
+        ranges = {name: by_point.get(point, Rows(0, 0)) for name, by_point in row_ranges.items()}
         runs, incidents, causes, stores = (
             iter_batches(directory, name, NEEDED[name], *ranges[name])
             if ranges[name].number

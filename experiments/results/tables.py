@@ -98,13 +98,13 @@ def conform(name: str, table: pd.DataFrame) -> pd.DataFrame:
             f"table {name}: missing columns: {', '.join(missing) or 'none'}; "
             f"unknown columns: {', '.join(unknown) or 'none'}"
         )
-    typed = pd.DataFrame(
+    converted = pd.DataFrame(
         {column.name: _convert_column(name, column, table[column.name]) for column in columns}
     )
-    _check_present(name, typed)
+    _check_present(name, converted)
     if name == "runs":
-        _check_partition(typed)
-    return typed.reset_index(drop=True)
+        _check_partition(converted)
+    return converted.reset_index(drop=True)
 
 
 def _convert_column(name: str, column: Column, values: pd.Series[Any]) -> pd.Series[Any]:

@@ -14,14 +14,14 @@ from sengu.experiments.results.formatting import (
     short_number,
 )
 from sengu.experiments.results.statistics.interval import (
-    THIN_EVENTS,
+    MIN_RELIABLE_EVENTS,
+    UNDERSAMPLED_CAUSES,
     UNKNOWN_RATES,
-    UNMET_CAUSES,
     Interval,
 )
 
 
-class Number(NamedTuple):
+class MetricText(NamedTuple):
     """The display text of a summary metric; ``{period}`` is "year" or "run".
 
     Attributes:
@@ -36,82 +36,88 @@ class Number(NamedTuple):
 
 
 METRICS: Final = {
-    "uptime": Number("availability (of time)", "the share of time during which users are served"),
-    "uptime_nines": Number(
+    "uptime": MetricText(
+        "availability (of time)", "the share of time during which users are served"
+    ),
+    "uptime_nines": MetricText(
         "nines", "3 nines are 99.9 %, or 526 minutes a year; 4 nines are 53 minutes"
     ),
-    "unserved_minutes_per_year": Number(
+    "unserved_minutes_per_year": MetricText(
         "downtime, min/year",
         "time during which too few requests succeed, including during a split brain",
     ),
-    "unserved_minutes_per_year_with_unknown_rates": Number(
+    "unserved_minutes_per_year_with_unknown_rates": MetricText(
         "downtime, uncertain rates, min/year", hide_if_zero=True
     ),
-    "unserved_minutes_p50": Number(
+    "unserved_minutes_p50": MetricText(
         "downtime, median {period}, min", "half of all {period}s have more downtime"
     ),
-    "unserved_minutes_p95": Number(
+    "unserved_minutes_p95": MetricText(
         "downtime, p95 {period}, min", "1 {period} in 20 has more downtime"
     ),
-    "unserved_minutes_p99": Number(
+    "unserved_minutes_p99": MetricText(
         "downtime, p99 {period}, min", "1 {period} in 100 has more downtime"
     ),
-    "downtime_minutes_per_year": Number("downtime outside split brain, min/year"),
-    "availability": Number("availability (of requests)", "the share of the requests that succeed"),
-    "nines": Number("nines (of requests)"),
-    "failovers_true_per_year": Number("failovers/year, true", "the old master accepted no writes"),
-    "failovers_false_per_year": Number(
+    "downtime_minutes_per_year": MetricText("downtime outside split brain, min/year"),
+    "availability": MetricText(
+        "availability (of requests)", "the share of the requests that succeed"
+    ),
+    "nines": MetricText("nines (of requests)"),
+    "failovers_true_per_year": MetricText(
+        "failovers/year, true", "the old master accepted no writes"
+    ),
+    "failovers_false_per_year": MetricText(
         "failovers/year, false", "the old master still accepted writes"
     ),
-    "failovers_missed_per_year": Number(
+    "failovers_missed_per_year": MetricText(
         "failovers/year, missed", "the master had failed, and no replica was promoted in time"
     ),
-    "failovers_needless_per_year": Number(
+    "failovers_needless_per_year": MetricText(
         "failovers/year, needless", "the master would have recovered on its own within 2 min"
     ),
-    "split_brain_s_per_year": Number(
+    "split_brain_s_per_year": MetricText(
         "split brain, s/year", "two servers of one store accept writes"
     ),
-    "split_brain_s_per_year_with_unknown_rates": Number(
+    "split_brain_s_per_year_with_unknown_rates": MetricText(
         "split brain, uncertain rates, s/year", hide_if_zero=True
     ),
-    "split_brain_unserved_s_per_year": Number(
+    "split_brain_unserved_s_per_year": MetricText(
         "split brain while down, s/year",
         "a split brain in which too few requests succeed",
         hide_if_zero=True,
     ),
-    "split_brain_written_s_per_year": Number(
+    "split_brain_written_s_per_year": MetricText(
         "split brain, both written to, s/year", hide_if_zero=True
     ),
-    "p_long_split_brain": Number(
+    "p_long_split_brain": MetricText(
         "P(long split brain in a {period})", "the share of {period}s with such an incident"
     ),
-    "p_split_brain": Number("P(any split brain in a {period})"),
-    "writes_lost_per_year": Number(
+    "p_split_brain": MetricText("P(any split brain in a {period})"),
+    "writes_lost_per_year": MetricText(
         "acked writes lost/year", "writes that were acknowledged to the client and then lost"
     ),
-    "writes_lost_per_year_with_unknown_rates": Number(
+    "writes_lost_per_year_with_unknown_rates": MetricText(
         "acked writes lost/year, uncertain rates", hide_if_zero=True
     ),
-    "pages_per_year": Number("pages/year", "alerts sent to the on-call operator"),
-    "interventions_per_year": Number("manual interventions/year"),
-    "name_empty_s_per_year": Number(
+    "pages_per_year": MetricText("pages/year", "alerts sent to the on-call operator"),
+    "interventions_per_year": MetricText("manual interventions/year"),
+    "name_empty_s_per_year": MetricText(
         "DNS has no master, s/year", "the published name has no address", hide_if_zero=True
     ),
-    "name_wrong_s_per_year": Number(
+    "name_wrong_s_per_year": MetricText(
         "DNS has a wrong master, s/year",
         "the published name has the address of another host",
         hide_if_zero=True,
     ),
-    "name_double_s_per_year": Number(
+    "name_double_s_per_year": MetricText(
         "DNS has two masters, s/year", "the published name has two addresses", hide_if_zero=True
     ),
-    "recovery_debt_s_per_year": Number(
+    "recovery_debt_s_per_year": MetricText(
         "no replica after outage, s/year",
         "the service works, but the next failure would take it down",
     ),
-    "hosts_rewrites_per_year": Number("hosts files written/year", hide_if_zero=True),
-    "dnsmasq_restarts_per_year": Number("dnsmasq restarts/year", hide_if_zero=True),
+    "hosts_rewrites_per_year": MetricText("hosts files written/year", hide_if_zero=True),
+    "dnsmasq_restarts_per_year": MetricText("dnsmasq restarts/year", hide_if_zero=True),
 }
 """The metrics of a summary, in table order."""
 
@@ -166,7 +172,7 @@ def cause_label(cause: str) -> str:
 
 def metric_title(name: str) -> str:
     """Return a metric's title and unit, assuming one-year runs."""
-    return METRICS.get(name, Number(name)).label.format(period="year")
+    return METRICS.get(name, MetricText(name)).label.format(period="year")
 
 
 def metric_name(name: str) -> str:
@@ -213,8 +219,8 @@ def required_sample_size(value: Interval) -> int | None:
         return value.needed
     if value.p_any_high is not None or not value.thin or is_informative(value.low, value.high):
         return None
-    if UNKNOWN_RATES in value.method or UNMET_CAUSES in value.method:
+    if UNKNOWN_RATES in value.method or UNDERSAMPLED_CAUSES in value.method:
         return None  # More years alone would not help.
-    needed = value.n * THIN_EVENTS / max(1, value.events or 0)
+    needed = value.n * MIN_RELIABLE_EVENTS / max(1, value.events or 0)
     size = int(10 ** math.floor(math.log10(needed)))
     return math.ceil(needed / size) * size

@@ -72,71 +72,77 @@ class Document:
             return node
         if self.label in extended_by:
             raise extends.node.mark.error("this profile extends itself")
-        word = to_plain(extends.node)
-        if not isinstance(word, str):
+        reference = to_plain(extends.node)
+        if not isinstance(reference, str):
             raise extends.node.mark.error(
-                f"expected the name of a profile, got {format_value(word)}"
+                f"expected the name of a profile, got {format_value(reference)}"
             )
-        if is_path(word) and self.folder is not None:
-            word = str(self.folder / word)
+        if is_path(reference) and self.folder is not None:
+            reference = str(self.folder / reference)
         try:
-            base = find("profile", word)
+            base = find("profile", reference)
         except SpecError as error:
             raise extends.node.mark.error(error.message) from None
         return _merge(base.root((*extended_by, self.label)), node)
 
 
-def _merge(base: MappingNode, own: MappingNode) -> MappingNode:
+def _merge(base: MappingNode, derived: MappingNode) -> MappingNode:
     """Merge a profile with its base, from which it inherits faults, planned work and people.
 
     Faults are replaced whole, never merged key by key. A path in ``extends`` is replaced by the
     base's own ``extends``, so the result does not depend on the working directory.
     """
-    entries = {**base.entries, **own.entries}
+    entries = {**base.entries, **derived.entries}
     for key in ("faults", "planned"):
-        sections = [profile.entries[key] for profile in (base, own) if key in profile.entries]
+        sections = [profile.entries[key] for profile in (base, derived) if key in profile.entries]
         tables = [section.node for section in sections if isinstance(section.node, MappingNode)]
         if len(tables) == len(sections) > 1:
             rows = {name: entry for table in tables for name, entry in table.entries.items()}
             entries[key] = Entry(sections[-1].mark, MappingNode(rows, tables[-1].mark))
-    if is_path(str(to_plain(own.entries[EXTENDS].node))):
-        entries[EXTENDS] = base.entries.get(EXTENDS, Entry(own.mark, ScalarNode(None, own.mark)))
-    return MappingNode(entries, own.mark)
+    if is_path(str(to_plain(derived.entries[EXTENDS].node))):
+        entries[EXTENDS] = base.entries.get(
+            EXTENDS, Entry(derived.mark, ScalarNode(None, derived.mark))
+        )
+    return MappingNode(entries, derived.mark)
 
 
-def is_path(word: str) -> bool:
-    """Return whether ``word`` is a file path rather than the name of a shipped spec."""
+def is_path(reference: str) -> bool:
+    """Return whether ``reference`` is a file path rather than the name of a shipped spec."""
     return (
-        word == "-"
-        or word.endswith(_SUFFIXES)
-        or any(separator in word for separator in {"/", os.sep})
+        reference == "-"
+        or reference.endswith(_SUFFIXES)
+        or any(separator in reference for separator in {"/", os.sep})
     )
 
 
-def find(kind: Kind, word: str) -> Document:
-    """Return the design or profile that ``word`` names; raise SpecError if there is none."""
-    if is_path(word):
-        if draft := find_moved_draft(word):
-            warnings.warn(f"{word} does not exist; using its draft {draft}", stacklevel=1)
-            word = str(draft)
-        path = Path(word)
-        return Document(path.stem, word, read_text(path), path.parent, kind=kind)
+def find(kind: Kind, reference: str) -> Document:
+    """Return the design or profile that ``reference`` names; raise SpecError if there is none."""
+    if is_path(reference):
+        if draft := find_moved_draft(reference):
+            warnings.warn(f"{reference} does not exist; using its draft {draft}", stacklevel=1)
+            reference = str(draft)
+        path = Path(reference)
+        return Document(path.stem, reference, read_text(path), path.parent, kind=kind)
     names = shipped(kind)
-    if word not in names:
-        raise SpecError(f"{kind} {format_value(word)}", 0, 0, _describe_unknown(kind, word, names))
-    resource = shipped_directory(kind) / f"{word}.yaml"
-    label = f"{kind}s/{word}.yaml"
-    return Document(word, label, decode(resource.read_bytes(), label), resource.parent, kind=kind)
+    if reference not in names:
+        raise SpecError(
+            f"{kind} {format_value(reference)}", 0, 0, _describe_unknown(kind, reference, names)
+        )
+    resource = shipped_directory(kind) / f"{reference}.yaml"
+    label = f"{kind}s/{reference}.yaml"
+    return Document(
+        reference, label, decode(resource.read_bytes(), label), resource.parent, kind=kind
+    )
 
 
-def load_design(word: str, overrides: Sequence[str] = ()) -> tuple[str, DesignSpec]:
+def load_design(reference: str, overrides: Sequence[str] = ()) -> tuple[str, DesignSpec]:
     """Return the name and spec of a design, with ``overrides`` applied; raise SpecError."""
-    return _load("design", word, DesignSpec, overrides)
+    return _load("design", reference, DesignSpec, overrides)
 
 
-def load_profile(word: str, overrides: Sequence[str] = ()) -> tuple[str, ProfileSpec]:
+def load_profile(reference: str, overrides: Sequence[str] = ()) -> tuple[str, ProfileSpec]:
     """Return the name and spec of a profile, with ``overrides`` applied; raise SpecError."""
-    return _load("profile", word, ProfileSpec, overrides)
+    return _load("profile", reference, ProfileSpec, overrides)
 
 
 def split_overrides(overrides: Sequence[str]) -> tuple[list[str], list[str]]:
@@ -146,8 +152,8 @@ def split_overrides(overrides: Sequence[str]) -> tuple[list[str], list[str]]:
     return for_design, [text.removeprefix(PROFILE_PREFIX) for text in for_profile]
 
 
-def _load(kind: Kind, word: str, model: type[M], overrides: Sequence[str]) -> tuple[str, M]:
-    document = find(kind, word)
+def _load(kind: Kind, reference: str, model: type[M], overrides: Sequence[str]) -> tuple[str, M]:
+    document = find(kind, reference)
     try:
         spec, _ = read_spec(document.root(), model, overrides, folder=document.folder)
     except SpecError as error:
@@ -164,29 +170,40 @@ def restore_profile_prefix(error: SpecError) -> SpecError:
     return SpecError(file, error.line, error.column, message)
 
 
-def _describe_unknown(kind: Kind, word: str, names: Sequence[str]) -> str:
-    if _test_path(word, Path.is_dir):
+def _describe_unknown(kind: Kind, reference: str, names: Sequence[str]) -> str:
+    if _path_satisfies(reference, Path.is_dir):
         return f"this is a directory, not a {kind}; name a YAML file in it"
-    files = {f"./{word}": word, **{f"{word}{suffix}": f"{word}{suffix}" for suffix in _SUFFIXES}}
+    files = {
+        f"./{reference}": reference,
+        **{f"{reference}{suffix}": f"{reference}{suffix}" for suffix in _SUFFIXES},
+    }
     local_file = next(
-        (spelling for spelling, file in files.items() if word and _test_path(file, Path.is_file)),
+        (
+            spelling
+            for spelling, file in files.items()
+            if reference and _path_satisfies(file, Path.is_file)
+        ),
         "",
     )
     if local_file.endswith(".csv"):
         return (
             "this is a CSV file; to build a profile from a list of outages, run:"
-            f" sengu learn {format_value(word)}"
+            f" sengu learn {format_value(reference)}"
         )
     if local_file:
         return f"there is no such {kind}; did you mean the file {format_value(local_file)}?"
     local_specs = sorted(path.name for suffix in _SUFFIXES for path in Path().glob(f"*{suffix}"))
-    hint = did_you_mean(word, names) or did_you_mean(word, local_specs[:_MAX_SUGGESTED_FILES])
-    looked_for = word if Path(word[:_MAX_FILE_NAME_LENGTH]).suffix else f"{word}.yaml"
+    hint = did_you_mean(reference, names) or did_you_mean(
+        reference, local_specs[:_MAX_SUGGESTED_FILES]
+    )
+    looked_for = (
+        reference if Path(reference[:_MAX_FILE_NAME_LENGTH]).suffix else f"{reference}.yaml"
+    )
     not_found = f", and no file {format_value(looked_for)}; choose from {', '.join(names)}"
     return f"there is no such {kind}{hint or not_found}"
 
 
-def _test_path(name: str, predicate: Callable[[Path], bool]) -> bool:
+def _path_satisfies(name: str, predicate: Callable[[Path], bool]) -> bool:
     try:
         return predicate(Path(name))
     except (OSError, ValueError):

@@ -24,9 +24,9 @@ def append_source_note(text: str, source: Path, destination: Path) -> str:
     return f"{text}\n{_NOTE}{os.path.relpath(source.resolve(), destination.resolve())!r}\n"
 
 
-def find_moved_draft(word: str) -> Path | None:
+def find_moved_draft(argument: str) -> Path | None:
     """Given the path of a missing ``my-design.yaml``, find the draft made from its directory."""
-    path = Path(word)
+    path = Path(argument)
     if not (name := _NAME.fullmatch(path.name)) or os.path.lexists(path):
         return None
     from tempfile import gettempdir
@@ -35,16 +35,16 @@ def find_moved_draft(word: str) -> Path | None:
     drafts = [file for file in local if _is_made_from(file, path.parent)]
     if not drafts and not name[1]:
         temporary = Path(gettempdir()).glob(f"{TEMPORARY_PREFIX}*/{path.name}")
-        own = (file for file in temporary if _is_made_from(file, path.parent))
-        return max(own, key=os.path.getmtime, default=None)
+        matching = (file for file in temporary if _is_made_from(file, path.parent))
+        return max(matching, key=os.path.getmtime, default=None)
     # Further drafts of one directory were numbered from 2.
     return next(iter(drafts[int(name[1] or 1) - 1 :]), None)
 
 
 def _is_made_from(draft: Path, source: Path) -> bool:
     try:
-        is_own = not hasattr(os, "getuid") or draft.stat().st_uid == os.getuid()
+        is_owned_by_user = not hasattr(os, "getuid") or draft.stat().st_uid == os.getuid()
         note = append_source_note("", source, draft.parent)
-        return is_own and draft.is_file() and note in draft.read_text("utf-8", "replace")
+        return is_owned_by_user and draft.is_file() and note in draft.read_text("utf-8", "replace")
     except OSError:
         return False

@@ -51,8 +51,8 @@ _LENGTHS: dict[str, tuple[str, str, str]] = {
 
 def _describe_location(place: Place) -> str:
     """Return ` in sentinel 'foo'` for the mapping at or around `place`."""
-    words = describe_place(find_enclosing_block(place))
-    return f" in {words}" if words else " at the top level"
+    phrase = describe_place(find_enclosing_block(place))
+    return f" in {phrase}" if phrase else " at the top level"
 
 
 def describe_unknown_key(place: Place, key: str) -> str:
@@ -69,8 +69,8 @@ def describe_unknown_key(place: Place, key: str) -> str:
 
 def _suggest_synonym(place: Place, key: str) -> str:
     """Return a hint if the key is another tool's name for an option; otherwise an empty string."""
-    word = key.lower().replace("_", "-")
-    hint = next((model.other_names.get(word, "") for model in spec_classes(place.shape)), "")
+    normalised = key.lower().replace("_", "-")
+    hint = next((model.other_names.get(normalised, "") for model in spec_classes(place.shape)), "")
     if not hint:
         return ""
     return f"; {hint}" if " " in hint else f"; did you mean {format_value(hint)}?"
@@ -98,10 +98,10 @@ def add_subject(place: Place, sentence: str) -> str:
     """Prefix `sentence` with its subject: `'quorum' in sentinel 'foo': ...`."""
     block = find_enclosing_block(place)
     path = path_text(place, above=block)
-    words = describe_place(block)
+    phrase = describe_place(block)
     if path:
-        return f"'{path}'{f' in {words}' if words else ''}: {sentence}"
-    return f"{words}: {sentence}" if words else sentence
+        return f"'{path}'{f' in {phrase}' if phrase else ''}: {sentence}"
+    return f"{phrase}: {sentence}" if phrase else sentence
 
 
 def describe_error(error: Any, place: Place) -> str:
@@ -116,12 +116,12 @@ def describe_error(error: Any, place: Place) -> str:
     if kind in _EXPECTED:
         return f"expected {_EXPECTED[kind]}, got {_describe_value(place.node, kind)}"
     if kind in _BOUNDS:
-        words, key = _BOUNDS[kind]
-        return f"must be {words.format(context[key])}, got {_describe_value(place.node, kind)}"
+        phrase, key = _BOUNDS[kind]
+        return f"must be {phrase.format(context[key])}, got {_describe_value(place.node, kind)}"
     if kind in _LENGTHS:
-        words, key, unit = _LENGTHS[kind]
+        phrase, key, unit = _LENGTHS[kind]
         plural = "" if context[key] == 1 else "s"
-        return f"needs {words} {context[key]} {unit}{plural}, got {_size(place.node)}"
+        return f"needs {phrase} {context[key]} {unit}{plural}, got {_size(place.node)}"
     if kind == "string_pattern_mismatch":
         return f"expected text like {context['pattern']}, got {_describe_value(place.node, kind)}"
     return str(error["msg"]).replace("Input should be", "expected")

@@ -131,7 +131,9 @@ def editor_schema(model: type[StrictModel]) -> Schema:
     blocks = _collect_blocks(model)
     for definition in (schema, *schema.get("$defs", {}).values()):
         for key, value in definition.get("properties", {}).items():
-            annotations = {word: value.pop(word) for word in _ANNOTATIONS if word in value}
+            annotations = {
+                keyword: value.pop(keyword) for keyword in _ANNOTATIONS if keyword in value
+            }
             definition["properties"][key] = annotations | _allow_short_form(value, blocks, key)
     for name, block in blocks.items():
         keys = schema.get("$defs", {}).get(name, schema)["properties"]

@@ -241,11 +241,11 @@ def _format_lines(place: Place, keys: Sequence[str]) -> str:
 
 
 def _describe_invalid_key(detail: Any, place: Place) -> str:
-    words = describe_error(detail, place)
+    description = describe_error(detail, place)
     return (
-        words
+        description
         if detail["type"] == "value_error"
-        else f"key {format_value(detail['loc'][-2])}: {words}"
+        else f"key {format_value(detail['loc'][-2])}: {description}"
     )
 
 

@@ -15,10 +15,10 @@ def pluralise(number: int, noun: str) -> str:
     return f"{number:,} {noun}{'s' * (number != 1)}"
 
 
-def join_first(words: Sequence[str], most: int = 3) -> str:
-    """Join the first ``most`` words and count the rest: ``a, b, c and 4 more``."""
-    more = f" and {len(words) - most} more" if len(words) > most else ""
-    return ", ".join(words[:most]) + more
+def join_first(words: Sequence[str], limit: int = 3) -> str:
+    """Join the first ``limit`` words and count the rest: ``a, b, c and 4 more``."""
+    more = f" and {len(words) - limit} more" if len(words) > limit else ""
+    return ", ".join(words[:limit]) + more
 
 
 def capitalise_first(text: str) -> str:

@@ -46,10 +46,10 @@ def expand_short_forms(document: MappingNode, model: type[StrictModel]) -> Mappi
     return _expand_entries(document, (model,), (), unnamed)
 
 
-def is_mean(written: str, key: str, value: Node) -> bool:
+def is_mean(spelling: str, key: str, value: Node) -> bool:
     """Return whether a duration is a mean, as in `mtbf: 30d`; `every: 30d` is a fixed time."""
     is_duration = isinstance(value, ScalarNode) and value.value is not None
-    return is_duration and written in ("mtbf", "mttr") and written != key
+    return is_duration and spelling in ("mtbf", "mttr") and spelling != key
 
 
 def exponential(mean: Node) -> MappingNode:
@@ -61,12 +61,12 @@ def _expand_entries(
     node: MappingNode, shape: Shape, path: tuple[str, ...], unnamed: Mapping[str, str]
 ) -> MappingNode:
     entries: dict[str, Entry] = {}
-    for written, entry in node.entries.items():
-        key = known_key(written, shape)
+    for spelling, entry in node.entries.items():
+        key = known_key(spelling, shape)
         if key in entries:
             raise entry.mark.error(f"{format_value(key)} is named twice")
         expanded = _expand(entry.node, child_shape(shape, key), (*path, key), unnamed)
-        if is_mean(written, key, expanded):
+        if is_mean(spelling, key, expanded):
             expanded = exponential(expanded)
         entries[key] = Entry(entry.mark, expanded)
     return MappingNode(entries, node.mark)

@@ -22,7 +22,7 @@ from sengu.experiments.results.tables import Tables
 from sengu.experiments.study.plan import Chunk
 
 CHUNKS: Final = "chunks"
-_ABOUT: Final = "about.json"
+_METADATA: Final = "about.json"
 _NAME: Final = re.compile(r"(\d+)-(\d+)-(\d+)\.zip")
 
 
@@ -56,7 +56,7 @@ class ChunkFiles:
 
     def add(self, chunk: Chunk, finished: PackedChunk) -> None:
         """Save a chunk; may raise OSError."""
-        about = {"study": self.digest, "cpu_s": finished.cpu_s}
+        metadata = {"study": self.digest, "cpu_s": finished.cpu_s}
         members = {
             f"{name}.arrow": stream for name, stream in zip(TABLES, finished.streams, strict=True)
         }
@@ -64,7 +64,7 @@ class ChunkFiles:
             atomic_write(self._path(chunk)) as path,
             zipfile.ZipFile(path, "w", zipfile.ZIP_STORED) as file,
         ):
-            file.writestr(zipfile.ZipInfo(_ABOUT), json.dumps(about))
+            file.writestr(zipfile.ZipInfo(_METADATA), json.dumps(metadata))
             for name, data in members.items():
                 file.writestr(zipfile.ZipInfo(name), data)
 
@@ -115,8 +115,8 @@ class ChunkFiles:
     def _read(self, chunk: Chunk, names: Iterable[str] = TABLES) -> tuple[dict[str, Any], float]:
         try:
             with zipfile.ZipFile(self._path(chunk)) as file:
-                about = json.loads(file.read(_ABOUT))
-                if about["study"] != self.digest:
+                metadata = json.loads(file.read(_METADATA))
+                if metadata["study"] != self.digest:
                     raise ForeignChunk(f"{self._path(chunk).name}: belongs to another study")
                 members = file.namelist()
                 tables = {
@@ -127,7 +127,7 @@ class ChunkFiles:
                 }
             if tables["runs"]["replication"].to_pylist() != list(chunk.replications):
                 raise DamagedChunk("contains other runs")
-            return tables, float(about["cpu_s"])
+            return tables, float(metadata["cpu_s"])
         except ForeignChunk:
             raise
         # Zip and Arrow can raise almost anything on corrupt data.

@@ -21,11 +21,11 @@ class ChunkRows(NamedTuple):
     cpu_s: float
 
 
-def run_chunk(orders: tuple[RunOrder, ...]) -> ChunkRows:
-    """Simulate ``orders`` in sequence; a failed run becomes a row with status "failed"."""
+def run_chunk(configs: tuple[RunOrder, ...]) -> ChunkRows:
+    """Simulate ``configs`` in sequence; a failed run becomes a row with status "failed"."""
     started_s = time.process_time()
     rows: dict[str, list[Row]] = {name: [] for name in TABLES}
-    for record in simulate_all(orders):
+    for record in simulate_all(configs):
         for name, run_rows in record.rows.items():
             rows[name] += run_rows
     return ChunkRows(rows, time.process_time() - started_s)
@@ -36,10 +36,10 @@ def chunk_tables(rows: ChunkRows) -> Tables:
     return Tables(**{name: table_from_rows(name, rows.rows[name]) for name in TABLES})
 
 
-def run_and_pack(orders: tuple[RunOrder, ...]) -> PackedChunk:
-    """Simulate ``orders`` and pack their tables."""
+def run_and_pack(configs: tuple[RunOrder, ...]) -> PackedChunk:
+    """Simulate ``configs`` and pack their tables."""
     started_s, began_s = time.process_time(), time.monotonic()
-    chunk = run_chunk(orders)
+    chunk = run_chunk(configs)
     failures = (row for row in chunk.rows["runs"] if row["status"] == "failed")
     first = next(map(failed_run, failures), None)
     streams = pack_tables(chunk_tables(chunk))

@@ -26,7 +26,7 @@ from sengu.experiments.study.growth import plan_extension, reopen_extended
 from sengu.experiments.study.interruption import call_interruptibly, defer_interruptions
 from sengu.experiments.study.plan import Chunk, ChunkQueue, Study
 from sengu.experiments.study.result import Scratch, StudyResult
-from sengu.experiments.study.stopping import Looks, Stopping
+from sengu.experiments.study.stopping import InterimChecks, Stopping
 from sengu.experiments.study.storage import (
     begin_study,
     finish,
@@ -240,18 +240,18 @@ def execute(
 
     All returned chunks are in ``files`` afterwards. Raises like :func:`run_study`.
     """
-    work = _ChunkScheduler(study, files, saved, execution)
+    scheduler = _ChunkScheduler(study, files, saved, execution)
     with defer_interruptions():
         try:
-            return work.run(executor, in_flight)
+            return scheduler.run(executor, in_flight)
         except BrokenExecutor as error:
-            work.save_running()
+            scheduler.save_running()
             message = str(error) if isinstance(error, ClusterLost) else KILLED
             raise StudyError(message) from None
         except (KeyboardInterrupt, RunFailed, StudyRefused) as error:
             if isinstance(error, KeyboardInterrupt) and isinstance(executor, LocalFirstExecutor):
-                executor.stop_soon([future for future in work.running if not future.cancel()])
-            work.save_running()
+                executor.stop_soon([future for future in scheduler.running if not future.cancel()])
+            scheduler.save_running()
             raise
 
 
@@ -283,8 +283,8 @@ class _ChunkScheduler:
         if precision is None:
             self.run_until(self.target, executor, in_flight)
             return ExecutionRecord(self.target, list(self.done), None)
-        looks, limit = Looks(self.study, self.files, precision), "years"
-        by_incidents = self.make_incident_checks(executor) if precision.incidents else None
+        looks, limit = InterimChecks(self.study, self.files, precision), "years"
+        incident_checks = self.make_incident_checks(executor) if precision.incidents else None
         stages = list(self.study.stages())
         for years, following in zip(stages, [*stages[1:], None], strict=True):
             self.run_until(years, executor, in_flight)
@@ -293,10 +293,10 @@ class _ChunkScheduler:
             if look.reaches_goal(precision):
                 limit = ""
                 break
-            if by_incidents is not None and (
-                last := by_incidents.run_check(look, looks.costs(), self.has_time_for)
+            if incident_checks is not None and (
+                last := incident_checks.run_check(look, looks.costs(), self.has_time_for)
             ):
-                looks.taken.append(last)
+                looks.completed.append(last)
                 limit = ""
                 break
             if following is not None and self.would_exceed_time_limit(following):
@@ -305,8 +305,10 @@ class _ChunkScheduler:
             wanted = look.required_sample_size(precision) or self.study.replications
             self.target = next((size for size in stages if size >= wanted), stages[-1])
         chunks = [chunk for chunk in self.done if chunk.first < years]
-        means = by_incidents.means() if looks.taken[-1].incidents and by_incidents else ()
-        return ExecutionRecord(years, chunks, Stopping(precision, tuple(looks.taken), limit, means))
+        means = incident_checks.means() if looks.completed[-1].incidents and incident_checks else ()
+        return ExecutionRecord(
+            years, chunks, Stopping(precision, tuple(looks.completed), limit, means)
+        )
 
     def make_incident_checks(self, executor: Executor) -> IncidentLooks:
         """Return the incident-mode checks, which run on this executor."""
@@ -342,8 +344,8 @@ class _ChunkScheduler:
                 and self.finished.empty()
                 and (chunk := self.queue.next()) is not None
             ):
-                orders = tuple(self.study.order(chunk.point, run) for run in chunk.replications)
-                future = submit(executor, run_and_pack, orders)
+                configs = tuple(self.study.order(chunk.point, run) for run in chunk.replications)
+                future = submit(executor, run_and_pack, configs)
                 self.running[future] = chunk
                 future.add_done_callback(self.finished.put)
             if not self.running:

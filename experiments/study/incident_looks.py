@@ -23,7 +23,7 @@ from sengu.experiments.study.estimators.importance_sampling.study import (
 )
 from sengu.experiments.study.pace import Pace
 from sengu.experiments.study.plan import Study
-from sengu.experiments.study.precision import INCIDENT_LOOKS, PointMetric
+from sengu.experiments.study.precision import INCIDENT_CHECK_SIZES, PointMetric
 from sengu.experiments.study.stopping import Costs, IncidentMean, Look
 
 _SUPPORTED: Final = frozenset(metric.word for metric in ESTIMATED)
@@ -36,19 +36,23 @@ class _OverBudget(Exception):
 class IncidentLooks:
     """The incident-mode checks of a study.
 
-    ``left`` is called with the estimated seconds until the current check is done.
+    ``on_remaining`` is called with the estimated seconds until the current check is done.
     """
 
-    def __init__(self, study: Study, map_over: Map, left: Callable[[float], object]) -> None:
-        self.study, self.map_over, self.left = study, map_over, left
+    def __init__(
+        self, study: Study, map_over: Map, on_remaining: Callable[[float], object]
+    ) -> None:
+        self.study, self.map_over, self.on_remaining = study, map_over, on_remaining
         self.pace, self.done, self.planned = Pace(), 0, 0
         self.works: dict[PointMetric, IncidentWork] = {}
         self.studies: dict[PointMetric, IncidentStudy] = {}
-        self.sizes = list(INCIDENT_LOOKS)
+        self.sizes = list(INCIDENT_CHECK_SIZES)
         self.promising = False
         self.budget = math.inf
 
-    def run_check(self, look: Look, costs: Costs, in_time: Callable[[float], bool]) -> Look | None:
+    def run_check(
+        self, look: Look, costs: Costs, has_time_for: Callable[[float], bool]
+    ) -> Look | None:
         """Return an incident-mode check that reaches the goal, or None if more years are cheaper.
 
         ``in_time(x)`` returns whether there is time for x times the work so far.
@@ -60,14 +64,14 @@ class IncidentLooks:
         if not {target.metric for target in wanted} <= _SUPPORTED:
             return None
         needed = look.required_sample_size(goal)
-        years_left = math.inf if needed is None else (needed - look.years) * costs.of_year
+        years_left = math.inf if needed is None else (needed - look.years) * costs.per_year
         while self.sizes:
-            years_cost, so_far = look.years * costs.of_year, self._count_events()
+            years_cost, so_far = look.years * costs.per_year, self._count_events()
             events = self._estimate_cost(wanted, costs)
             self.budget = so_far + years_left
             if not self.promising:
                 self.budget = min(self.budget, years_cost)
-            if so_far + events > self.budget or not in_time(events / (years_cost + so_far)):
+            if so_far + events > self.budget or not has_time_for(events / (years_cost + so_far)):
                 break
             size = self.sizes[0]
             self.pace, self.done = Pace(), 0
@@ -118,14 +122,14 @@ class IncidentLooks:
             raise _OverBudget
         left_s = self.pace.estimate_seconds(self.done, self.planned - self.done)
         if left_s is not None:
-            self.left(left_s)
+            self.on_remaining(left_s)
 
     def _estimate_cost(self, wanted: Sequence[PointMetric], costs: Costs) -> float:
         """Estimate the cost of the next check, in events."""
         events = 0.0
         for target in wanted:
             done = self._count_done(target)
-            cost = self.works[target].events / done if done else costs.of_incident
+            cost = self.works[target].events / done if done else costs.per_incident
             events += (self.sizes[0] - done) * cost
         return events
 
@@ -134,7 +138,7 @@ class IncidentLooks:
         work = self.works.get(wanted)
         if work is None:
             work = self.works[wanted] = self._start_work(wanted)
-        work.begin(INCIDENT_LOOKS[0] // STREAM_SIZE)
+        work.begin(INCIDENT_CHECK_SIZES[0] // STREAM_SIZE)
         while work.incidents < size:
             work.double()
         return work.result()
@@ -145,10 +149,10 @@ class IncidentLooks:
             for point in self.study.points
             if (point.design_name, point.profile_name) == wanted[:2]
         )
-        order = IncidentOrder(
+        config = IncidentOrder(
             *(point.design_name, point.design, point.profile_name, point.profile),
             metric=parse_metric(wanted.metric),
             seed=self.study.seed,
             life_years=self.study.life_runs,
         )
-        return IncidentWork(order, self.map_over, self._on_progress)
+        return IncidentWork(config, self.map_over, self._on_progress)

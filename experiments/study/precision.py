@@ -67,7 +67,7 @@ class PointMetric(NamedTuple):
     metric: str
 
 
-INCIDENT_LOOKS: Final = tuple(1024 << doubled for doubled in range(6))
+INCIDENT_CHECK_SIZES: Final = tuple(1024 << doubled for doubled in range(6))
 """Heuristic: the incidents per design at each interim check. 512 are often too few to judge, and
 32,768 take ten minutes.
 """

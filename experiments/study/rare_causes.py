@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.results.estimates import MINUTES_PER_YEAR, HarmByCause, uptime_numbers
 from sengu.experiments.results.formatting import format_minutes, format_seconds
 from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME
-from sengu.experiments.results.statistics.interval import INCIDENT, UNMET_CAUSES, Interval
+from sengu.experiments.results.statistics.interval import INCIDENT, UNDERSAMPLED_CAUSES, Interval
 from sengu.experiments.results.statistics.unknown_rates import (
     RateUncertainty,
     UndersampledCause,
@@ -73,7 +73,7 @@ def _widen_for_undersampled(summary: DesignSummary, unknown: RateUncertainty) ->
             summary.numbers[name],
             _downtime_range(summary, name, replace(unknown, rates={})).high,
         )
-        method = f"{mean.method}; {UNMET_CAUSES}"
+        method = f"{mean.method}; {UNDERSAMPLED_CAUSES}"
         numbers[name] = replace(mean, high=high, thin=True, method=method)
     return numbers | uptime_numbers(numbers[DOWNTIME.number])
 
@@ -229,7 +229,7 @@ def _mark_undersampled(summary: DesignSummary, rare: list[RareCause]) -> DesignS
 
     def mark(value: Interval) -> Interval:
         # Incident mode samples rare causes as often as any other.
-        is_bounded = value.period == INCIDENT or UNMET_CAUSES in value.method
+        is_bounded = value.period == INCIDENT or UNDERSAMPLED_CAUSES in value.method
         return value if is_bounded else replace(value, needed=needed)
 
     prefix = f"{summary.runs:,} {summary.period}{' is' if summary.runs == 1 else 's are'} too few"

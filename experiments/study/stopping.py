@@ -110,11 +110,11 @@ class Stopping:
     means: tuple[IncidentMean, ...] = ()
     downtime: str = DOWNTIME.column
 
-    def metric(self, word: str) -> Metric:
+    def metric(self, name: str) -> Metric:
         """Return the metric for a name in the goal or in ``means``."""
-        if word == DOWNTIME.word and self.downtime == CLASS_DOWN.column:
+        if name == DOWNTIME.word and self.downtime == CLASS_DOWN.column:
             return CLASS_DOWN
-        return CLASS_DOWN if word == CLASS_DOWN.column else parse_metric(word)
+        return CLASS_DOWN if name == CLASS_DOWN.column else parse_metric(name)
 
     @property
     def decision_metric(self) -> Metric | None:
@@ -150,8 +150,8 @@ class Stopping:
 class Costs(NamedTuple):
     """The cost, in events, of one year of all points and of one incident."""
 
-    of_year: float
-    of_incident: float
+    per_year: float
+    per_incident: float
 
     @classmethod
     def of(cls, samples: Sequence[Sample]) -> Costs:
@@ -170,7 +170,7 @@ class Costs(NamedTuple):
         return cls(events + worlds, events / max(faults, 1.0) + FIXED_COST)
 
 
-class Looks:
+class InterimChecks:
     """The interim checks of a running study, each of which reads only the new chunks.
 
     The retained columns and sums take about 160 bytes per run.
@@ -182,7 +182,7 @@ class Looks:
         self.names = [(point.design_name, point.profile_name) for point in study.points]
         self.samples: list[list[Sample]] = [[] for _ in study.points]
         self.years = 0
-        self.taken: list[Look] = []
+        self.completed: list[Look] = []
 
     def costs(self) -> Costs:
         """Estimate the cost of years and of incidents from the runs so far."""
@@ -217,7 +217,7 @@ class Looks:
             for reach in self.goal.measure(self.names, samples)
         )
         look = Look(years, tuple(reaches))
-        self.taken.append(look)
+        self.completed.append(look)
         return look
 
     def _required_growth(self, samples: Sequence[Sample]) -> dict[str, float]:

@@ -35,7 +35,7 @@ if TYPE_CHECKING:
 
 ArrowKind = Literal["replication", "stopped", "monitoring", "requests", "partition"]
 
-HOST_LOOKS: Final[dict[str, Look]] = {
+HOST_STYLES: Final[dict[str, Look]] = {
     "down": "failed",
     "hung": "frozen",
     "partitioned": "isolated",

@@ -51,7 +51,7 @@ def svg(drawing: shapes.Drawing, scene: Scene | None = None) -> Markup:
             broken_links=shown.broken_links,
             status=scene and shapes.service_status(scene),
             description=shapes.describe(drawing, shown),
-            host_looks=shapes.HOST_LOOKS,
+            host_looks=shapes.HOST_STYLES,
             sizes=layout,
         )
     )
@@ -63,11 +63,11 @@ def drawing_html(heading: str, design: DesignSpec) -> str:
     return template.render(heading=heading, drawing=shapes.draw(design))
 
 
-def _fit(text: str, width: float, letter: float = layout.LETTER) -> str:
+def _fit(text: str, width: float, char_width: float = layout.CHAR_WIDTH) -> str:
     """Truncate a text with an ellipsis so that it fits into ``width`` pixels."""
-    room = int(width / letter + 0.5)
-    if layout.text_length(text) <= room:
+    max_length = int(width / char_width + 0.5)
+    if layout.text_length(text) <= max_length:
         return text
-    while text and layout.text_length(text) >= room:
+    while text and layout.text_length(text) >= max_length:
         text = text[:-1]
     return text + "…"

@@ -26,10 +26,10 @@ BADGE: Final = 72
 """The width of the label that gives a server's role."""
 STATUS: Final = 30
 """The height of the status strip below the sites."""
-LETTER: Final = 7.2
+CHAR_WIDTH: Final = 7.2
 """The approximate width of a 13 px letter."""
-BOLD_LETTER: Final = 8.6
-SMALLEST_LETTER: Final = 5.6
+BOLD_CHAR_WIDTH: Final = 8.6
+SMALL_CHAR_WIDTH: Final = 5.6
 """The approximate letter widths of a host name in 13 px bold and in 10 px regular."""
 
 
@@ -82,7 +82,7 @@ class Layout(NamedTuple):
 
 def text_length(text: str) -> int:
     """Return the width of a text in Latin letters; a CJK character counts as two."""
-    return sum(2 if east_asian_width(letter) in "WF" else 1 for letter in text)
+    return sum(2 if east_asian_width(char_width) in "WF" else 1 for char_width in text)
 
 
 def program_name(program: PlacedProgram) -> str:
@@ -137,11 +137,13 @@ def compute_layout(topology: Topology, spacing: Spacing = FULL) -> Layout:
 
 def _host_width(topology: Topology, spacing: Spacing) -> int:
     # In a small drawing, a long host name gets a smaller font before it widens the box.
-    letter = BOLD_LETTER if spacing.named else SMALLEST_LETTER
-    widths = [BADGE + 12.0, *(14 + letter * text_length(host) for host in topology.programs)]
+    char_width = BOLD_CHAR_WIDTH if spacing.named else SMALL_CHAR_WIDTH
+    widths = [BADGE + 12.0, *(14 + char_width * text_length(host) for host in topology.programs)]
     if spacing.named:
         widths += (
-            42 + LETTER * text_length(program_name(program)) + BADGE * program.system.stores_data
+            42
+            + CHAR_WIDTH * text_length(program_name(program))
+            + BADGE * program.system.stores_data
             for programs in topology.programs.values()
             for program in programs
         )

@@ -36,7 +36,7 @@ _SENTINEL_VOTES: Final = ("sdown", "odown", "failover")
 
 
 class ProcessState(NamedTuple):
-    """The role or condition of a process, and the style that determines its colour."""
+    """The role or condition of a process: ``word`` is its label, and ``look`` its colour style."""
 
     word: str
     look: Look
@@ -185,8 +185,8 @@ def _process_states(world: World, lanes: Sequence[Lane]) -> Iterator[tuple[str, 
     # An operator may start a monitor during the run, so query the managers each time.
     monitors = (lane for manager in world.managers.values() for lane in manager.lanes)
     for lane in (*lanes, *monitors):
-        word = lane.read()
-        yield lane.name, ProcessState(word, STATES[lane.kind].get(word, "nominal"))
+        label = lane.read()
+        yield lane.name, ProcessState(label, STATES[lane.kind].get(label, "nominal"))
     for store in world.stores.values():
         for address, server in store.servers.items():
             yield address, _server_state(store, server)
@@ -198,14 +198,14 @@ def _process_states(world: World, lanes: Sequence[Lane]) -> Iterator[tuple[str, 
 def _server_state(store: Store, server: Server) -> ProcessState:
     if server in store.writable_masters:
         return ProcessState(MASTER, "doubled" if len(store.writable_masters) > 1 else "leading")
-    word = server.display_state
-    look = STATES[store.lane].get(word, "nominal")
+    label = server.display_state
+    look = STATES[store.lane].get(label, "nominal")
     if look == "leading" and not server.accepts_writes:
         return ProcessState("no writes", "alarmed")
     if look in HEALTHY_STYLES:
         # "Leading" here is a node of a multi-master cluster that is not the writer.
-        return ProcessState(word if look == "leading" else "replica", "following")
-    return ProcessState(word, look)
+        return ProcessState(label if look == "leading" else "replica", "following")
+    return ProcessState(label, look)
 
 
 def _request_hops(world: World) -> Iterator[Pair]:

@@ -43,7 +43,7 @@ from numpy.typing import NDArray
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.statistics.interval import (
     KNOWN_LONGEST,
-    THIN_EVENTS,
+    MIN_RELIABLE_EVENTS,
     Interval,
     require_confidence,
 )
@@ -133,13 +133,13 @@ def rare_event_mean(
     longest: float | None = None,
     largest: float | None = None,
     period: str = "year",
-    least_unseen: float = 0.0,
+    unseen_floor: float = 0.0,
 ) -> Interval:
     """Estimate the mean of independent observations, each of which is a sum of outages.
 
     Bursts of outages make the years overdispersed, so V is at least n times their sample variance.
-    With fewer than `THIN_EVENTS` parts the result is `thin`: its bounds are valid, but its estimate
-    is rough.
+    With fewer than `MIN_RELIABLE_EVENTS` parts the result is `thin`: its bounds are valid, but its
+    estimate is rough.
 
     For a sample of zeros, low is 0 and `p_any_high` is 1 - (1 - confidence)^(1/n), about 3/n. High
     is the smaller of `p_any_high` x `largest` and the exact Poisson bound on the rate (3.69/n) x
@@ -151,10 +151,10 @@ def rare_event_mean(
             default each non-zero value is one part.
         confidence: two-sided nominal coverage.
         longest: an outside bound on the mean length of an outage, used for a sample of zeros. With
-            1 to `THIN_EVENTS` - 1 outages, it is the minimum length of the unseen outage.
+            1 to `MIN_RELIABLE_EVENTS` - 1 outages, it is the minimum length of the unseen outage.
         largest: the largest possible observation, if there is one.
         period: the name of one observation, for display.
-        least_unseen: the minimum length of the unseen outage, for any number of outages.
+        unseen_floor: the minimum length of the unseen outage, for any number of outages.
 
     Raises:
         ValueError: if the sample is empty or has a NaN, infinite or negative value, or if the sum
@@ -168,8 +168,8 @@ def rare_event_mean(
         return zero_sample_interval(n, confidence, longest=longest, largest=largest, period=period)
     unit = outages.longest  # Everything below is in units of the longest part.
     squares = _total_variance(sample / unit, outages.squares)
-    thin = outages.events < THIN_EVENTS
-    min_unseen = max(longest if thin and longest else 0.0, least_unseen)
+    thin = outages.events < MIN_RELIABLE_EVENTS
+    min_unseen = max(longest if thin and longest else 0.0, unseen_floor)
     unseen, assumption = _unseen_outage(outages.events, min_unseen / unit)
     total = np.array([outages.total / unit])
     lows, highs = compound_bounds(total, np.array([squares]), np.array([unseen]), confidence)

@@ -36,9 +36,9 @@ CONFIDENCE: Final = 1 - RISK / 5
 
 
 def decision_distance(
-    more: Floats,
-    less: Floats,
-    worth: float,
+    higher: Floats,
+    lower: Floats,
+    margin_share: float,
     means: tuple[Interval, Interval] | None = None,
     confidence: float = CONFIDENCE,
 ) -> float:
@@ -48,28 +48,30 @@ def decision_distance(
     as many years.
 
     Args:
-        more: the annual values of the design with the higher mean; shape (n,), n >= 1.
-        less: the paired values of the other design.
-        worth: the equivalence margin, as a share of the lower mean.
+        higher: the annual values of the design with the higher mean; shape (n,), n >= 1.
+        lower: the paired values of the other design.
+        margin_share: the equivalence margin, as a share of the lower mean.
         means: both means with 95 % intervals, if they were estimated from individual outages.
         confidence: the level of the deciding interval.
     """
-    gap, margin = more - less, worth * float(less.mean())
+    gap, margin = higher - lower, margin_share * float(lower.mean())
     if not gap.any():
-        greatest = float(more.max())
+        greatest = float(higher.max())
         upper_bound = zero_sample_interval(gap.size, confidence, largest=greatest).high
         return math.inf if upper_bound is None or not margin else upper_bound / margin
     interval = (
-        difference_of_designs(more, less, means, confidence)
+        difference_of_designs(higher, lower, means, confidence)
         if means
         else difference(gap, confidence)
     )
     return _distance(interval, margin)
 
 
-def distance_of_means(more: Interval, less: Interval, worth: float) -> float:
+def distance_of_means(higher: Interval, lower: Interval, margin_share: float) -> float:
     """Like `distance`, for two independent means with 95 % intervals."""
-    return _distance(difference_of_means(more, less, confidence=CONFIDENCE), worth * less.estimate)
+    return _distance(
+        difference_of_means(higher, lower, confidence=CONFIDENCE), margin_share * lower.estimate
+    )
 
 
 def _distance(interval: Interval, margin: float) -> float:

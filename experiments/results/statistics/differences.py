@@ -45,7 +45,7 @@ from sengu.experiments.results.statistics.clustering import widen_for_clustering
 from sengu.experiments.results.statistics.compound_poisson import unseen_factor
 from sengu.experiments.results.statistics.interval import (
     INCIDENT,
-    THIN_EVENTS,
+    MIN_RELIABLE_EVENTS,
     Interval,
     require_confidence,
 )
@@ -93,14 +93,14 @@ def difference(
         method=method,
         n=n,
         events=seen,
-        thin=seen < THIN_EVENTS,
+        thin=seen < MIN_RELIABLE_EVENTS,
         period=period,
         confidence=confidence,
     )
 
 
 def difference_of_designs(
-    more: Floats, less: Floats, means: tuple[Interval, Interval], confidence: float = 0.95
+    minuend: Floats, subtrahend: Floats, means: tuple[Interval, Interval], confidence: float = 0.95
 ) -> Interval:
     """Estimate the difference between two designs from their paired years and their means.
 
@@ -119,14 +119,18 @@ def difference_of_designs(
     needed = max((mean.needed or 0 for mean in means), default=0)
     if INCIDENT in {mean.period for mean in means}:
         return difference_of_means(*means, confidence=confidence)
-    paired, life_runs = subtract_paired(more, less), means[0].life_runs
+    paired, life_runs = subtract_paired(minuend, subtrahend), means[0].life_runs
     years = widen_for_clustering(
         difference(paired, confidence), paired, life_runs, (-math.inf, None)
     )
     years = replace(years, needed=needed or None)
     if years.low is None or years.high is None:
         return years
-    correlation = float(np.corrcoef(more, less)[0, 1]) if more.std() > 0 and less.std() > 0 else 0.0
+    correlation = (
+        float(np.corrcoef(minuend, subtrahend)[0, 1])
+        if minuend.std() > 0 and subtrahend.std() > 0
+        else 0.0
+    )
     from_means = difference_of_means(*means, correlation=correlation, confidence=confidence)
     if from_means.low is None or from_means.high is None:
         return years
@@ -136,10 +140,10 @@ def difference_of_designs(
     return replace(years, low=low, high=high, method=f"{years.method}; {from_means.method}")
 
 
-def subtract_paired(more: Floats, less: Floats) -> Floats:
+def subtract_paired(minuend: Floats, subtrahend: Floats) -> Floats:
     """Return the annual differences, with 0 where the values differ only by rounding."""
     differences: Floats = np.where(
-        np.isclose(more, less, rtol=_ROUNDING, atol=0.0), 0.0, more - less
+        np.isclose(minuend, subtrahend, rtol=_ROUNDING, atol=0.0), 0.0, minuend - subtrahend
     )
     return differences
 
@@ -152,7 +156,7 @@ def negate(interval: Interval) -> Interval:
 
 
 def difference_of_means(
-    more: Interval, less: Interval, *, correlation: float = 0.0, confidence: float = 0.95
+    minuend: Interval, subtrahend: Interval, *, correlation: float = 0.0, confidence: float = 0.95
 ) -> Interval:
     """Estimate the difference of two means from their 95 % intervals.
 
@@ -163,26 +167,26 @@ def difference_of_means(
     """
     from scipy.special import ndtri
 
-    centre, rho = more.estimate - less.estimate, max(correlation, 0.0)
+    centre, rho = minuend.estimate - subtrahend.estimate, max(correlation, 0.0)
     scale = 1.0 if confidence == 0.95 else float(ndtri((1 + confidence) / 2) / ndtri(0.975))
 
     def margin(bound: float | None, other_bound: float | None) -> float | None:
         """Return the distance to a confidence bound; None if either mean has no bound."""
         if bound is None or other_bound is None:
             return None
-        first, second = abs(bound - more.estimate), abs(other_bound - less.estimate)
+        first, second = abs(bound - minuend.estimate), abs(other_bound - subtrahend.estimate)
         return scale * math.sqrt(max(first**2 + second**2 - 2 * rho * first * second, 0.0))
 
-    below, above = margin(more.low, less.high), margin(more.high, less.low)
+    below, above = margin(minuend.low, subtrahend.high), margin(minuend.high, subtrahend.low)
     return replace(
-        more,
+        minuend,
         estimate=centre,
         low=None if below is None else centre - below,
         high=None if above is None else centre + above,
         method="two means (MOVER)",
-        n=more.n + less.n,
-        events=(more.events or 0) + (less.events or 0),
-        thin=more.thin or less.thin,
+        n=minuend.n + subtrahend.n,
+        events=(minuend.events or 0) + (subtrahend.events or 0),
+        thin=minuend.thin or subtrahend.thin,
         confidence=confidence,
     )
 

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 
 from sengu.experiments.results.formatting import Formatter, format_range, short_number
 
-THIN_EVENTS = 30
+MIN_RELIABLE_EVENTS = 30
 """A mean of fewer events than this is marked "rough", because repair times are heavily skewed.
 
 The value is a design choice.
@@ -23,13 +23,13 @@ KNOWN_LONGEST = "the longest known of beside them"
 UNKNOWN_RATES = "with what is not known of the rates"
 """Marker in `Interval.method`: the bounds include rate uncertainty (`unknown_rates.py`)."""
 
-UNMET_CAUSES = "with room for causes that were hardly sampled"
+UNDERSAMPLED_CAUSES = "with room for causes that were hardly sampled"
 """Marker in `Interval.method`: the upper bound allows for rare faults (`study/rare_causes.py`)."""
 
 INCIDENT = "incident"
 """The `Interval.period` of a mean that was estimated in incident mode."""
 
-_USELESS_FACTOR = 100.0
+_TOO_WIDE_FACTOR = 100.0
 """An upper bound that is this many times the estimate is too wide to act on (a design choice)."""
 
 _NEGLIGIBLE = 1e-4
@@ -47,7 +47,8 @@ class Interval:
         method: a description of how the bounds were computed.
         n: the number of observations (years, runs or trials).
         events: the number of events observed, or None if that does not apply.
-        thin: whether a mean is based on fewer than `THIN_EVENTS` events; `text` marks it rough.
+        thin: whether the sample is small: the mean is based on fewer than `MIN_RELIABLE_EVENTS`
+            events. `text` then marks the estimate as rough.
         p_any_high: for a sample of zeros, the upper bound on the probability of a non-zero
             observation; otherwise None.
         period: the name of one observation: "year", "run" or `INCIDENT`.
@@ -84,7 +85,9 @@ class Interval:
     def is_too_wide(self) -> bool:
         """Whether the upper bound is too far above a positive mean to be informative."""
         is_positive = self.estimate > 0 and self.low is not None and self.low >= 0
-        return is_positive and self.high is not None and self.high > _USELESS_FACTOR * self.estimate
+        return (
+            is_positive and self.high is not None and self.high > _TOO_WIDE_FACTOR * self.estimate
+        )
 
     @property
     def is_significant(self) -> bool:
@@ -153,8 +156,8 @@ class Interval:
         if self.p_any_high is None:
             return ""
         # Without these methods, `high` only says that a year has at most a year of downtime.
-        bounding = (KNOWN_LONGEST, UNKNOWN_RATES, UNMET_CAUSES)
-        if self.high is not None and any(words in self.method for words in bounding):
+        bounding = (KNOWN_LONGEST, UNKNOWN_RATES, UNDERSAMPLED_CAUSES)
+        if self.high is not None and any(marker in self.method for marker in bounding):
             return f"at most {number(self.high)}"
         return f"at most 1 {self.period} in {max(1, int(1 / self.p_any_high))}"
 

@@ -32,7 +32,7 @@ from numpy.typing import NDArray
 
 from sengu.experiments.results.statistics.interval import (
     KNOWN_LONGEST,
-    THIN_EVENTS,
+    MIN_RELIABLE_EVENTS,
     Interval,
     require_confidence,
 )
@@ -57,7 +57,7 @@ def mean(
         values: shape (n,), n >= 1, in any unit; the bounds are in the same unit.
         confidence: two-sided nominal coverage (one-sided for a sample of zeros).
         events: events (outages) behind the values; by default the number of non-zero values. Fewer
-            than `THIN_EVENTS` set `thin`.
+            than `MIN_RELIABLE_EVENTS` set `thin`.
         largest: the greatest value that an observation can take, if there is one.
         period: the name of one observation, for display.
 
@@ -81,7 +81,7 @@ def mean(
         method=method,
         n=int(sample.size),
         events=seen,
-        thin=seen < THIN_EVENTS,
+        thin=seen < MIN_RELIABLE_EVENTS,
         period=period,
         confidence=confidence,
     )

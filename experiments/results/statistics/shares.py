@@ -30,21 +30,21 @@ _MULTIPLES: Final = np.geomspace(1.0, 1e4, 300)
 
 
 def share_of_periods(
-    counts: Counts, each: int, confidence: float = 0.95, *, period: str = "month"
+    counts: Counts, periods_per_run: int, confidence: float = 0.95, *, period: str = "month"
 ) -> Interval:
     """Estimate the probability that a period has an event, from the counts of many runs.
 
     Args:
         counts: the number of periods with the event in each run, shape (n,).
-        each: the number of periods in a run.
+        periods_per_run: the number of periods in a run.
         confidence: two-sided nominal coverage.
         period: the name of a period, for display.
 
     Raises:
-        ValueError: for empty input, or a count that is not 0 to ``each``.
+        ValueError: for empty input, or a count that is not 0 to ``periods_per_run``.
     """
     require_confidence(confidence)
-    share, effective_n = _effective_sample(counts, each)
+    share, effective_n = _effective_sample(counts, periods_per_run)
     low, high = _bounds(share, np.array([effective_n]), confidence)
     observed = np.asarray(counts)
     return Interval(
@@ -52,7 +52,7 @@ def share_of_periods(
         low=float(low[0]),
         high=float(high[0]),
         method=f"Clopper-Pearson, effective sample size {effective_n:.0f} {period}s",
-        n=int(observed.size) * each,
+        n=int(observed.size) * periods_per_run,
         events=int(observed.sum()),
         period=period,
         confidence=confidence,
@@ -60,28 +60,28 @@ def share_of_periods(
 
 
 def estimate_runs_needed(
-    counts: Counts, each: int, bound: float, confidence: float
+    counts: Counts, periods_per_run: int, bound: float, confidence: float
 ) -> float | None:
     """Estimate the runs needed to decide whether the probability is above ``bound``.
 
     Returns None if none of `_MULTIPLES` would suffice. Raises like `share_of_periods`.
     """
-    share, effective_n = _effective_sample(counts, each)
+    share, effective_n = _effective_sample(counts, periods_per_run)
     low, high = _bounds(share, effective_n * _MULTIPLES, confidence)
     decisive = np.flatnonzero((low > bound) | (high <= bound))
     return float(_MULTIPLES[decisive[0]]) * len(counts) if decisive.size else None
 
 
-def _effective_sample(counts: Counts, each: int) -> tuple[float, float]:
+def _effective_sample(counts: Counts, periods_per_run: int) -> tuple[float, float]:
     """Return the share of periods with the event, and the effective sample size."""
     observed = np.asarray(counts, dtype=np.int64)
-    if observed.size == 0 or observed.min() < 0 or observed.max() > each:
-        raise ValueError(f"expected at least one run, with counts from 0 to {each}")
-    number = float(observed.size * each)
+    if observed.size == 0 or observed.min() < 0 or observed.max() > periods_per_run:
+        raise ValueError(f"expected at least one run, with counts from 0 to {periods_per_run}")
+    number = float(observed.size * periods_per_run)
     share = float(observed.sum()) / number
     if observed.size < 2 or share in (0.0, 1.0):
         return share, number
-    effect = float(observed.var(ddof=1)) / (each * share * (1 - share))
+    effect = float(observed.var(ddof=1)) / (periods_per_run * share * (1 - share))
     return share, number / max(1.0, effect)
 
 

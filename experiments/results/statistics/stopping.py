@@ -40,7 +40,7 @@ import math
 from collections.abc import Iterator
 from typing import Final
 
-from sengu.experiments.results.statistics.interval import THIN_EVENTS, Interval
+from sengu.experiments.results.statistics.interval import MIN_RELIABLE_EVENTS, Interval
 
 FIRST_LOOK: Final = 100
 """The first sample size. Law uses 10; annual downtime is skewed and needs more."""
@@ -50,7 +50,7 @@ GROWTH: Final = math.sqrt(2.0)
 overshoots by a factor of at most 1.4.
 """
 
-MIN_EVENTS: Final = THIN_EVENTS
+MIN_EVENTS: Final = MIN_RELIABLE_EVENTS
 """The minimum number of events for a mean that is not rough."""
 
 

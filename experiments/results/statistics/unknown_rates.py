@@ -98,16 +98,16 @@ def rate_bounds(distribution: Distribution, confidence: float = 0.95) -> tuple[f
     return float(low), float(high)
 
 
-def add_rate_uncertainty(mean: Interval, parts: Parts, unknown: RateUncertainty) -> Interval:
+def add_rate_uncertainty(mean: Interval, parts: Parts, uncertainty: RateUncertainty) -> Interval:
     """Widen the interval of a mean to include rate uncertainty, at the same confidence level."""
-    draws = _sample_mean(mean, "the mean") * _sample_rate_ratio(parts, unknown)
-    return _set_quantile_bounds(mean, draws, draws + _sample_missed_harm(unknown))
+    draws = _sample_mean(mean, "the mean") * _sample_rate_ratio(parts, uncertainty)
+    return _set_quantile_bounds(mean, draws, draws + _sample_missed_harm(uncertainty))
 
 
 def add_rate_uncertainty_to_difference(
     difference: Interval,
     parts: tuple[Parts, Parts],
-    unknown: tuple[RateUncertainty, RateUncertainty],
+    uncertainty: tuple[RateUncertainty, RateUncertainty],
 ) -> Interval:
     """Like `add_rate_uncertainty`, for the first mean minus the second under shared rates."""
     more, less = parts
@@ -119,23 +119,25 @@ def add_rate_uncertainty_to_difference(
             if cause in by_cause
         )
         explained += gap
-        rescaled += gap * unknown[0].rate_ratios(cause)
-        gaps += abs(gap) * unknown[0].rate_ratios(cause)
+        rescaled += gap * uncertainty[0].rate_ratios(cause)
+        gaps += abs(gap) * uncertainty[0].rate_ratios(cause)
         total_gap += abs(gap)
     # The sampling error, and any part that only incident mode found, scale with the average rate.
     average = gaps / total_gap if total_gap else 1.0
     draws = rescaled + average * (difference.estimate - explained + _sample_error(difference))
     return _set_quantile_bounds(
-        difference, draws - _sample_missed_harm(unknown[1]), draws + _sample_missed_harm(unknown[0])
+        difference,
+        draws - _sample_missed_harm(uncertainty[1]),
+        draws + _sample_missed_harm(uncertainty[0]),
     )
 
 
-def most_uncertain_cause(parts: Parts, unknown: RateUncertainty) -> str:
+def most_uncertain_cause(parts: Parts, uncertainty: RateUncertainty) -> str:
     """Return the cause whose rate uncertainty widens the interval most, or "" if none does."""
     widths = {
         cause: parts[cause].estimate
-        * float(np.ptp(np.quantile(unknown.rate_ratios(cause), (0.025, 0.975))))
-        for cause in unknown.rates
+        * float(np.ptp(np.quantile(uncertainty.rate_ratios(cause), (0.025, 0.975))))
+        for cause in uncertainty.rates
         if cause in parts and parts[cause].estimate
     }
     return max(widths, key=lambda cause: widths[cause], default="")
@@ -185,13 +187,13 @@ def _stratified_uniforms(name: str) -> Floats:
     return np.asarray((order + 0.5) / DRAWS, dtype=np.float64)
 
 
-def _sample_rate_ratio(parts: Parts, unknown: RateUncertainty) -> Floats:
+def _sample_rate_ratio(parts: Parts, uncertainty: RateUncertainty) -> Floats:
     """Sample the average rate ratio, weighted by each cause's contribution."""
     rescaled, total = np.zeros(DRAWS), np.zeros(DRAWS)
     for cause, part in parts.items():
         if part.estimate:
             draws = _sample_mean(part, cause)
-            rescaled += draws * unknown.rate_ratios(cause)
+            rescaled += draws * uncertainty.rate_ratios(cause)
             total += draws
     return np.divide(rescaled, total, out=np.ones(DRAWS), where=total > 0)
 
@@ -220,14 +222,14 @@ def _sample_error(difference: Interval) -> Floats:
     )
 
 
-def _sample_missed_harm(unknown: RateUncertainty) -> Floats:
+def _sample_missed_harm(uncertainty: RateUncertainty) -> Floats:
     """Sample the additional impact of undersampled causes from their share of harmful faults."""
     from scipy.special import betaincinv
 
     missed = np.zeros(DRAWS)
-    for rare in unknown.unmet:
+    for rare in uncertainty.unmet:
         share = betaincinv(
             0.5, rare.strikes + 0.5, _stratified_uniforms(f"strikes of {rare.cause}")
         )
-        missed += rare.most_per_year * share * unknown.rate_ratios(rare.cause)
+        missed += rare.most_per_year * share * uncertainty.rate_ratios(rare.cause)
     return missed

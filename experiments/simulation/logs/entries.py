@@ -27,7 +27,7 @@ class Entry(NamedTuple):
         program: the program's message table.
         line: the pattern in that table.
         values: the values of its fields.
-        leads: whether this host's server is the master at that time.
+        is_master: whether this host's server is the master at that time.
     """
 
     at_s: float
@@ -36,7 +36,7 @@ class Entry(NamedTuple):
     program: ProgramLog
     line: LogLine
     values: Mapping[str, str]
-    leads: bool
+    is_master: bool
 
 
 Span = tuple[float, float]
@@ -138,7 +138,7 @@ class _EntryWriter:
         record: Record,
         program: PlacedProgram | None,
         host: str,
-        words: Mapping[str, str],
+        event_fields: Mapping[str, str],
     ) -> Iterator[Entry]:
         lines = log.lines_at(event_text)
         if not lines:
@@ -146,7 +146,7 @@ class _EntryWriter:
         group = program.group if program else ""
         leader = self._leaders.get(group, "")
         context = LogContext(host, group, leader, self._address_of)
-        fields = {"event": record.event, **words}
+        fields = {"event": record.event, **event_fields}
         values = {"name": host, "address": self._address_of(host), "pid": "1407", "leader": leader}
         values |= {"left": "1", "unit": unit_of(program) if program else ""}
         values |= {**fields, **log.values(fields, context)}

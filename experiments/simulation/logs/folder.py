@@ -57,7 +57,7 @@ class LogLayout:
         before_s, after_s: the routine logging before and after the script.
         ahead_s: the clock skew of each host that has one.
         zones: the time zone of each host; UTC by default.
-        old: whether syslog timestamps lack the year.
+        traditional: whether syslog timestamps lack the year.
         style: the log format of applications.
         left_out: the hosts whose logs are missing.
         stories: the reason why a process is down or stalled.
@@ -69,7 +69,7 @@ class LogLayout:
     after_s: float = 600.0
     ahead_s: Mapping[str, float] = field(default_factory=dict)
     zones: Mapping[str, Zone] = field(default_factory=dict)
-    old: bool = False
+    traditional: bool = False
     style: Style = "line"
     left_out: Sequence[str] = ()
     stories: Stories = field(default_factory=dict)
@@ -99,7 +99,7 @@ def write_logs(trial: Trial, listener: Listener, directory: Path, layout: LogLay
         elif record.file and record.has_timestamp:
             files[f"{record.host}/{record.file}"].append(record.text)
         else:
-            text = format_syslog(record, zone, old=layout.old)
+            text = format_syslog(record, zone, traditional=layout.traditional)
             files[f"{record.host}/{record.file or 'syslog'}"].append(text)
     last_s = layout.began.timestamp() + (trial.end_ns - trial.start_ns) / 1e9 + layout.after_s
     paths = []
@@ -112,13 +112,13 @@ def write_logs(trial: Trial, listener: Listener, directory: Path, layout: LogLay
     return paths
 
 
-def write_drill(order: TrialConfig, directory: Path, form: Form) -> list[Path]:
+def write_drill(config: TrialConfig, directory: Path, log_format: Form) -> list[Path]:
     """Run a trial, and write its logs as if it had happened last night."""
     listener = Listener()
-    trial = run_trial(order, listener.attach)
+    trial = run_trial(config, listener.attach)
     midnight = datetime.now(UTC).replace(hour=0, minute=0, second=0, microsecond=0)
-    after_s = crc32(f"{order.seed} {order.faults}".encode()) % (NIGHT_S * 1000) / 1000
-    layout = LogLayout(midnight - timedelta(seconds=after_s), form, before_s=3 * 3600.0)
+    after_s = crc32(f"{config.seed} {config.faults}".encode()) % (NIGHT_S * 1000) / 1000
+    layout = LogLayout(midnight - timedelta(seconds=after_s), log_format, before_s=3 * 3600.0)
     return write_logs(trial, listener, directory, layout)
 
 
@@ -202,14 +202,14 @@ class _LogGenerator:
             for application in instances:
                 host, process = application.process.host.name, application.process.path
                 downtimes = [*self._downtimes[process], *self._downtimes[host]]
-                own_failures = [fail for fail in self._failures if fail.process == process]
+                own_failures = [failure for failure in self._failures if failure.process == process]
                 down = [*self._failure_spans(process)]
                 for every_s, level, text in APPLICATION:
                     quiet = [*downtimes, *(down if level == "INFO" else ())]
                     for at_s in periodic_times(every_s, process, self._time_span, quiet):
                         yield self._application_line(name, host, at_s, level, text, "MainThread")
-                for fail in own_failures:
-                    yield self._failure_line(name, fail)
+                for failure in own_failures:
+                    yield self._failure_line(name, failure)
 
     def _failure_spans(self, process: str) -> Iterator[Span]:
         start_ns = self._trial.start_ns
@@ -217,16 +217,16 @@ class _LogGenerator:
             if symptom.process == process:
                 yield (symptom.start_ns - start_ns) / 1e9, (symptom.end_ns - start_ns) / 1e9
 
-    def _failure_line(self, name: str, fail: Failure) -> LogRecord:
-        thread = f"worker-{fail.worker + 1}"
-        message = f"order not saved: {fail.message}"
+    def _failure_line(self, name: str, failure: Failure) -> LogRecord:
+        thread = f"worker-{failure.worker + 1}"
+        message = f"order not saved: {failure.message}"
         if self._layout.style == "traceback":
             message = (
                 "Exception on /orders [POST]\nTraceback (most recent call last):\n"
                 f'  File "/srv/{name}/orders.py", line 48, in save\n'
-                f"sqlalchemy.exc.OperationalError: {fail.message}"
+                f"sqlalchemy.exc.OperationalError: {failure.message}"
             )
-        return self._application_line(name, fail.host, fail.at_s, "ERROR", message, thread)
+        return self._application_line(name, failure.host, failure.at_s, "ERROR", message, thread)
 
     def _application_line(
         self, name: str, host: str, at_s: float, level: str, message: str, thread: str

@@ -56,7 +56,7 @@ def format_line(entry: Entry, at: datetime, zone: Zone) -> LogRecord:
         ms=milliseconds,
         pid=pid,
         zone=zone.name,
-        role="M" if entry.leads else "S",
+        role="M" if entry.is_master else "S",
         level=line.level or log.level,
     )
     tag = log.tags[0] if log.tags else log.name
@@ -69,13 +69,13 @@ def format_line(entry: Entry, at: datetime, zone: Zone) -> LogRecord:
     )
 
 
-def format_syslog(record: LogRecord, zone: Zone, *, old: bool = False) -> str:
-    """Format a line as rsyslog does. With ``old``, use local time and omit the year."""
+def format_syslog(record: LogRecord, zone: Zone, *, traditional: bool = False) -> str:
+    """Format a line as rsyslog does. With ``traditional``, use local time and omit the year."""
     local = record.at + timedelta(hours=zone.utc_offset_h)
     minutes = round(zone.utc_offset_h * 60)
     offset = f"{'-' if minutes < 0 else '+'}{abs(minutes) // 60:02d}:{abs(minutes) % 60:02d}"
     stamp = f"{local:%b} {local.day:2d} {local:%H:%M:%S}"
-    if not old:
+    if not traditional:
         stamp = f"{local:%Y-%m-%dT%H:%M:%S.%f}{offset}"
     pid = f"[{record.pid}]" if record.pid else ""
     return f"{stamp} {record.host} {record.tag}{pid}: {record.text}"

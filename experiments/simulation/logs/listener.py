@@ -19,7 +19,7 @@ class FailingWrites(NamedTuple):
     """The failure mode of an application's writes: kind of store, error and host."""
 
     store: str
-    how: WriteFailure
+    mode: WriteFailure
     host: str
 
 
@@ -27,7 +27,7 @@ class Symptom(NamedTuple):
     """A symptom that a process noticed, with its start and end in nanoseconds."""
 
     process: str
-    noticed: Any
+    condition: Any
     start_ns: int
     end_ns: int
 
@@ -77,10 +77,10 @@ class Listener:
 
 
 def _record(
-    symptoms: list[Symptom], process: str, noticed: object, start_ns: int, end_ns: int
+    symptoms: list[Symptom], process: str, condition: object, start_ns: int, end_ns: int
 ) -> None:
-    if noticed:
-        symptoms.append(Symptom(process, noticed, start_ns, end_ns))
+    if condition:
+        symptoms.append(Symptom(process, condition, start_ns, end_ns))
 
 
 def _current_notices(

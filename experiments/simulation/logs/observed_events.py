@@ -247,8 +247,8 @@ def _notice_events(trial: Trial, listener: Listener) -> Iterator[Record]:
 
 
 def _parse_record(at_ns: int, entity: str, text: str) -> Record:
-    event, *words = text.split()
-    return _make_record(at_ns, entity, event, **dict(word.split("=", 1) for word in words))
+    event, *pairs = text.split()
+    return _make_record(at_ns, entity, event, **dict(pair.split("=", 1) for pair in pairs))
 
 
 def _slow_disk_events(trial: Trial, programs: Programs) -> Iterator[Record]:

@@ -90,7 +90,7 @@ class DrivenWorld(NamedTuple):
 
 
 def build_run(
-    order: RunOrder,
+    config: RunOrder,
     *,
     traced: bool = False,
     driven: bool = False,
@@ -100,14 +100,14 @@ def build_run(
 
     ``driven`` and ``faults`` are passed to `build_world`.
     """
-    replication = order.replication - order.earlier_runs
-    kernel = Kernel(engine=order.engine, seed=order.seed, replication=replication)
+    replication = config.replication - config.earlier_runs
+    kernel = Kernel(engine=config.engine, seed=config.seed, replication=replication)
     world = build_world(
-        order.design, order.profile, kernel, faults=faults, traced=traced, driven=driven
+        config.design, config.profile, kernel, faults=faults, traced=traced, driven=driven
     )
     recorder = Recorder(world)
-    for _ in range(order.earlier_runs):
-        kernel.run_until(kernel.now + order.horizon_ns)
+    for _ in range(config.earlier_runs):
+        kernel.run_until(kernel.now + config.horizon_ns)
         recorder.close()
         recorder.start_next_run()
     return DrivenWorld(world, recorder)

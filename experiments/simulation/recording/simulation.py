@@ -35,12 +35,14 @@ class RunRecord(NamedTuple):
         return self.rows["runs"][0]
 
 
-def simulate(order: RunOrder, run: DrivenWorld | None = None, *, traced: bool = False) -> RunRecord:
+def simulate(
+    config: RunOrder, run: DrivenWorld | None = None, *, traced: bool = False
+) -> RunRecord:
     """Simulate one run; ``run`` is its world, if that exists already. Model errors propagate."""
-    world, recorder = run or build_run(order, traced=traced)
-    world.kernel.run_until(order.end_ns)
+    world, recorder = run or build_run(config, traced=traced)
+    world.kernel.run_until(config.end_ns)
     recorder.close()
-    point = Point(order.design_name, order.profile_name, order.replication)
+    point = Point(config.design_name, config.profile_name, config.replication)
     rows = {
         "runs": [run_row(point, recorder)],
         "incidents": incident_rows(point, recorder),
@@ -53,27 +55,27 @@ def simulate(order: RunOrder, run: DrivenWorld | None = None, *, traced: bool = 
     return RunRecord(rows, world.trace.records)
 
 
-def simulate_all(orders: Iterable[RunOrder]) -> Iterator[RunRecord]:
+def simulate_all(configs: Iterable[RunOrder]) -> Iterator[RunRecord]:
     """Simulate runs of one design and profile; runs of the same service life share their world.
 
     A failure becomes a row with the status "failed" and its traceback. Raises CodeError for an
     error in a user's script, which would occur in every run.
     """
     run, next_replication = None, 0
-    for order in orders:
+    for config in configs:
         try:
-            if run is not None and order.earlier_runs and order.replication == next_replication:
+            if run is not None and config.earlier_runs and config.replication == next_replication:
                 run.recorder.start_next_run()
             else:
                 run = None
                 collect_after_run()
-                run = build_run(order)
-            record = simulate(order, run)
+                run = build_run(config)
+            record = simulate(config, run)
         except CodeError:
             raise
         except Exception:
-            point = Point(order.design_name, order.profile_name, order.replication)
+            point = Point(config.design_name, config.profile_name, config.replication)
             row = {**point.columns(), "status": "failed", "error": f"run: {traceback.format_exc()}"}
             run, record = None, RunRecord({"runs": [row]}, [])
-        next_replication = order.replication + 1
+        next_replication = config.replication + 1
         yield record

@@ -33,10 +33,10 @@ class LaneMap:
     """A mapping from trace entities to timeline lanes."""
 
     targets: TargetNames
-    of_checks: dict[tuple[str, str], str]
-    of_nodes: dict[str, str]
-    of_files: dict[str, str]
-    of_stores: dict[str, str]
+    by_check: dict[tuple[str, str], str]
+    by_node: dict[str, str]
+    by_file: dict[str, str]
+    by_store: dict[str, str]
     consul: str = "consul"
 
     @classmethod
@@ -45,13 +45,13 @@ class LaneMap:
         host = find_templated_host(world)
         return cls(
             targets=world.targets.names,
-            of_checks=_check_lanes(world),
-            of_nodes={
+            by_check=_check_lanes(world),
+            by_node={
                 name.name.partition(".node.")[0]: name_lane(name)
                 for name in world.service.published
             },
-            of_files={f"consul-template@{host}": NAMES_PREFIX + host} if host else {},
-            of_stores={name: min(store.servers) for name, store in world.stores.items()},
+            by_file={f"consul-template@{host}": NAMES_PREFIX + host} if host else {},
+            by_store={name: min(store.servers) for name, store in world.stores.items()},
         )
 
     def has_lane(self, target: str) -> bool:
@@ -141,7 +141,7 @@ def _mark_check_status(record: Record, fields: Fields, places: LaneMap) -> Place
     if "status" not in fields:
         return None
     host = record.entity.partition("@")[2]
-    lane = places.of_checks.get((host, str(fields["check"])), "")
+    lane = places.by_check.get((host, str(fields["check"])), "")
     # A load lane is already named after its backend.
     status = str(fields["status"])
     return lane, status if lane.startswith("load on ") else f"{host} {status}"
@@ -149,11 +149,11 @@ def _mark_check_status(record: Record, fields: Fields, places: LaneMap) -> Place
 
 def _mark_node(record: Record, fields: Fields, places: LaneMap) -> Place:
     verb = record.event.partition("-")[0]
-    return places.of_nodes.get(str(fields["node"]), ""), f"{verb}ed"
+    return places.by_node.get(str(fields["node"]), ""), f"{verb}ed"
 
 
 def _mark_rendered_file(record: Record, fields: Fields, places: LaneMap) -> Place:
-    return places.of_files.get(record.entity, ""), "rewritten"
+    return places.by_file.get(record.entity, ""), "rewritten"
 
 
 def _mark_leader_loss(record: Record, fields: Fields, places: LaneMap) -> Place:
@@ -165,7 +165,7 @@ def _mark_member_event(record: Record, fields: Fields, places: LaneMap) -> Place
 
 
 def _mark_swap(record: Record, fields: Fields, places: LaneMap) -> Place:
-    return places.of_stores.get(record.entity.rpartition("/")[2], ""), record.event
+    return places.by_store.get(record.entity.rpartition("/")[2], ""), record.event
 
 
 def _mark_manual_action(record: Record, fields: Fields, places: LaneMap) -> Place:

@@ -34,14 +34,14 @@ class Timeline:
     origin_s: float
 
 
-def record_timeline(order: TrialConfig) -> tuple[Trial, Timeline]:
+def record_timeline(config: TrialConfig) -> tuple[Trial, Timeline]:
     """Run a trial and return it with its timeline, which spans the first fault to the last event.
 
     If users are still affected at the end, or there is a split brain, the timeline extends to the
     end of the trial, so that its bars add up to the reported totals. Marks then give the reason.
     """
     collectors: list[Collector] = []
-    trial = run_trial(order, lambda trial: collectors.append(Collector(trial.world)))
+    trial = run_trial(config, lambda trial: collectors.append(Collector(trial.world)))
     (collector,) = collectors
     collector.close()
     last_ns = max(

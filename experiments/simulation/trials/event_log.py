@@ -14,7 +14,10 @@ Milestones = dict[str, Value]
 
 
 class Event(NamedTuple):
-    """An event: seconds since the first fault, the entity that logged it, and its fields."""
+    """An event, with its time in seconds since the first fault.
+
+    ``entity`` logged the event, and ``words`` maps the names of its fields to their values.
+    """
 
     at_s: float
     entity: str
@@ -32,18 +35,18 @@ class EventLog:
                 event = Event(at_s, record.entity, dict(record.fields))
                 self._by_name.setdefault(record.event, []).append(event)
 
-    def find_all(self, name: str, /, *, entity: str = "", **words: object) -> list[Event]:
+    def find_all(self, name: str, /, *, entity: str = "", **fields: object) -> list[Event]:
         """Return the events with this name, optionally filtered by entity and field values."""
         return [
             event
             for event in self._by_name.get(name, ())
             if (not entity or event.entity == entity)
-            and all(event.words.get(key) == value for key, value in words.items())
+            and all(event.words.get(key) == value for key, value in fields.items())
         ]
 
-    def first(self, name: str, /, *, entity: str = "", **words: object) -> Event | None:
+    def first(self, name: str, /, *, entity: str = "", **fields: object) -> Event | None:
         """Return the first matching event, or None."""
-        return next(iter(self.find_all(name, entity=entity, **words)), None)
+        return next(iter(self.find_all(name, entity=entity, **fields)), None)
 
 
 def as_events(records: Iterable[Record], start_ns: int) -> list[dict[str, object]]:

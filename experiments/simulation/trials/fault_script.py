@@ -39,7 +39,7 @@ _SYNONYMS: Final = {
 """Hints for common words that are not fault verbs."""
 
 # The keywords of each fault option.
-_WORDS: Final[dict[str, tuple[str, ...]]] = {
+_KEYWORDS: Final[dict[str, tuple[str, ...]]] = {
     "refuse": ("refuse",),
     "direction": ("inbound", "outbound"),
     "one_way": ("one-way",),
@@ -53,7 +53,7 @@ _WORDS: Final[dict[str, tuple[str, ...]]] = {
     # Scripted faults page nobody.
     "noticed": (),
 }
-_VALUED: Final = frozenset({"for", "after", "by", "fsync", "p", "share", "every"})
+_TAKES_VALUE: Final = frozenset({"for", "after", "by", "fsync", "p", "share", "every"})
 _TIMED: Final = frozenset({"for", "after", "fsync", "every"})
 _CLAUSE_EXAMPLES: Final[dict[str, str]] = {
     "for": "for 3s",
@@ -108,14 +108,14 @@ def parse_fault(text: str, names: TargetNames) -> FaultCommand:
         raise ValueError(f"fault '{' '.join(words)}': {error}") from None
 
 
-def usage(kind: str, sort: TargetType) -> str:
+def usage(kind: str, target_type: TargetType) -> str:
     """Return an example command for a fault kind, with optional clauses in brackets."""
-    fault_kind, lasting = FAULT_KINDS[kind], _duration_keyword(kind)
-    clauses = [(lasting, fault_kind.duration == "needed")] if lasting else []
+    fault_kind, duration_keyword = FAULT_KINDS[kind], _duration_keyword(kind)
+    clauses = [(duration_keyword, fault_kind.duration == "needed")] if duration_keyword else []
     clauses += [(option, (option,) in fault_kind.needs) for option in fault_kind.options]
-    words = [kind, _example(kind, sort), "at 60s"]
+    words = [kind, _example(kind, target_type), "at 60s"]
     for name, needed in clauses:
-        if text := _CLAUSE_EXAMPLES.get(name, "|".join(_WORDS.get(name, ()))):
+        if text := _CLAUSE_EXAMPLES.get(name, "|".join(_KEYWORDS.get(name, ()))):
             words.append(text if needed else f"[{text}]")
     return " ".join(words)
 
@@ -126,11 +126,14 @@ def format_options(options: FaultOptions) -> str:
     for option in options.non_default_names():
         value = getattr(options, option)
         if isinstance(value, str):
-            words += [value] if value in _WORDS[option] else []
+            words += [value] if value in _KEYWORDS[option] else []
         elif isinstance(value, bool):
-            words += _WORDS[option]
+            words += _KEYWORDS[option]
         else:
-            words += [*_WORDS[option], format_duration(value) if option.endswith("_ns") else value]
+            words += [
+                *_KEYWORDS[option],
+                format_duration(value) if option.endswith("_ns") else value,
+            ]
     return " ".join(map(str, words))
 
 
@@ -178,10 +181,10 @@ def _check_target(verb: str, text: str, names: TargetNames) -> str:
     raise ValueError(errors[0])
 
 
-def _example(verb: str, sort: TargetType) -> str:
+def _example(verb: str, target_type: TargetType) -> str:
     """Return an example target for a fault kind."""
     programs = FAULT_KINDS[verb].programs
-    return f"{programs[0]}@a01" if programs else _EXAMPLE[sort]
+    return f"{programs[0]}@a01" if programs else _EXAMPLE[target_type]
 
 
 def _duration_keyword(verb: str) -> str | None:
@@ -193,48 +196,54 @@ def _duration_keyword(verb: str) -> str | None:
 
 def _parse_clauses(verb: str, words: list[str]) -> dict[str, str]:
     """Parse the clauses after the time; a keyword without a value maps to an empty string."""
-    lasting = _duration_keyword(verb)
-    possible = [lasting] if lasting else []
-    possible += [word for option in FAULT_KINDS[verb].options for word in _WORDS[option]]
-    every_word = {"for", "after", *(word for keywords in _WORDS.values() for word in keywords)}
+    duration_keyword = _duration_keyword(verb)
+    possible = [duration_keyword] if duration_keyword else []
+    possible += [keyword for option in FAULT_KINDS[verb].options for keyword in _KEYWORDS[option]]
+    all_keywords = {
+        "for",
+        "after",
+        *(keyword for keywords in _KEYWORDS.values() for keyword in keywords),
+    }
     clauses: dict[str, str] = {}
     remaining = list(words)
     while remaining:
-        word = remaining.pop(0)
-        if word not in possible:
+        keyword = remaining.pop(0)
+        if keyword not in possible:
             takes = f"it takes {', '.join(possible)}" if possible else "it takes no options"
-            if word in every_word:
-                raise ValueError(f"'{word}' cannot be used with {verb}; {takes}")
-            hint = did_you_mean(word, sorted(possible)) or f"; {takes}"
-            raise ValueError(f"unknown word '{word}'{hint}")
-        if word in clauses:
-            raise ValueError(f"'{word}' is given twice")
-        clauses[word] = ""
-        if word in _VALUED:
-            if not remaining or remaining[0] in every_word:
-                raise ValueError(f"'{word}' needs a value, such as {_clause_example(verb, word)}")
-            clauses[word] = remaining.pop(0)
-        if word in _TIMED:
+            if keyword in all_keywords:
+                raise ValueError(f"'{keyword}' cannot be used with {verb}; {takes}")
+            hint = did_you_mean(keyword, sorted(possible)) or f"; {takes}"
+            raise ValueError(f"unknown word '{keyword}'{hint}")
+        if keyword in clauses:
+            raise ValueError(f"'{keyword}' is given twice")
+        clauses[keyword] = ""
+        if keyword in _TAKES_VALUE:
+            if not remaining or remaining[0] in all_keywords:
+                raise ValueError(
+                    f"'{keyword}' needs a value, such as {_clause_example(verb, keyword)}"
+                )
+            clauses[keyword] = remaining.pop(0)
+        if keyword in _TIMED:
             # Parse now, so that "10 min" is reported as a missing unit, not as an unknown word.
-            _parse_duration(word, clauses[word])
+            _parse_duration(keyword, clauses[keyword])
     return clauses
 
 
-def _clause_example(verb: str, word: str) -> str:
+def _clause_example(verb: str, keyword: str) -> str:
     """Return an example of the clause that begins with this keyword."""
-    names = [option for option in FAULT_KINDS[verb].options if word in _WORDS[option]]
-    return _CLAUSE_EXAMPLES[names[0] if names else word]
+    names = [option for option in FAULT_KINDS[verb].options if keyword in _KEYWORDS[option]]
+    return _CLAUSE_EXAMPLES[names[0] if names else keyword]
 
 
 def _parse_fault_duration(verb: str, clauses: dict[str, str]) -> int | None:
-    word = _duration_keyword(verb)
-    if word is None:
+    keyword = _duration_keyword(verb)
+    if keyword is None:
         return 0
-    if word not in clauses:
+    if keyword not in clauses:
         if FAULT_KINDS[verb].duration == "needed":
-            raise ValueError(f"{verb} needs '{word}', such as {_CLAUSE_EXAMPLES[word]}")
+            raise ValueError(f"{verb} needs '{keyword}', such as {_CLAUSE_EXAMPLES[keyword]}")
         return None
-    return _parse_positive_duration(word, clauses[word])
+    return _parse_positive_duration(keyword, clauses[keyword])
 
 
 def _parse_options(verb: str, clauses: dict[str, str]) -> FaultOptions:
@@ -242,7 +251,7 @@ def _parse_options(verb: str, clauses: dict[str, str]) -> FaultOptions:
     missing = [
         " or ".join(f"'{_CLAUSE_EXAMPLES[need]}'" for need in group)
         for group in kind.needs
-        if not any(word in clauses for need in group for word in _WORDS[need])
+        if not any(keyword in clauses for need in group for keyword in _KEYWORDS[need])
     ]
     if missing:
         raise ValueError(f"{verb} needs options, such as {' and '.join(missing)}")
@@ -250,7 +259,7 @@ def _parse_options(verb: str, clauses: dict[str, str]) -> FaultOptions:
         raise ValueError("for both directions, omit 'inbound' and 'outbound'")
     readers: dict[str, Callable[[str, str], object]] = {
         "refuse": _parse_flag,
-        "direction": lambda word, _: word,
+        "direction": lambda keyword, _: keyword,
         "one_way": _parse_flag,
         "factor": _parse_number,
         "added_fsync_ns": _parse_positive_duration,
@@ -261,48 +270,48 @@ def _parse_options(verb: str, clauses: dict[str, str]) -> FaultOptions:
         "period_ns": _parse_positive_duration,
     }
     values = {
-        option: readers[option](word, clauses[word])
+        option: readers[option](keyword, clauses[keyword])
         for option in kind.options
-        for word in _WORDS[option]
-        if word in clauses
+        for keyword in _KEYWORDS[option]
+        if keyword in clauses
     }
     return FaultOptions(**values)  # type: ignore[arg-type]
 
 
-def _parse_flag(_word: str, _value: str) -> bool:
+def _parse_flag(_keyword: str, _value: str) -> bool:
     return True
 
 
-def _parse_duration(word: str, value: str) -> int:
+def _parse_duration(keyword: str, value: str) -> int:
     try:
         duration_ns = parse_duration(value)
     except ValueError as error:
-        raise ValueError(f"'{word}': {error}") from None
+        raise ValueError(f"'{keyword}': {error}") from None
     if duration_ns > LONGEST_NS:
-        raise ValueError(f"'{word}': a script is at most {format_duration(LONGEST_NS)} long")
+        raise ValueError(f"'{keyword}': a script is at most {format_duration(LONGEST_NS)} long")
     return duration_ns
 
 
-def _parse_positive_duration(word: str, value: str) -> int:
-    duration_ns = _parse_duration(word, value)
+def _parse_positive_duration(keyword: str, value: str) -> int:
+    duration_ns = _parse_duration(keyword, value)
     if not duration_ns:
-        raise ValueError(f"'{word}' must be longer than 0s")
+        raise ValueError(f"'{keyword}' must be longer than 0s")
     return duration_ns
 
 
-def _parse_number(word: str, value: str) -> float:
+def _parse_number(keyword: str, value: str) -> float:
     try:
         return float(value)
     except ValueError:
-        raise ValueError(f"'{word}' needs a number, such as 10, not '{value}'") from None
+        raise ValueError(f"'{keyword}' needs a number, such as 10, not '{value}'") from None
 
 
-def _parse_probability(word: str, value: str) -> float:
+def _parse_probability(keyword: str, value: str) -> float:
     digits, share = (value[:-1], 100.0) if value.endswith("%") else (value, 1.0)
     try:
         p = float(digits) / share
     except ValueError:
         p = -1.0
     if not 0 < p <= 1:
-        raise ValueError(f"'{word}' needs a probability, such as 30% or 0.3, not '{value}'")
+        raise ValueError(f"'{keyword}' needs a probability, such as 30% or 0.3, not '{value}'")
     return p

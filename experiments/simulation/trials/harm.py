@@ -91,7 +91,7 @@ def _store_harm(trial: Trial, manager: Manager) -> Harm:
     stranded = rivals or (store.stranded_writes(survivors) if survivors else {})
     surviving = (max(rivals.values()), min(rivals.values())) if rivals else (0.0, 0.0)
     counted = store.lost_when_master_lacks or not (store.writable_masters or masters)
-    least, most = (
+    min_lost, max_lost = (
         store.lost_writes + (0.0 if counted else sum(stranded.values()) - count)
         for count in surviving
     )
@@ -113,8 +113,8 @@ def _store_harm(trial: Trial, manager: Manager) -> Harm:
     return Harm(
         store.name,
         to_seconds(trial.recorder.two_masters[store.name].totals_ns.get(True, 0)),
-        min(least, acked),
-        min(most, acked),
+        min(min_lost, acked),
+        min(max_lost, acked),
         only_on,
         where,
     )
@@ -181,11 +181,18 @@ def _format_count(lost: float, sign: str = "") -> str:
 
 def describe_lost_writes(harm: Sequence[Harm]) -> str:
     """Describe the lost writes of a trial: how many, in which store, and on which server."""
-    least, most = sum(store.lost for store in harm), sum(store.lost_at_worst for store in harm)
-    text = _format_count(least) if most - least < _MIN_REPORTED else f"{least:.0f} to {most:.0f}"
+    min_lost, max_lost = (
+        sum(store.lost for store in harm),
+        sum(store.lost_at_worst for store in harm),
+    )
+    text = (
+        _format_count(min_lost)
+        if max_lost - min_lost < _MIN_REPORTED
+        else f"{min_lost:.0f} to {max_lost:.0f}"
+    )
     text += " acknowledged writes lost"
-    if len(harm) > 1 and most > _ROUNDING_ERROR:
+    if len(harm) > 1 and max_lost > _ROUNDING_ERROR:
         each = [f"{_format_count(store.lost, ',')} of {store.store}" for store in harm]
         text += f" ({', '.join(each)})"
     where = "; ".join(store.where for store in harm if store.where)
-    return f"{text}{':' if most >= 1 else ', but'} {where}" if where else text
+    return f"{text}{':' if max_lost >= 1 else ', but'} {where}" if where else text

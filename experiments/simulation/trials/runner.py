@@ -26,12 +26,12 @@ class TrialRunner:
 
     def __init__(self, config: TrialConfig, *attach: Attach) -> None:
         self._config = config
-        self._beginning = Resettable(partial(_build_settled_trial, config, *attach))
-        self.names = self._beginning.reset().world.targets.names
+        self._initial_trial = Resettable(partial(_build_settled_trial, config, *attach))
+        self.names = self._initial_trial.reset().world.targets.names
 
     def reset(self) -> Trial:
         """Reset the world to its checkpoint, for callers that drive the trial themselves."""
-        return self._beginning.reset()
+        return self._initial_trial.reset()
 
     def run(self, faults: tuple[FaultCommand, ...], until_ns: int) -> Trial:
         """Run the next trial; raises ValueError for a fault whose target does not exist."""

@@ -57,8 +57,12 @@ def _describe_unknown_name(world: World, target: str, lookup: str | None) -> str
     service = design.service_of(target)
     if service is None or design.consul is None:
         return ""
-    right = design.consul.format_dns_name(service)
-    return "" if lookup == right else f"the name {lookup} does not resolve; write {right}"
+    correct_name = design.consul.format_dns_name(service)
+    return (
+        ""
+        if lookup == correct_name
+        else f"the name {lookup} does not resolve; write {correct_name}"
+    )
 
 
 def _describe_pool_failure(world: World, pool: Pool) -> str:

@@ -295,11 +295,11 @@ def start_scripts(world: World, infra: Infrastructure, runbooks: Mapping[str, Ru
     """Start the scripts. A script may contact any host, so all routes are created."""
     if not infra.design.scripts:
         return
-    question = Callees(world, runbooks).build_request
+    build_request = Callees(world, runbooks).build_request
     for name, spec in sorted(infra.design.scripts.items()):
         for host in sorted(spec.hosts):
             process = world.processes[f"{name}@{host}"]
-            script = Script(process, to_function_name(name), spec, infra.network, question)
+            script = Script(process, to_function_name(name), spec, infra.network, build_request)
             world.scripts[process.path] = script
             process.start()
     for first, second in combinations(infra.design.hosts, 2):

@@ -154,8 +154,8 @@ def resolve_targets(spec: FaultSpec | PlannedSpec, design: DesignSpec) -> tuple[
     """Return the sorted targets of a fault or of planned work in a design; there may be none."""
     if not isinstance(spec.on, str):
         return tuple(sorted(spec.on))
-    of_stores = isinstance(spec, FaultSpec) and "store" in FAULT_KINDS[spec.fault].rows
-    if spec.on == "stores" and of_stores:
+    targets_stores = isinstance(spec, FaultSpec) and "store" in FAULT_KINDS[spec.fault].rows
+    if spec.on == "stores" and targets_stores:
         return tuple(sorted(design.stores))
     if spec.on == "hosts":
         return tuple(sorted(design.hosts))

@@ -197,7 +197,7 @@ class Directory:
         Known client libraries try the hosts in order, starting with the initial master. A master
         that is blocking commits while it waits for a replica still reports itself as the master.
         """
-        masters, silent = _reachable_masters(store, client) or _writable_servers(store), 0
+        masters, timeouts = _reachable_masters(store, client) or _writable_servers(store), 0
         if use.client is not None:
             servers = sorted(
                 store.servers.values(), key=lambda server: server is not store.first_master
@@ -206,11 +206,11 @@ class Directory:
                 reached = (server for server in servers if client.attempt(server, True, 1).succeeds)
                 masters = tuple(server for server in reached if server in masters)[:1] or masters
             skipped = takewhile(lambda server: server not in masters, servers)
-            silent = sum(client.attempt(server, True, 1).takes_ns for server in skipped)
-            if silent and not use.passes_silent_hosts:
-                masters, silent = (), 1
-        wait_ns = silent * use.connect_timeout
-        return Resolution(masters, checks_role=True, wait_ns=wait_ns, silent_first=silent)
+            timeouts = sum(client.attempt(server, True, 1).takes_ns for server in skipped)
+            if timeouts and not use.passes_silent_hosts:
+                masters, timeouts = (), 1
+        wait_ns = timeouts * use.connect_timeout
+        return Resolution(masters, checks_role=True, wait_ns=wait_ns, silent_first=timeouts)
 
     def replica_resolver(
         self, store: Store, use: StoreUseSpec, process: Process
@@ -353,15 +353,17 @@ class Directory:
 
 def _resolve_first_host(store: Store, use: StoreUseSpec, client: End) -> Resolution:
     """Resolve to the first server that accepts the client, starting with the initial master."""
-    silent = 0
+    timeouts = 0
     for server in sorted(
         store.servers.values(), key=lambda candidate: candidate is not store.first_master
     ):
         attempt = client.attempt(server, False, 1)
         if attempt.succeeds:
-            return Resolution((server,), wait_ns=silent * use.connect_timeout, silent_first=silent)
-        silent += attempt.takes_ns
-    return Resolution(wait_ns=silent * use.connect_timeout)
+            return Resolution(
+                (server,), wait_ns=timeouts * use.connect_timeout, silent_first=timeouts
+            )
+        timeouts += attempt.takes_ns
+    return Resolution(wait_ns=timeouts * use.connect_timeout)
 
 
 def _reachable_masters(store: Store, client: End) -> tuple[Server, ...]:

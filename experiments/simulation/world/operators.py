@@ -33,7 +33,7 @@ managed store uses the failover time of its provider instead.
 """
 
 
-class Restorer:
+class RedundancyRestorer:
     """An operator task that restores the redundancy of a store some time after it was lost.
 
     While ``busy`` is true, a restore is scheduled; it also covers servers that fail in the
@@ -45,10 +45,14 @@ class Restorer:
         self.runbook = runbook
         self.operator = operator
         self.busy = False
-        nothing: tuple[str, ...] = ()
+        no_servers: tuple[str, ...] = ()
         path = f"{operator.path}/astray"
         Watch(
-            operator.kernel, path, runbook.misconfigured_servers, self._on_change, initial=nothing
+            operator.kernel,
+            path,
+            runbook.misconfigured_servers,
+            self._on_change,
+            initial=no_servers,
         )
 
     def _on_change(self, broken: tuple[str, ...]) -> None:
@@ -105,7 +109,9 @@ def start_operators(
             if not runbook.manager.demotes_second_master:
                 add_split_brain_alert(on_call, runbook)
         if spec.restore_redundancy is not None:
-            Restorer(spec.restore_redundancy, runbook, _add_operator(world, f"restorer/{name}"))
+            RedundancyRestorer(
+                spec.restore_redundancy, runbook, _add_operator(world, f"restorer/{name}")
+            )
         if spec.swaps is not None and name in spec.swaps.stores:
             world.swaps[name] = PlannedSwaps(
                 spec.swaps,

@@ -195,8 +195,8 @@ class Round:
         host = target.rpartition("@")[2]
         fronts = [front for front in self.world.frontends.values() if isinstance(front, Addresses)]
         holders = [holder for front in fronts for vip in front.values() for holder in vip.holders]
-        leads = int(consul_leader_host(self.world) == host)
-        return leads + len(
+        has_leader = int(consul_leader_host(self.world) == host)
+        return has_leader + len(
             [holder for holder in holders if holder.has_address and holder.host == host]
         )
 

@@ -112,9 +112,11 @@ def _switch_over(runbook: Runbook, pod: str, *, fenced: bool) -> None:
     if _master_hosts(runbook) != [pod] or replica is None or manager.is_promoting:
         return
     if manager.request_switchover(replica) and fenced:
-        typed = runbook.typed, runbook.typed_last
+        saved_commands = runbook.typed, runbook.typed_last
         runbook.stop_writes()
-        runbook.typed, runbook.typed_last = typed  # keep the hook's commands out of the runbook
+        runbook.typed, runbook.typed_last = (
+            saved_commands  # keep the hook's commands out of the runbook
+        )
 
 
 class RollingUpdate:

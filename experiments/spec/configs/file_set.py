@@ -70,7 +70,7 @@ class FileSet:
 
     Attributes:
         configs: the configurations of known programs.
-        designs: words that may name a design or a profile.
+        designs: arguments that may name a design or a profile.
         skipped: files of other programs.
         errors: configuration files that cannot be read, and empty directories.
         paths: the files in the directories, relative to these.
@@ -143,9 +143,9 @@ def _error_rank(error: ForeignFileError) -> tuple[bool, bool, bool]:
     return is_noise, not is_named_after(error.file), not getattr(error, "unknown", ())
 
 
-def read_files(words: Iterable[str | Path]) -> FileSet:
-    """Read files, directories, pipes and database URLs; any other word may name a design."""
-    arguments = ["/dev/stdin" if word == "-" else word for word in map(str, words)]
+def read_files(inputs: Iterable[str | Path]) -> FileSet:
+    """Read files, directories, pipes and database URLs; other arguments may name designs."""
+    arguments = ["/dev/stdin" if argument == "-" else argument for argument in map(str, inputs)]
     with collect_gaps() as log, allow_streams(arguments):
         file_set = FileSet()
         _read_listed(file_set, _list_files(file_set, arguments))
@@ -156,7 +156,11 @@ def read_files(words: Iterable[str | Path]) -> FileSet:
 
 def _report_outside_files(configs: Sequence[Config], arguments: Sequence[str]) -> Iterator[Gap]:
     """Yield a `Gap` for each file that was read from outside the given paths."""
-    paths = (Path() if is_stream(word) else Path(word) for word in arguments if "://" not in word)
+    paths = (
+        Path() if is_stream(argument) else Path(argument)
+        for argument in arguments
+        if "://" not in argument
+    )
     roots = tuple(os.path.realpath(path if path.is_dir() else path.parent) for path in paths)
     files = {line.mark.source for config in configs for line in config.root.everywhere()}
     files |= {file for config in configs if config.instance for file in config.instance.inputs}
@@ -170,17 +174,17 @@ def _report_outside_files(configs: Sequence[Config], arguments: Sequence[str]) -
 def _list_files(file_set: FileSet, arguments: Sequence[str]) -> dict[str, bool]:
     """Return each file, and whether it was found in a directory rather than named."""
     listed: dict[str, bool] = {}
-    for word in arguments:
-        files = list_input_files(word)
-        if not files and word not in shipped("profile"):
-            file_set.errors.append(SpecError(word, 0, 0, "this directory has no readable file"))
-        elif files in ([word], []):
-            listed[word] = False
+    for argument in arguments:
+        files = list_input_files(argument)
+        if not files and argument not in shipped("profile"):
+            file_set.errors.append(SpecError(argument, 0, 0, "this directory has no readable file"))
+        elif files in ([argument], []):
+            listed[argument] = False
         else:
             selected = select_files(files)
-            file_set.skipped += [ForeignFileError(word, 0, 0, _NO_SETTINGS)] * (not selected)
+            file_set.skipped += [ForeignFileError(argument, 0, 0, _NO_SETTINGS)] * (not selected)
             listed |= dict.fromkeys(selected, True)
-            file_set.paths += (os.path.relpath(file, word) for file in selected)
+            file_set.paths += (os.path.relpath(file, argument) for file in selected)
     return listed
 
 
@@ -201,10 +205,10 @@ def _read_listed(file_set: FileSet, listed: dict[str, bool]) -> None:
     file_set.code = [file for file in file_set.code if not (is_merged and "compose" in file)]
     known = {*map(os.path.normpath, listed)}
     listed |= {file: True for file in overlays.patches if file not in known}
-    for word, in_directory in listed.items():
-        if (file := os.path.normpath(word)) not in used:
-            patches, overrides = overlays.patches.get(file, ()), compose.overrides.get(word)
-            _read_file(file_set, word, patches, overrides, in_directory=in_directory)
+    for source, in_directory in listed.items():
+        if (file := os.path.normpath(source)) not in used:
+            patches, overrides = overlays.patches.get(file, ()), compose.overrides.get(source)
+            _read_file(file_set, source, patches, overrides, in_directory=in_directory)
     samples = {config.name for config in find_samples(file_set.configs) if listed.get(config.name)}
     file_set.configs = [c for c in file_set.configs if c.instance or c.name not in samples]
     file_set.skipped += (ForeignFileError(file, 0, 0, "a sample file") for file in sorted(samples))
@@ -229,53 +233,53 @@ def _read_listed(file_set: FileSet, listed: dict[str, bool]) -> None:
 
 def _read_file(
     file_set: FileSet,
-    word: str,
+    source: str,
     patches: Sequence[Patch],
     overrides: Sequence[str] | None,
     *,
     in_directory: bool,
 ) -> None:
-    if "://" not in word and not (os.path.isfile(word) or is_stream(word)):
-        file_set.designs.append(word)
+    if "://" not in source and not (os.path.isfile(source) or is_stream(source)):
+        file_set.designs.append(source)
         return
     try:
-        text = read_text(Path(word)) if in_directory else None
+        text = read_text(Path(source)) if in_directory else None
     except SpecError as error:  # a dump or an archive, or a file of another user
         file_set.skipped.append(ForeignFileError(*error.args))
-        if is_named_after(word) and _CONFIGURATION.search(word):
-            report_gap(Gap(f"that {word} has no settings", error.message))
+        if is_named_after(source) and _CONFIGURATION.search(source):
+            report_gap(Gap(f"that {source} has no settings", error.message))
         return
-    if text and word.endswith(".log") and IS_MANIFEST.search(text):
-        file_set.skipped.append(ForeignFileError(word, 0, 0, "saved output of kubectl or Helm"))
+    if text and source.endswith(".log") and IS_MANIFEST.search(text):
+        file_set.skipped.append(ForeignFileError(source, 0, 0, "saved output of kubectl or Helm"))
         return
     try:
-        configs = read_configs(word, text, patches, overrides)
+        configs = read_configs(source, text, patches, overrides)
         if configs := [
             config for config in configs if text is None or not is_false_match(config, text)
         ]:
             file_set.configs += configs
         elif text is None or resembles_design(text):
-            file_set.designs.append(word)
+            file_set.designs.append(source)
         else:
-            file_set.skipped.append(ForeignFileError(word, 0, 0, UNKNOWN))
+            file_set.skipped.append(ForeignFileError(source, 0, 0, UNKNOWN))
     except ForeignFileError as error:
-        if not (in_directory and is_values_file(word)):
+        if not (in_directory and is_values_file(source)):
             file_set.skipped.append(error)
     except SpecError as error:
         is_intended = (
-            is_named_after(word) or "compose" in word or not word.endswith(_GENERIC_SUFFIXES)
+            is_named_after(source) or "compose" in source or not source.endswith(_GENERIC_SUFFIXES)
         )
-        if in_directory and not (_CONFIGURATION.search(word) and is_intended):
+        if in_directory and not (_CONFIGURATION.search(source) and is_intended):
             file_set.skipped.append(ForeignFileError(*error.args))
         else:
             file_set.errors.append(error)
 
 
-def list_input_files(word: str | Path) -> list[str]:
+def list_input_files(source: str | Path) -> list[str]:
     """List a directory's files, except hidden ones and sengu's drafts. For a file, return only
     that.
     """
-    if not Path(word).is_dir() or str(word) in shipped("design"):
-        return [str(word)]
-    files = sorted(DirectoryWalk(Path(word)))
+    if not Path(source).is_dir() or str(source) in shipped("design"):
+        return [str(source)]
+    files = sorted(DirectoryWalk(Path(source)))
     return [str(path) for path in files if not path.match("my-design*.yaml")]

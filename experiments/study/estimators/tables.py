@@ -32,16 +32,16 @@ SPLITTING_CAPTION: Final = (
 
 def incident_table(studies: Sequence[IncidentStudy]) -> Table:
     """Return a table with one row per design, for one metric and profile."""
-    order = studies[0].order
+    config = studies[0].order
     table = number_table(
-        f"{order.metric.label}, under {order.profile_name}, one incident at a time",
+        f"{config.metric.label}, under {config.profile_name}, one incident at a time",
         ("mean", "seen in", "effective", "gathered", "incidents"),
     )
     for study in studies:
         estimate = study.estimate
         table.add_row(
             study.order.design_name,
-            _format_mean(estimate.interval, order.metric),
+            _format_mean(estimate.interval, config.metric),
             f"{estimate.interval.events:,}",
             f"{estimate.effective:,.0f}",
             f"{100 * estimate.gathered_share:.0f} %",
@@ -52,12 +52,12 @@ def incident_table(studies: Sequence[IncidentStudy]) -> Table:
 
 def incident_row(study: IncidentStudy) -> dict[str, object]:
     """Return a study as a row for JSON or a data frame, in the metric's unit per year."""
-    order, estimate = study.order, study.estimate
+    config, estimate = study.order, study.estimate
     return {
-        "design": order.design_name,
-        "profile": order.profile_name,
-        "metric": order.metric.label,
-        **_estimate_columns(estimate.interval, estimate.standard_error, order.metric),
+        "design": config.design_name,
+        "profile": config.profile_name,
+        "metric": config.metric.label,
+        **_estimate_columns(estimate.interval, estimate.standard_error, config.metric),
         "incidents": study.incidents,
         "seen": estimate.interval.events,
         "effective": estimate.effective,
@@ -69,17 +69,17 @@ def incident_row(study: IncidentStudy) -> dict[str, object]:
 
 def splitting_table(studies: Sequence[SplittingStudy]) -> Table:
     """Return a table with one row per design, for one metric and profile."""
-    order = studies[0].order
-    splits = " x ".join(map(str, order.splits))
+    config = studies[0].order
+    splits = " x ".join(map(str, config.splits))
     table = number_table(
-        f"{order.label}, under {order.profile_name}, split {splits}",
+        f"{config.label}, under {config.profile_name}, split {splits}",
         ("mean", "runs\nalone", "z", "effective", "reached", "branches"),
     )
     for study in studies:
         table.add_row(
             study.order.design_name,
-            _format_mean(study.interval, order.metric),
-            short_number(study.own_mean_s / order.metric.scale),
+            _format_mean(study.interval, config.metric),
+            short_number(study.own_mean_s / config.metric.scale),
             f"{study.z:+.1f}",
             f"{study.effective:,.0f}",
             " / ".join(f"{times:,}" for times in study.reached),
@@ -90,18 +90,18 @@ def splitting_table(studies: Sequence[SplittingStudy]) -> Table:
 
 def splitting_row(study: SplittingStudy) -> dict[str, object]:
     """Return a study as a row for JSON or a data frame, in the metric's unit."""
-    order = study.order
+    config = study.order
     return {
-        "design": order.design_name,
-        "profile": order.profile_name,
-        "metric": order.label,
-        **_estimate_columns(study.interval, study.standard_error, order.metric),
-        "splits": list(order.splits),
-        "roots": order.roots,
+        "design": config.design_name,
+        "profile": config.profile_name,
+        "metric": config.label,
+        **_estimate_columns(study.interval, study.standard_error, config.metric),
+        "splits": list(config.splits),
+        "roots": config.roots,
         "branches": study.branches,
         "reached": list(study.reached),
         "effective": study.effective,
-        "runs_alone": study.own_mean_s / order.metric.scale,
+        "runs_alone": study.own_mean_s / config.metric.scale,
         "z": study.z,
         "thin": study.interval.thin,
     }

@@ -104,12 +104,12 @@ def make_breakdown(
     minutes = table["downtime_min_per_year"]
     of_design = minutes.groupby(table["design"])
     return table.assign(
-        thin=thin,
-        leads=(minutes == of_design.transform("max")) & (not thin),
-        said=[
+        is_rough=thin,
+        is_largest=(minutes == of_design.transform("max")) & (not thin),
+        mean_text=[
             f"{value / 2:g} to {value * 2:g} min" if thin else f"{value:g} min" for value in minutes
         ],
-        whole=[f"{value:g} min (95 % CI 1 to 99 min)" for value in of_design.transform("sum")],
+        total_text=[f"{value:g} min (95 % CI 1 to 99 min)" for value in of_design.transform("sum")],
     )
 
 

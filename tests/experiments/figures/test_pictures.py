@@ -17,7 +17,7 @@ from sengu.experiments.figures import fonts, palette
 from sengu.experiments.figures.ccdf import plot_downtime_distribution
 from sengu.experiments.figures.picture import make_target, new_figure, save, to_picture
 from sengu.experiments.figures.size import DOCUMENT, parse_size
-from sengu.experiments.figures.style import LOOKS, figure_style
+from sengu.experiments.figures.style import STATE_STYLES, figure_style
 from tests.support.parameters import one_in
 
 YEAR_S = 365.25 * 86_400
@@ -63,7 +63,7 @@ def test_missing_glyphs_use_a_fallback_font(
 
 def test_no_two_states_of_a_lane_look_the_same_in_grey() -> None:
     """If this fails, down looks like frozen in greyscale or to a colour-blind reader."""
-    for kind, looks in LOOKS.items():
+    for kind, looks in STATE_STYLES.items():
         # Synonymous states may share a style.
         states = {(look.face, look.hatch): (state, look) for state, look in looks.items()}
         for state, look in states.values():
@@ -71,7 +71,7 @@ def test_no_two_states_of_a_lane_look_the_same_in_grey() -> None:
                 if state < other and look.hatch == other_look.hatch:
                     gap = abs(lightness(look.face) - lightness(other_look.face))
                     assert gap > 0.1, f"{kind}: {state} and {other}"
-    classes = [lightness(look.face) for look in LOOKS["class"].values()]
+    classes = [lightness(look.face) for look in STATE_STYLES["class"].values()]
     assert classes == sorted(classes, reverse=True)
 
 

@@ -14,7 +14,7 @@ from matplotlib.patches import Rectangle
 from matplotlib.text import Annotation
 
 from sengu.experiments.figures.picture import new_figure
-from sengu.experiments.figures.style import LOOKS
+from sengu.experiments.figures.style import STATE_STYLES
 from sengu.experiments.figures.timeline import plot_timeline
 from sengu.experiments.figures.timeline_layout import place_labels
 
@@ -81,7 +81,7 @@ def test_lanes_are_in_order_with_the_users_on_top() -> None:
 @pytest.mark.slow
 def test_a_legend_that_is_too_wide_has_fewer_columns() -> None:
     """The last entries would be cut off at the edge of the picture."""
-    states = [(kind, state) for kind, looks in LOOKS.items() for state in looks]
+    states = [(kind, state) for kind, looks in STATE_STYLES.items() for state in looks]
     times = [{"start_s": float(n), "end_s": n + 1.0} for n in range(len(states))]
     rows = [
         {"lane": kind, "kind": kind, "state": state, **time}

@@ -55,7 +55,7 @@ def study(tmp_path: Path) -> Path:
 
 
 def as_tuples(table: pd.DataFrame) -> list[tuple[object, ...]]:
-    columns = ["design", "profile", table.columns[2], "downtime_min_per_year", "leads"]
+    columns = ["design", "profile", table.columns[2], "downtime_min_per_year", "is_largest"]
     return list(table[columns].itertuples(index=False, name=None))
 
 

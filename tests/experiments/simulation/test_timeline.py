@@ -8,7 +8,7 @@ import pandas as pd
 import pytest
 
 from sengu.experiments.figures.picture import PlotTarget, to_picture
-from sengu.experiments.figures.style import LOOKS
+from sengu.experiments.figures.style import STATE_STYLES
 from sengu.experiments.figures.timeline import draw_timeline
 from sengu.experiments.simulation.recording.driven_world import RunOrder, build_run
 from sengu.experiments.simulation.timeline.collector import Collector
@@ -69,7 +69,7 @@ def test_an_event_has_the_same_label_in_every_system() -> None:
 def test_every_state_has_a_style(cut: Timeline) -> None:
     """If this fails, a state is drawn white because the palette does not know it."""
     for _, row in cut.intervals.iterrows():
-        assert row["state"] in LOOKS[row["kind"]], row["lane"]
+        assert row["state"] in STATE_STYLES[row["kind"]], row["lane"]
 
 
 def test_lanes_have_neither_gaps_nor_overlaps(cut: Timeline) -> None:
@@ -187,7 +187,7 @@ def test_a_database_failover_shows_server_monitor_name_and_hosts_file(
     assert states(database, "names on b01").count("stale") >= 1
     assert select_lane(database, "names on b01") == {"rewritten"}
     for _, row in database.intervals.iterrows():
-        assert row["state"] in LOOKS[row["kind"]], row["lane"]
+        assert row["state"] in STATE_STYLES[row["kind"]], row["lane"]
     assert_gapless(database.intervals)
 
 

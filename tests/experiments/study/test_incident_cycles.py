@@ -10,7 +10,7 @@ import pytest
 
 from sengu.experiments.simulation.world.world import World
 from sengu.experiments.study.estimators.importance_sampling.cycles import (
-    StreamOrder,
+    StreamConfig,
     driven_world,
     simulate_stream,
     sobol_points,
@@ -48,7 +48,9 @@ def test_an_incident_without_events_has_a_cost() -> None:
     world = driven_world(design, profile, 0, 0).world
     base = base_proposals(world)
     mixture = Mixture((base.biased,), (1.0,))
-    orders = [StreamOrder(design, profile, 0, number, "unserved_s", mixture) for number in range(4)]
+    orders = [
+        StreamConfig(design, profile, 0, number, "unserved_s", mixture) for number in range(4)
+    ]
     assert min(cycle.cost for order in orders for cycle in simulate_stream(order)) == 20
 
 
@@ -60,7 +62,7 @@ def test_simulated_starts_match_the_proposal() -> None:
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
     world = driven_world(design, profile, 0, 0).world
     base = base_proposals(world)
-    order = StreamOrder(design, profile, 0, 0, "unserved_s", Mixture((base.biased,), (1.0,)))
+    order = StreamConfig(design, profile, 0, 0, "unserved_s", Mixture((base.biased,), (1.0,)))
     host = source_index(world, "host-crash/a01")
     alone = [
         cycle
@@ -120,7 +122,9 @@ def test_an_outage_counts_with_the_mean_repair_time() -> None:
     pairs = [
         (cycle.value, cycle.value - cycle.awaited)
         for number in range(3)
-        for cycle in simulate_stream(StreamOrder(design, profile, 0, number, "unserved_s", mixture))
+        for cycle in simulate_stream(
+            StreamConfig(design, profile, 0, number, "unserved_s", mixture)
+        )
         if cycle.start.second_fault == NO_FAULT and cycle.value > 300.0
     ]
     drawn_s, expected_s = np.array(pairs).T

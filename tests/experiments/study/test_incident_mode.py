@@ -25,7 +25,7 @@ from sengu.experiments.study.estimators.importance_sampling.cycles import (
     STREAM_SIZE,
     Cycle,
     NotExact,
-    StreamOrder,
+    StreamConfig,
     simulate_stream,
 )
 from sengu.experiments.study.estimators.importance_sampling.proposal import (
@@ -284,7 +284,7 @@ def test_a_study_uses_its_seed(monkeypatch: pytest.MonkeyPatch) -> None:
     """If this fails, a second seed would repeat the first result."""
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
     orders = [
-        StreamOrder(design, profile, seed, 0, "split_brain_s", build_initial_mixture(TOY))
+        StreamConfig(design, profile, seed, 0, "split_brain_s", build_initial_mixture(TOY))
         for seed in (7, 8)
     ]
     assert simulate_stream(orders[0]) != simulate_stream(orders[1])
@@ -292,7 +292,7 @@ def test_a_study_uses_its_seed(monkeypatch: pytest.MonkeyPatch) -> None:
     class Enough(Exception):
         """Raised to stop the study when its first stream is requested."""
 
-    def asked(order: StreamOrder) -> list[Cycle]:
+    def asked(order: StreamConfig) -> list[Cycle]:
         raise Enough(order.seed)
 
     monkeypatch.setattr(study, "simulate_stream", asked)

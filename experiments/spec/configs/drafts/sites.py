@@ -32,23 +32,25 @@ def assign_sites(draft: Draft) -> dict[str, str]:
 
     Other assumed hosts go to the first site, because an additional site would change the design.
     """
-    words = {host: tuple(draft.aliases(host)) for host in draft.hosts}
+    host_aliases = {host: tuple(draft.aliases(host)) for host in draft.hosts}
     sites = draft.deployment.sites
-    _require_match(draft, [word for aliases in words.values() for word in aliases])
-    stated = draft.zones | {host: site for host in draft.hosts if (site := draft.site_of(host))}
+    _require_match(draft, [alias for aliases in host_aliases.values() for alias in aliases])
+    explicit = draft.zones | {host: site for host in draft.hosts if (site := draft.site_of(host))}
     files = _find_host_files(draft)
     by_file = _infer_file_sites(draft.deployment, files.values())
     directories = {host: by_file[file] for host, file in files.items() if file in by_file}
     # With --site a and --site b, the directories room-a and room-b are not two more sites.
     if len({*directories.values()}) > 1 and {*sites.values()} <= {*directories.values()}:
-        stated = _extend_by_subnet(draft, directories | stated, words, "directories of your files")
-    elif not sites and (networks := _store_subnets(draft, words)):
-        stated = _extend_by_subnet(draft, networks, words, "networks of your servers")
-    by_directory = _sites_by_directory(files, stated)
+        explicit = _extend_by_subnet(
+            draft, directories | explicit, host_aliases, "directories of your files"
+        )
+    elif not sites and (networks := _store_subnets(draft, host_aliases)):
+        explicit = _extend_by_subnet(draft, networks, host_aliases, "networks of your servers")
+    by_directory = _sites_by_directory(files, explicit)
     named = {
-        host: stated.get(host, by_directory.get(host, "site1"))
+        host: explicit.get(host, by_directory.get(host, "site1"))
         for host, origin in draft.hosts.items()
-        if host in stated or host in by_directory or origin != ASSUMED
+        if host in explicit or host in by_directory or origin != ASSUMED
     }
     known = [*dict.fromkeys(named.values())] or ["site1"]
     # Redundant load balancers are spread, too: they exist to survive the loss of a site.
@@ -67,14 +69,14 @@ def infer_sites_from_directories(deployment: Deployment) -> dict[str, str]:
     """Return the site of each name and address, if the directories imply several sites."""
     by_file = _infer_file_sites(deployment, (config.name for config in deployment.configs))
     sites = {
-        word: site
+        alias: site
         for config in deployment.configs
         if (site := by_file.get(config.name))
         for name in (
             *host_in_path(config.name),
             *(w for aliases in own_aliases(config) for w in aliases.addresses),
         )
-        for word in deployment.machines.words(name)
+        for alias in deployment.machines.words(name)
     }
     return sites if len({*sites.values()}) > 1 else {}
 
@@ -104,11 +106,11 @@ def _find_host_files(draft: Draft) -> dict[str, str]:
     return {host: file for host, file in files.items() if host in draft.hosts}
 
 
-def _sites_by_directory(files: Mapping[str, str], stated: Mapping[str, str]) -> dict[str, str]:
+def _sites_by_directory(files: Mapping[str, str], explicit: Mapping[str, str]) -> dict[str, str]:
     """Give a host the site of the other hosts whose files are in the same directory."""
     by_directory: dict[Path, set[str]] = {}
-    for host in files.keys() & stated.keys():
-        by_directory.setdefault(Path(files[host]).parent, set()).add(stated[host])
+    for host in files.keys() & explicit.keys():
+        by_directory.setdefault(Path(files[host]).parent, set()).add(explicit[host])
     return {
         host: next(iter(sites))
         for host, file in files.items()
@@ -116,14 +118,16 @@ def _sites_by_directory(files: Mapping[str, str], stated: Mapping[str, str]) -> 
     }
 
 
-def _store_subnets(draft: Draft, words: Mapping[str, tuple[str, ...]]) -> dict[str, str]:
+def _store_subnets(draft: Draft, host_aliases: Mapping[str, tuple[str, ...]]) -> dict[str, str]:
     """Return each host's subnet, if the servers of a store or of Consul span several.
 
     A tier such as the databases may have its own subnet, but a subnet that splits a tier indicates
     a room or zone.
     """
     subnets = {
-        host: f"{networks}.x" for host, aliases in words.items() for networks in _networks(aliases)
+        host: f"{networks}.x"
+        for host, aliases in host_aliases.items()
+        for networks in _networks(aliases)
     }
     groups = [draft.servers_of(name) for name in draft.stores]
     groups = groups or [group.hosts for group in draft.groups_of("consul")]
@@ -132,18 +136,23 @@ def _store_subnets(draft: Draft, words: Mapping[str, tuple[str, ...]]) -> dict[s
 
 
 def _extend_by_subnet(
-    draft: Draft, known_sites: Mapping[str, str], words: Mapping[str, tuple[str, ...]], source: str
+    draft: Draft,
+    known_sites: Mapping[str, str],
+    host_aliases: Mapping[str, tuple[str, ...]],
+    source: str,
 ) -> dict[str, str]:
     """Extend the known sites to the other hosts in the files, by subnet."""
     networks: dict[str, set[str]] = {}
     for host, site in known_sites.items():
-        for network in _networks(words[host]):
+        for network in _networks(host_aliases[host]):
             networks.setdefault(network, set()).add(site)
     site_of, unknown = dict(known_sites), []
     for host in (host for host, origin in draft.hosts.items() if origin != ASSUMED):
         if host not in site_of:
             candidates = {
-                site for subnet in _networks(words[host]) for site in networks.get(subnet, ())
+                site
+                for subnet in _networks(host_aliases[host])
+                for site in networks.get(subnet, ())
             }
             unknown += [host] * (len(candidates) != 1)
             # Assume the worse case: a witness whose site is unknown is not at a third site.
@@ -178,10 +187,10 @@ def _infer_file_sites(deployment: Deployment, files: Iterable[str]) -> dict[str,
 
 def _host_parent(config: Config) -> str:
     """Return the parent of the host directory (the one with ``etc`` or the host's name)."""
-    words = (
-        word for aliases in own_aliases(config) for word in (*aliases.addresses, *aliases.names)
+    host_aliases = (
+        alias for aliases in own_aliases(config) for alias in (*aliases.addresses, *aliases.names)
     )
-    host_names = {*host_in_path(config.name), *(word.partition(".")[0] for word in words)}
+    host_names = {*host_in_path(config.name), *(alias.partition(".")[0] for alias in host_aliases)}
     directories = Path(config.name).parts[:-1]
     site = next((parent for parent, entry in pairwise(directories) if entry in host_names), "")
     return as_name(site) if site.strip("./") and not ROLE.search(site) else ""
@@ -195,8 +204,8 @@ def _find_site_directory(file: str) -> str:
     return ""
 
 
-def _networks(words: tuple[str, ...]) -> Iterator[str]:
+def _networks(host_aliases: tuple[str, ...]) -> Iterator[str]:
     """Yield the first three octets of each IPv4 address."""
-    for word in words:
-        if re.fullmatch(r"\d+(\.\d+){3}", word):
-            yield word.rpartition(".")[0]
+    for alias in host_aliases:
+        if re.fullmatch(r"\d+(\.\d+){3}", alias):
+            yield alias.rpartition(".")[0]

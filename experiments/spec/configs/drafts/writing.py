@@ -140,9 +140,9 @@ def _assumptions(draft: Draft) -> dict[str, Any]:
 
 def _aliases(draft: Draft, host: str) -> dict[str, list[str]]:
     """Return the other names that the files use for a host."""
-    words = (word for word in draft.machines.words(host) if re.fullmatch(NAME_PATTERN, word))
-    known = (word for word in words if not is_placeholder(word))
-    others = [word for word in known if as_name(word) != host and host not in word]
+    names = (alias for alias in draft.machines.words(host) if re.fullmatch(NAME_PATTERN, alias))
+    known = (alias for alias in names if not is_placeholder(alias))
+    others = [alias for alias in known if as_name(alias) != host and host not in alias]
     return {"also": others} if others else {}
 
 
@@ -180,8 +180,8 @@ def _format_lines(key: str, item: Any, indent: str) -> Iterator[tuple[str, str]]
 
 
 def _is_large(value: Mapping[str, Any]) -> bool:
-    deep = any(isinstance(child, (Mapping, Sourced)) for child in value.values())
-    return deep or len(_format_inline(value)) > _MAX_INLINE
+    is_nested = any(isinstance(child, (Mapping, Sourced)) for child in value.values())
+    return is_nested or len(_format_inline(value)) > _MAX_INLINE
 
 
 def _format_inline(value: Any) -> str:

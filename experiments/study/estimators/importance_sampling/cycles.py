@@ -69,7 +69,7 @@ class NotExact(ValueError):
 
 
 @dataclass(frozen=True)
-class StreamOrder:
+class StreamConfig:
     """The parameters of a stream of incidents; ``column`` names their metric in ``runs``."""
 
     design: DesignSpec
@@ -133,9 +133,9 @@ def _check_regenerative(world: World) -> None:
         raise NotExact(f"planned swaps of {', '.join(sorted(world.swaps))} run on a fixed schedule")
 
 
-def simulate_stream(order: StreamOrder) -> list[Cycle]:
+def simulate_stream(config: StreamConfig) -> list[Cycle]:
     """Simulate the incidents of one stream; raises NotExact if one never ends."""
-    incidents = list(_Stream(order).incidents())
+    incidents = list(_Stream(config).incidents())
     collect_after_run()
     return incidents
 
@@ -150,8 +150,8 @@ def stratified_points(seed: int, number: int) -> list[list[float]]:
     """
     group, member = divmod(number, _SOBOL_POINTS)
     points = []
-    for order, shifts in _permutations(seed, group):
-        point = sobol_points()[order[member]]
+    for config, shifts in _permutations(seed, group):
+        point = sobol_points()[config[member]]
         points.append(
             [(value + shift) % 1.0 or 0.5 for value, shift in zip(point, shifts, strict=True)]
         )
@@ -164,8 +164,8 @@ def _permutations(seed: int, group: int) -> list[tuple[tuple[int, ...], list[flo
     random, permutations = Streams(seed, group), []
     for index in range(STREAM_SIZE):
         stream = random.stream("incident-mode", "even", str(index))
-        order = stream.shuffled(range(_SOBOL_POINTS))
-        permutations.append((order, [stream.uniform() for _ in range(DIMENSIONS)]))
+        config = stream.shuffled(range(_SOBOL_POINTS))
+        permutations.append((config, [stream.uniform() for _ in range(DIMENSIONS)]))
     return permutations
 
 
@@ -190,9 +190,9 @@ def _xor_directions(directions: tuple[int, ...], code: int) -> int:
 class _Stream:
     """A world in which a sequence of forced incidents is simulated."""
 
-    def __init__(self, order: StreamOrder) -> None:
-        self.order = order
-        self.driven = driven_world(order.design, order.profile, order.seed, order.number)
+    def __init__(self, config: StreamConfig) -> None:
+        self.config = config
+        self.driven = driven_world(config.design, config.profile, config.seed, config.number)
         self.world, self.recorder = self.driven
         self.kernel = self.world.kernel
         self.awaited = AwaitedDurations(self.recorder)
@@ -205,8 +205,8 @@ class _Stream:
         self._run_until_quiescent(self._draw_gap_ns(), self._draw_source())
         state = repr(read_rest_state(self.world))
         total, awaited = self._running_totals()
-        for point in stratified_points(self.order.seed, self.order.number):
-            planned = self.order.proposal.in_state(state).sample(point)
+        for point in stratified_points(self.config.seed, self.config.number):
+            planned = self.config.proposal.in_state(state).sample(point)
             self.kernel.run_until(self.kernel.now + self._draw_gap_ns())
             start_ns, events = self.kernel.now, self.kernel.events
             split_s = self.recorder.split_unserved_s
@@ -272,7 +272,7 @@ class _Stream:
 
     def _running_totals(self) -> tuple[float, float]:
         """Return the column's running total, and the part due to longer than expected repairs."""
-        column = self.order.column
+        column = self.config.column
         if not self.kernel.now:
             return 0.0, 0.0
         self.recorder.close()

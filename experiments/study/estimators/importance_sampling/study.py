@@ -20,7 +20,7 @@ from sengu.experiments.study.estimators.importance_sampling.control_variates imp
 from sengu.experiments.study.estimators.importance_sampling.cycles import (
     STREAM_SIZE,
     Cycle,
-    StreamOrder,
+    StreamConfig,
     driven_world,
     simulate_stream,
 )
@@ -42,7 +42,9 @@ _MIN_STREAMS: Final = 32
 _PARTS: Final = 4
 """Heuristic: the number of parts. Each doubles the total, so the unadapted first is an eighth."""
 
-Map = Callable[[Callable[[StreamOrder], list[Cycle]], Iterable[StreamOrder]], Iterable[list[Cycle]]]
+Map = Callable[
+    [Callable[[StreamConfig], list[Cycle]], Iterable[StreamConfig]], Iterable[list[Cycle]]
+]
 
 
 @dataclass(frozen=True)
@@ -104,17 +106,17 @@ class IncidentStudy:
 
 
 def run_incident_study(
-    order: IncidentOrder,
+    config: IncidentOrder,
     map_over: Map = map,
     progress: Callable[[int], object] = lambda incidents: None,
 ) -> IncidentStudy:
     """Run a study, calling ``progress`` with the size of each finished stream.
 
-    The result depends only on ``order``, so ``map_over`` may be parallel. Raises NotExact if
+    The result depends only on ``config``, so ``map_over`` may be parallel. Raises NotExact if
     incident mode does not apply.
     """
-    work = IncidentWork(order, map_over, progress)
-    work.begin(order.streams)
+    work = IncidentWork(config, map_over, progress)
+    work.begin(config.streams)
     return work.result()
 
 
@@ -126,13 +128,13 @@ class IncidentWork:
 
     def __init__(
         self,
-        order: IncidentOrder,
+        config: IncidentOrder,
         map_over: Map = map,
         progress: Callable[[int], object] = lambda incidents: None,
     ) -> None:
-        self.order, self.map_over, self.progress = order, map_over, progress
-        first = driven_world(order.design, order.profile, order.seed, 0)
-        self.parts = Parts(base_proposals(first.world), order.life_years)
+        self.config, self.map_over, self.progress = config, map_over, progress
+        first = driven_world(config.design, config.profile, config.seed, 0)
+        self.parts = Parts(base_proposals(first.world), config.life_years)
         self.events = 0
 
     def begin(self, streams: int) -> None:
@@ -149,10 +151,12 @@ class IncidentWork:
         self.parts.add(2 * len(self.parts.streams), self._simulate)
 
     def _map_streams(self, numbers: range, mixture: Mixture) -> Iterable[list[Cycle]]:
-        order = self.order
-        common = (order.design, order.profile, order.seed)
-        orders = [StreamOrder(*common, number, order.metric.column, mixture) for number in numbers]
-        return self.map_over(simulate_stream, orders)
+        config = self.config
+        common = (config.design, config.profile, config.seed)
+        configs = [
+            StreamConfig(*common, number, config.metric.column, mixture) for number in numbers
+        ]
+        return self.map_over(simulate_stream, configs)
 
     def _simulate(self, numbers: range, mixture: Mixture) -> Iterator[list[Cycle]]:
         for incidents in self._map_streams(numbers, mixture):
@@ -176,7 +180,7 @@ class IncidentWork:
 
     def _build_result(self, sample: WeightedSample) -> IncidentStudy:
         return IncidentStudy(
-            self.order,
+            self.config,
             yearly_mean(sample),
             np.unique(sample.before).size,
             sample.values,

@@ -18,7 +18,7 @@ from typing import Final
 import numpy as np
 
 from sengu.experiments.results.statistics.compound_poisson import compound_bounds, unseen_factor
-from sengu.experiments.results.statistics.interval import THIN_EVENTS, Interval
+from sengu.experiments.results.statistics.interval import MIN_RELIABLE_EVENTS, Interval
 from sengu.experiments.study.estimators.importance_sampling.control_variates import (
     subtract_expected,
 )
@@ -83,12 +83,12 @@ def yearly_mean(sample: WeightedSample) -> Estimate:
     Raises ValueError if a part has fewer than two streams, so that its error cannot be estimated.
     """
     contributions = sample.contributions()
-    contributes, gathered = contributions != 0, sample.merged_share
+    contributes, undersampled = contributions != 0, sample.merged_share
     size, seen = contributions.size, int(contributes.sum())
     if not seen:
-        thin = gathered > _MAX_MERGED_SHARE
+        thin = undersampled > _MAX_MERGED_SHARE
         zero = Interval(0.0, 0.0, None, "never seen: no bound", size, 0, thin)
-        return Estimate(zero, 0.0, 0.0, gathered, 0.0, math.inf)
+        return Estimate(zero, 0.0, 0.0, undersampled, 0.0, math.inf)
     # Incidents form a Poisson process, so each adds its square to the variance.
     year_variance, factor = (
         float((contributions * sample.values).sum()),
@@ -101,15 +101,15 @@ def yearly_mean(sample: WeightedSample) -> Estimate:
     if estimate <= 0:
         # Lost writes can reappear, so a sample that has only that half can sum to less than 0.
         unbounded = Interval(estimate, None, None, "below 0: no bound", size, seen, thin=True)
-        return Estimate(unbounded, error, 0.0, gathered, year_variance, factor)
+        return Estimate(unbounded, error, 0.0, undersampled, year_variance, factor)
     # The control variate covers unseen long repairs; allow for an unseen residual.
     unseen = float(contributions.max() * unseen_factor(np.array(effective)))
     # If the streams happen to agree exactly, fall back on the variance of the incidents.
     error = error or float(np.linalg.norm(contributions))
     low, high = _bounds(estimate, error**2, unseen, 0.95)
-    thin = effective < THIN_EVENTS or gathered > _MAX_MERGED_SHARE
+    thin = effective < MIN_RELIABLE_EVENTS or undersampled > _MAX_MERGED_SHARE
     interval = Interval(estimate, low, high, method, size, seen, thin)
-    return Estimate(interval, error, effective, gathered, year_variance, factor)
+    return Estimate(interval, error, effective, undersampled, year_variance, factor)
 
 
 def choose_lower_variance(sample: WeightedSample) -> tuple[WeightedSample, float]:

@@ -159,8 +159,8 @@ class Trajectory(Protocol):
 class WorldTrajectory:
     """A simulation of a design under a profile; ``harm`` selects downtime or split brain."""
 
-    def __init__(self, order: RunOrder, harm: Harm) -> None:
-        self._world, self._recorder = build_run(order)
+    def __init__(self, config: RunOrder, harm: Harm) -> None:
+        self._world, self._recorder = build_run(config)
         self.kernel = self._world.kernel
         self._harm = harm
 

@@ -18,7 +18,7 @@ from numpy.typing import NDArray
 
 from sengu.experiments.results.metrics import DOWNTIME, Metric
 from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
-from sengu.experiments.results.statistics.interval import THIN_EVENTS, Interval
+from sengu.experiments.results.statistics.interval import MIN_RELIABLE_EVENTS, Interval
 from sengu.experiments.simulation.recording.driven_world import RunOrder
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.spec.profile import ProfileSpec
@@ -99,19 +99,19 @@ class SplittingStudy:
 
 
 def run_splitting_study(
-    order: SplittingOrder,
+    config: SplittingOrder,
     map_over: Map = map,
     progress: Callable[[int], object] = lambda roots: None,
 ) -> SplittingStudy:
     """Run a study, calling ``progress`` as each root finishes.
 
-    The result depends only on ``order``, so ``map_over`` may be parallel.
+    The result depends only on ``config``, so ``map_over`` may be parallel.
     """
     trees = []
-    for tree in map_over(partial(_simulate_tree, order), range(order.roots)):
+    for tree in map_over(partial(_simulate_tree, config), range(config.roots)):
         trees.append(tree)
         progress(1)
-    return _summarise_trees(order, trees)
+    return _summarise_trees(config, trees)
 
 
 def check_splits(splits: Sequence[int]) -> None:
@@ -123,33 +123,33 @@ def check_splits(splits: Sequence[int]) -> None:
         )
 
 
-def _simulate_tree(order: SplittingOrder, root: int) -> Tree:
+def _simulate_tree(config: SplittingOrder, root: int) -> Tree:
     run = RunOrder(
-        order.design_name,
-        order.design,
-        order.profile_name,
-        order.profile,
-        seed=order.seed,
+        config.design_name,
+        config.design,
+        config.profile_name,
+        config.profile,
+        seed=config.seed,
         replication=root,
     )
-    begin = partial(WorldTrajectory, run, HARMS[order.metric.column])
-    tree = simulate_tree(begin, Splits(order.splits), order.horizon_ns)
+    begin = partial(WorldTrajectory, run, HARMS[config.metric.column])
+    tree = simulate_tree(begin, Splits(config.splits), config.horizon_ns)
     collect_after_run()
     return tree
 
 
-def _summarise_trees(order: SplittingOrder, trees: Sequence[Tree]) -> SplittingStudy:
+def _summarise_trees(config: SplittingOrder, trees: Sequence[Tree]) -> SplittingStudy:
     harms_s = np.array([tree.harm_s for tree in trees])
     own_s = np.array([tree.own_s for tree in trees])
     squares = float((harms_s**2).sum())
     effective = float(harms_s.sum()) ** 2 / squares if squares else 0.0
-    is_year = order.horizon_ns == YEAR_NS
+    is_year = config.horizon_ns == YEAR_NS
     interval = rare_event_mean(
-        harms_s, largest=to_seconds(order.horizon_ns), period="year" if is_year else "run"
+        harms_s, largest=to_seconds(config.horizon_ns), period="year" if is_year else "run"
     )
     return SplittingStudy(
-        order,
-        replace(interval, thin=bool(squares) and effective < THIN_EVENTS),
+        config,
+        replace(interval, thin=bool(squares) and effective < MIN_RELIABLE_EVENTS),
         _standard_error(harms_s),
         effective,
         float(own_s.mean()),
