@@ -196,9 +196,9 @@ class FaultSource:
     ) -> None:
         targets = [target for target, _ in members]
         if not targets or len(set(targets)) != len(targets):
-            raise ValueError(f"{path}: needs one or more distinct targets, not {targets}")
+            raise ValueError(f"{path} needs one or more distinct targets, not {targets}")
         if lasts is not None and crew is not None:
-            raise ValueError(f"{path}: takes a duration or a repair crew, not both")
+            raise ValueError(f"{path} takes a duration or a repair crew, not both")
         if every.mean_s <= 0:
             raise ValueError(f"{path}: the time between two faults must not be 0")
         self.kernel = kernel
@@ -321,7 +321,7 @@ class TriggeredSource:
         crew: Crew | None = None,
     ) -> None:
         if (lasts is None) == (crew is None):
-            raise ValueError(f"{path}: needs either a duration or a repair crew")
+            raise ValueError(f"{path} needs either a duration or a repair crew")
         if not 0 <= p_trigger <= 1:
             raise ValueError(f"{path}: a probability must be between 0 and 1, not {p_trigger:g}")
         self.kernel = kernel

@@ -175,7 +175,7 @@ _STALE: Final = 2
 
 
 class _Cell(Generic[T]):
-    """The cached value of a computed attribute; it has both dependencies and readers.
+    """The cached value of a computed attribute, with its dependencies and its readers.
 
     ``sources`` are the cells that it read, in order. When a source goes stale, this cell is only
     marked as maybe stale, and is recomputed only if the source's value really changes (early

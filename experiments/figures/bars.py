@@ -80,5 +80,5 @@ def draw_bars(ax: Axes, rows: Rows, *, grow: bool) -> None:
 
 
 def choose_hatch(ax: Axes, number: int) -> str | None:
-    """Return the hatch of the design with this index; only figures for print use hatches."""
+    """Return the hatch of the design with this index, or None unless the figure is for print."""
     return _HATCHES[number % len(_HATCHES)] or None if is_print(ax) else None

@@ -72,8 +72,8 @@ def convergence_table(
 ) -> pd.DataFrame:
     """Return the estimate after the first n runs of each point, for increasing n.
 
-    Columns: design, profile, years (n), estimate, low, high (NaN without a bound), thin, metric,
-    seen (whether the metric was ever non-zero).
+    Columns: design, profile, years (n), estimate, low, high (NaN without a bound), metric, thin
+    (whether the estimate is based on few events), seen (whether the metric was ever non-zero).
 
     Args:
         runs: rows of `results.RUNS` with design, profile and the columns that `read_sample` needs.

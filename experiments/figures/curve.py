@@ -73,7 +73,7 @@ def plot_curve(
     lines = group_into_lines(summaries, x_parameter)
     if len(lines) > len(MARKERS):
         raise NotDrawable(
-            f"{len(lines)} lines are too many for one plot; the limit is "
+            f"the plot would have {len(lines)} lines, but the limit is "
             f"{len(MARKERS)}. Select points with --design, or another axis with --by"
         )
     for metric in metrics:

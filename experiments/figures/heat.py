@@ -86,7 +86,7 @@ def _build_grid(summaries: Sequence[DesignSummary], metric: str) -> _Grid:
     names = sorted({tuple(values) for values in varied})
     if len(names) != 1 or len(names[0]) != 2:
         present = join_words(list(names[0])) if len(names) == 1 and names[0] else "none"
-        raise NotDrawable(f"a heat map needs a sweep over two parameters; varied here: {present}")
+        raise NotDrawable(f"a heat map needs a sweep over two parameters (swept here: {present})")
     x, y = names[0]
     columns, rows = ([*dict.fromkeys(values[name] for values in varied)] for name in (x, y))
     positions = [(values[y], values[x]) for values in varied]

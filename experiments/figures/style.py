@@ -104,7 +104,7 @@ def series_style(number: int) -> tuple[str, LineStyle]:
 
 
 def harm_colour(metric: str) -> str:
-    """Return the colour of a summary metric; neutral unless it measures an impact on users."""
+    """Return a metric's colour, which is neutral unless the metric measures user impact."""
     harms = {
         "split_brain": palette.SPLIT_BRAIN,
         "writes_lost": palette.LOST_WRITES,

@@ -292,7 +292,7 @@ def _draw_marks(ax: Axes, labels: Sequence[Label], bar_top: float) -> None:
 
 
 def _add_legend(ax: Axes, lanes: Sequence[_Lane]) -> None:
-    """Add a legend of the colours in use; each has the same meaning in every figure."""
+    """Add a legend of the state colours that appear in the figure."""
     from matplotlib.patches import Patch
 
     styles = [state_style(lane.kind, state) for lane in lanes for state, _, _ in lane.bars]

@@ -162,7 +162,7 @@ def format_parameter_name(path: str) -> str:
 
 
 def _effect_bounds(record: Mapping[Hashable, object]) -> tuple[float, float]:
-    """Return lower and upper bounds on a parameter's effect; the lower is 0 if not significant."""
+    """Return the bounds of a parameter's effect; an insignificant effect has lower bound 0."""
     lower, upper = 0.0, 0.0
     for end in ("low", "high"):
         bounds = np.array(
@@ -181,5 +181,5 @@ def _footnote(table: pd.DataFrame) -> str:
     omitted = len(table) - MAX_BARS
     omitted_note = f" {omitted} parameters with smaller effects are omitted." if omitted > 0 else ""
     interval_note = " Thin lines: 95 % CI." if "at_low_low" in table.columns else ""
-    note = "Each bar changes one parameter to the labelled value; grey is better."
+    note = "Each bar changes one parameter to the labelled value; grey marks an improvement."
     return f"{note}{interval_note}{omitted_note}"

@@ -163,7 +163,7 @@ def _waterfall_bars(rows: pd.DataFrame, names: list[str], others: str) -> list[B
 
 
 def _title(rows_by_design: dict[str, pd.DataFrame]) -> str:
-    """Name the largest part of each design's downtime, or of the worst one if there are many."""
+    """Name the largest part of each design's downtime; with many designs, use the worst."""
     totals = {name: rows[_MINUTES].sum() for name, rows in rows_by_design.items()}
     names = [*rows_by_design] if len(rows_by_design) <= 2 else [max(totals, key=totals.__getitem__)]
     shares_by_part: dict[str, list[str]] = {}

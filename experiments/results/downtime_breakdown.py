@@ -85,7 +85,7 @@ def _read_breakdown(
 
 
 def _breakdown_rows(sample: Sample, part: str) -> Iterator[tuple[str, float, bool, bool, str]]:
-    """Yield the name of each observed stage or cause with its `COLUMNS`, except the last."""
+    """Yield each observed stage or cause, with its values for all `COLUMNS` but the total."""
     by_part = estimate_minutes_by_cause(sample, DOWNTIME.column)
     means = {name: mean for name, mean in by_part.items() if mean.estimate}
     first = next(iter(means), "")

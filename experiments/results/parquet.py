@@ -139,7 +139,7 @@ def iter_batches(
         present = [column for column in dict.fromkeys((*columns, *sources)) if column in stored]
         missing = [key for key in columns if key not in present and (name, key) not in ADDED]
         if missing:
-            raise ValueError(f"it has no column {', '.join(missing)}")
+            raise ValueError(f"missing column {', '.join(missing)}")
         last = file.metadata.num_rows if rows is None else first + rows
         start = 0
         for group in range(file.num_row_groups):
@@ -153,7 +153,7 @@ def iter_batches(
 
 
 def count_rows(directory: Path, name: str) -> int:
-    """Return the number of rows in a stored table; raises ResultsError like `batches`."""
+    """Return the number of rows in a stored table; raises ResultsError like `iter_batches`."""
     with _open_table(directory, name) as file:
         return int(file.metadata.num_rows)
 
@@ -182,7 +182,7 @@ def _open_table(directory: Path, name: str) -> Iterator[Any]:
     try:
         is_intact = matches_checksum(path)
         if is_intact is False:
-            raise ValueError("its SHA-256 does not match complete.json")
+            raise ValueError("SHA-256 mismatch with complete.json")
         with parquet.ParquetFile(path) as file:
             yield file
     except FileNotFoundError:
@@ -191,12 +191,12 @@ def _open_table(directory: Path, name: str) -> Iterator[Any]:
         # Arrow also raises OSError for damaged files, but without an errno.
         if isinstance(error, OSError) and error.errno:
             message = os.strerror(error.errno).lower()
-            raise ResultsError(f"{path}: cannot be read: {message}") from None
+            raise ResultsError(f"{path} cannot be read: {message}") from None
         reason = " ".join(str(error).split())[:200] or "there is not enough memory"
         if is_intact:
-            raise ResultsError(f"{path}: cannot be read: {reason}") from None
+            raise ResultsError(f"{path} cannot be read: {reason}") from None
         raise ResultsError(
-            f"{path}: is damaged or was not written by sengu: {reason}; run the study again "
+            f"{path} is damaged or was not written by sengu: {reason}; run the study again "
             "with --force"
         ) from None
 
@@ -254,7 +254,7 @@ def read_tables(directory: Path | str) -> Tables:
     needed = (f"{name}.parquet" for name in TABLES if name not in ADDED_TABLES)
     absent = [name for name in needed if not (path / name).is_file()]
     if absent:
-        raise ResultsError(f"{path}: no {', '.join(absent)}; is this a study directory?")
+        raise ResultsError(f"{path} lacks {', '.join(absent)}; is this a study directory?")
     frames = {}
     for name, columns in TABLES.items():
         frame = read_columns(path, name, [column.name for column in columns])

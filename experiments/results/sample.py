@@ -130,7 +130,7 @@ class Sample:
 
     @cached_property
     def longest_s(self) -> float | None:
-        """The longest time that any run spent outside the class "good"; None if no run left it.
+        """The longest time that any run spent outside the class "good"; None if that is zero.
 
         When few outages were observed, this serves as their assumed length: had redundancy failed,
         the outage would have lasted until full recovery.

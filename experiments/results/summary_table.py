@@ -68,7 +68,7 @@ def render_summary(summaries: Sequence[DesignSummary]) -> Table:
 
 def _caption(summaries: Sequence[DesignSummary]) -> str:
     values = [value for summary in summaries for value in _intervals(summary)]
-    lines = ["In brackets: 95 % CI. --json names the method of each."]
+    lines = ["In brackets: 95 % CI. --json reports the method of each interval."]
     if any(value.is_rough for value in values):
         lines.append(ROUGH_NOTE)
     if any(value.thin and KNOWN_LONGEST in value.method for value in values):
@@ -86,8 +86,8 @@ def small_sample_note(summaries: Sequence[DesignSummary]) -> str:
     if not any(mean and mean.has_mean and KNOWN_LONGEST in mean.method for mean in means):
         return ""
     return (
-        f"\nFewer than {FEW_YEARS} years may miss the rare outages that dominate the mean: rely on "
-        "the interval."
+        f"\nFewer than {FEW_YEARS} years may miss the rare outages that dominate the mean, so "
+        "rely on the interval."
     )
 
 
@@ -102,7 +102,7 @@ def incident_mode_note(summaries: Sequence[DesignSummary]) -> str:
     if not incident_counts:
         return ""
     count, labels = max(incident_counts.values()), ", ".join(incident_counts)
-    return f"\nFrom {count:,} single incidents of each design: {labels}."
+    return f"\nEstimated from {count:,} individual incidents per design: {labels}."
 
 
 def _intervals(summary: DesignSummary) -> Iterator[Interval]:
@@ -143,7 +143,7 @@ def _table_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
 def metric_by_store(
     summaries: Sequence[DesignSummary], number: str
 ) -> Iterator[tuple[str, list[Interval | None]]]:
-    """Yield each data store with its metric in every summary, if any design has several."""
+    """Yield each store with its metric in every summary, if any design has several stores."""
     several = (summary.stores for summary in summaries if len(summary.stores) > 1)
     for store in dict.fromkeys(name for stores in several for name in stores):
         harms = (summary.stores.get(store) for summary in summaries)
@@ -162,7 +162,7 @@ def _describe_sample(summary: DesignSummary) -> str:
     if not summary.runs:
         return f"no run finished{failed}"
     per_year = short_number(summary.outages / summary.years)
-    return f"{summary.runs} {summary.period}s{failed}, {per_year} outages of any length a year"
+    return f"{summary.runs} {summary.period}s{failed}, {per_year} outages a year (of any length)"
 
 
 def to_json(summaries: Sequence[DesignSummary]) -> list[dict[str, object]]:

@@ -151,8 +151,8 @@ def _check_partition(runs: pd.DataFrame) -> None:
     if len(wrong):
         row = wrong.iloc[0]
         raise ResultsError(
-            f"table runs: the classes of {_run_id(row)} add up to {row[classes].sum():.6f} s, "
-            f"not to its horizon of {row['horizon_s']:.6f} s"
+            f"table runs: the availability classes of {_run_id(row)} add up to "
+            f"{row[classes].sum():.6f} s, not to the run's horizon of {row['horizon_s']:.6f} s"
         )
 
 

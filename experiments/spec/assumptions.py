@@ -76,7 +76,7 @@ def _default_title(context: BlockContext) -> str:
 
 
 def _default_site(context: BlockContext) -> str:
-    """Return the first site assigned to any host; a new site would change the design."""
+    """Return the first site assigned to any host, so that the default adds no new site."""
     sites = (host.get("site") for _, host in context.iter_blocks("hosts"))
     return next((site for site in sites if isinstance(site, str)), SITE)
 
@@ -348,14 +348,14 @@ def _vip_resolver(context: BlockContext, port: object) -> str:
 
 
 def _discovery_rule(key: str) -> Rule:
-    """Return the rule for a master discovery key; it does not apply if a resolver is set."""
+    """Return the default rule for a master discovery key, used only if no resolver is set."""
     return Rule(
         lambda context: None if "resolver" in context.block else _master_discovery(context).get(key)
     )
 
 
 def _timeout_rule(key: str) -> Rule:
-    """Return the rule for a timeout; it does not apply if a known client supplies the default."""
+    """Return the default rule for a timeout, used only if no known client supplies one."""
     return Rule(
         lambda context: None if str(context.block.get("client")) in CLIENTS else TIMEOUTS[key]
     )

@@ -172,7 +172,7 @@ def restore_profile_prefix(error: SpecError) -> SpecError:
 
 def _describe_unknown(kind: Kind, reference: str, names: Sequence[str]) -> str:
     if _path_satisfies(reference, Path.is_dir):
-        return f"this is a directory, not a {kind}; name a YAML file in it"
+        return f"this is a directory, not a {kind}; pass one of its YAML files"
     files = {
         f"./{reference}": reference,
         **{f"{reference}{suffix}": f"{reference}{suffix}" for suffix in _SUFFIXES},

@@ -21,6 +21,7 @@ from sengu.experiments.spec.nodes import (
     replace_marks,
     to_plain,
 )
+from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.spec.positions import Place, path_text, root_place
 from sengu.experiments.spec.short_forms import exponential, is_mean
 from sengu.experiments.spec.yaml_document import parse_value
@@ -149,7 +150,7 @@ def _is_in_draft(place: Place) -> bool:
 
 
 def _is_assumed(key: str, entry: Entry) -> bool:
-    """Return whether an entry is an assumed timeout in a draft; setting `client` removes it."""
+    """Return whether an entry is a draft's assumed timeout, which setting `client` removes."""
     is_from_file = not entry.node.mark.source.startswith(_SET)
     return is_from_file and key in TIMEOUTS and to_plain(entry.node) == TIMEOUTS[key]
 
@@ -186,7 +187,9 @@ def _replace_in_list(
         if key.isdecimal():
             parent, count = path_text(place), len(node.items)
             number = format_value(key)[1:-1]
-            raise mark.error(f"no item {number} under '{parent}', whose length is {count}")
+            raise mark.error(
+                f"no item {number} under '{parent}', which has {pluralise(count, 'item')}"
+            )
         raise _unknown_key_error(place, key, list(names), mark)
     items = list(node.items)
     items[index] = _replace(child, rest, value, mark)
@@ -216,7 +219,7 @@ def _reject_misplaced_key(place: Place, key: str, mark: Mark) -> None:
     if candidates:
         parent = path_text(place)
         location = f"under '{parent}'" if parent else "at the top level"
-        more = f" or another of {len(candidates)}" if len(candidates) > 2 else ""
+        more = f" (of {len(candidates)} matches)" if len(candidates) > 2 else ""
         suggestion = " or ".join(candidates[:2])
         raise mark.error(
             f"no {format_value(key)} {location}; did you mean --set {suggestion}{more}?"

@@ -177,5 +177,5 @@ def unpack_table(name: str, stream: bytes) -> Any:
     schema = arrow_schema(name)
     table = fill_added_columns(name, pa.ipc.open_stream(stream).read_all(), schema.names)
     if not table.schema.equals(schema):
-        raise ValueError(f"not the columns of {name}")
+        raise ValueError(f"the columns do not match the schema of table {name}")
     return table

@@ -31,18 +31,18 @@ def claim_directory(directory: Path, *, force: bool = False, study: Study | None
     contains anything but this study or a part of it.
     """
     if directory.exists() and not directory.is_dir():
-        raise StudyRefused(f"{directory}: is a file, not a directory")
+        raise StudyRefused(f"{directory} is a file, not a directory")
     if not is_utf_8(str(directory)):
         raise StudyRefused(f"{directory}: the name is not valid UTF-8; choose another directory")
     try:
         names = {entry.name for entry in directory.iterdir()} if directory.exists() else set()
     except OSError as error:
-        raise StudyRefused(f"{directory}: cannot be read: {describe_os_error(error)}") from None
+        raise StudyRefused(f"{directory} cannot be read: {describe_os_error(error)}") from None
     if names and not names >= {SPEC, COMPLETE} and not is_unfinished(directory) and not force:
         missing = f", because {COMPLETE} is missing" if names >= {SPEC, *TABLE_FILES} else ""
         raise StudyRefused(
-            f"{directory}: is not empty and contains no study{missing}; choose another directory, "
-            "or write there with --force"
+            f"{directory} is not empty and contains no study{missing}; choose another directory, "
+            "or use --force to write there anyway"
         )
     if is_unfinished(directory) and not force:
         if study is None or not contains_unfinished(directory, study):
@@ -77,11 +77,11 @@ def _refuse_other_study(directory: Path, study: Study) -> None:
         document = read_document(directory)
         changes = describe_changes(document, study, directory, may_have_fewer_years=True)
     except StudyRefused as error:
-        raise StudyRefused(f"{error}; `--force` overwrites it") from None
+        raise StudyRefused(f"{error}; use `--force` to overwrite the study") from None
     if changes:
         raise StudyRefused(
-            f"{directory}: contains another complete study: {changes}; choose another "
-            "directory, or overwrite it with --force"
+            f"{directory} contains another complete study: {changes}; choose another "
+            "directory, or use --force to overwrite that study"
         )
 
 
@@ -89,17 +89,17 @@ def _describe_unfinished(directory: Path, study: Study | None) -> str:
     document = read_document(directory)
     points, years = document.get("points"), document.get("years")
     if not isinstance(points, list) or not isinstance(years, int):
-        raise StudyRefused(f"{directory / SPEC}: is damaged: unexpected contents")
+        raise StudyRefused(f"{directory / SPEC} is damaged: unexpected contents")
     at_most = "at most " if "precision" in document else ""
     done = f"{count_saved_runs(directory)} of {at_most}{len(points) * years} runs done"
     try:
         changes = describe_changes(document, study, directory) if study is not None else ""
     except StudyRefused as error:
-        raise StudyRefused(f"{error}; `--force` starts over") from None
+        raise StudyRefused(f"{error}; use `--force` to start over") from None
     other = f"another unfinished study ({done}): {changes}" if changes else ""
     return (
-        f"{directory}: contains {other or f'this study, which is unfinished ({done})'}; "
-        f"`sengu resume {quote(str(directory))}` continues it, `--force` starts over"
+        f"{directory} contains {other or f'this study, which is unfinished ({done})'}; "
+        f"run `sengu resume {quote(str(directory))}` to continue, or use `--force` to start over"
     )
 
 
@@ -114,5 +114,5 @@ def _refuse_foreign_files(directory: Path) -> None:
             continue
         if keys and not {"points", "runs", "design"} & {*keys}:
             raise StudyRefused(
-                f"{path}: is not a sengu file and would be overwritten; choose another directory"
+                f"{path} is not a sengu file and would be overwritten; choose another directory"
             )

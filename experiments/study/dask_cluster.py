@@ -90,7 +90,7 @@ def dask_executor(address: str, workers: int) -> Iterator[tuple[Executor, int]]:
         if cluster is not None:
             cluster.close()
         raise StudyRefused(
-            f"--dask {address}: cannot be reached: {_summarise_error(error)}"
+            f"--dask {address}: cannot reach the scheduler: {_summarise_error(error)}"
         ) from None
     try:
         yield _prepare_executor(client, address)
@@ -116,7 +116,9 @@ def _prepare_executor(client: Any, address: str) -> tuple[Executor, int]:
             client.run(collect_between_runs)
             client.run(_silence_logs)
     except (OSError, TimeoutError) as error:
-        raise StudyRefused(f"--dask {address}: has no workers: {_summarise_error(error)}") from None
+        raise StudyRefused(
+            f"--dask {address}: the cluster has no workers: {_summarise_error(error)}"
+        ) from None
     return DaskExecutor(client), max(1, threads)
 
 

@@ -57,9 +57,11 @@ class Decision:
         if self.metric not in DECIDABLE:
             raise ValueError(f"expected one of {', '.join(DECIDABLE)}; got '{self.metric[:60]}'")
         if not 0 < self.worth_share < 1:
-            raise ValueError(f"must lie between 0 % and 100 %, not {100 * self.worth_share:g} %")
+            raise ValueError(
+                f"the margin must be between 0 % and 100 %, not {100 * self.worth_share:g} %"
+            )
         if self.first_look < MIN_YEARS:
-            raise ValueError(f"needs at least {MIN_YEARS} years before the first check")
+            raise ValueError(f"the first interim check needs at least {MIN_YEARS} years")
 
     @property
     def bound(self) -> float:
@@ -116,7 +118,7 @@ class Decision:
     def measure_with_incident_means(
         self, reaches: Sequence[Reach], means: Mapping[PointMetric, Estimate]
     ) -> Iterator[Reach]:
-        """Like `reaches`, but using ``means`` from incident mode where available."""
+        """Like `measure`, but using ``means`` from incident mode where available."""
         for profile in dict.fromkeys(reach.profile for reach in reaches):
             estimates = {
                 wanted.design: mean for wanted, mean in means.items() if wanted.profile == profile

@@ -116,7 +116,7 @@ def _current_deferral() -> _Deferral | None:
 
 @contextmanager
 def defer_interruptions() -> Iterator[None]:
-    """Defer signals until the next call of :func:`interruptible`, or the end of the block.
+    """Defer signals until the next call of :func:`call_interruptibly`, or the end of the block.
 
     Signals without a Python handler, such as a default SIGTERM, are not deferred.
     """

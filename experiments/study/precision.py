@@ -97,9 +97,11 @@ class Precision:
             known = ", ".join(STOPPABLE)
             raise ValueError(f"expected one of {known}; got '{', '.join(unknown)}'")
         if not 0 < self.error_share < 1:
-            raise ValueError(f"must lie between 0 % and 100 %, not {100 * self.error_share:g} %")
+            raise ValueError(
+                f"the error must be between 0 % and 100 %, not {100 * self.error_share:g} %"
+            )
         if self.first_look < FIRST_LOOK:
-            raise ValueError(f"needs at least {FIRST_LOOK} years before the first check")
+            raise ValueError(f"the first interim check needs at least {FIRST_LOOK} years")
 
     @property
     def bound(self) -> float:
@@ -135,7 +137,7 @@ class Precision:
     def measure_with_incident_means(
         self, reaches: Sequence[Reach], means: Mapping[PointMetric, Estimate]
     ) -> Iterator[Reach]:
-        """Like `reaches`, but using ``means`` from incident mode where available."""
+        """Like `measure`, but using ``means`` from incident mode where available."""
         for reach in reaches:
             estimate = means.get(PointMetric(reach.design, reach.profile, reach.metric))
             if estimate is not None:

@@ -247,7 +247,8 @@ def _mark_undersampled(summary: DesignSummary, rare: list[RareCause]) -> DesignS
         unserved_minutes_by_cause=mark_causes(summary.unserved_minutes_by_cause),
         seconds_by_class={name: mark(value) for name, value in summary.seconds_by_class.items()},
         too_few=f"{prefix} to estimate the downtime: {rare[0].cause} affects {rare[0].target} "
-        f"once in {format_seconds(rare[0].every_s)}, {needed:,} needed"
+        f"only once in {format_seconds(rare[0].every_s)}, "
+        f"so {needed:,} {summary.period}s are needed"
         if marked[DOWNTIME.number].period != INCIDENT
         else "",
     )

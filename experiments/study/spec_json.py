@@ -63,7 +63,9 @@ def study_to_document(study: Study) -> Document:
         names_by_key = {"design": point.design_name, "profile": point.profile_name}
         if names_by_key in [{key: other[key] for key in names_by_key} for other in points]:
             names = f"{point.design_name} under {point.profile_name}"
-            raise StudyRefused(f"two points are called {names}; results could not distinguish them")
+            raise StudyRefused(
+                f"two points are both named {names}; their results would be indistinguishable"
+            )
         design = _add_spec(designs, point.design_name, point.design)
         profile = _add_spec(profiles, point.profile_name, point.profile)
         points.append({**names_by_key, "design-spec": design, "profile-spec": profile})
@@ -129,8 +131,8 @@ def migrate(document: Document, directory: Path) -> Document:
     number = document.get("format", 1)
     if not isinstance(number, int) or number > FORMAT:
         raise StudyRefused(
-            f"{directory}: has format {str(number)[:20]}, but sengu {program_version()} only "
-            f"reads formats up to {FORMAT}; upgrade to sengu "
+            f"{directory} has storage format {str(number)[:20]}, but sengu {program_version()} "
+            f"only reads formats up to {FORMAT}; upgrade to sengu "
             f"{str(document.get('version'))[:20]} or later"
         )
     for earlier in range(number, FORMAT):
@@ -176,12 +178,12 @@ def study_from_document(document: Document, directory: Path) -> Study:
         }
     except (KeyError, TypeError, ValueError, AttributeError) as error:
         reason = " ".join(str(error).split())[:200]
-        raise StudyRefused(f"{directory / SPEC}: cannot be read back: {reason}") from None
+        raise StudyRefused(f"{directory / SPEC} cannot be read back: {reason}") from None
     if not has_same_source(document):
         now = _drop_later_options(document, now)
     if now != document:
         raise StudyRefused(
-            f"{directory}: cannot be run as it was stored: {summarise_differences(document, now)}"
+            f"{directory} cannot be run as it was stored: {summarise_differences(document, now)}"
         )
     return study
 

@@ -97,7 +97,7 @@ class IncidentMean(NamedTuple):
 
 @dataclass(frozen=True)
 class Stopping:
-    """The interim checks of a study with a goal; the last one ended it.
+    """The interim checks of a study with a goal, up to the check that ended the study.
 
     ``limit`` is "years" or "time" if that limit stopped the study before its goal. ``means`` are
     the estimates from incident mode. ``downtime`` is the column that the checks used for downtime;

@@ -62,7 +62,7 @@ def read_document(directory: Path) -> dict[str, Any]:
     try:
         return migrate(read_json_object(path), directory)
     except (FileNotFoundError, NotADirectoryError):
-        raise StudyRefused(f"{directory}: contains no study: there is no {path}") from None
+        raise StudyRefused(f"{directory} contains no study: {path} is missing") from None
 
 
 def read_json_object(path: Path) -> dict[str, Any]:
@@ -72,11 +72,11 @@ def read_json_object(path: Path) -> dict[str, Any]:
     except (FileNotFoundError, NotADirectoryError):
         raise
     except OSError as error:
-        raise StudyRefused(f"{path}: cannot be read: {describe_os_error(error)}") from None
+        raise StudyRefused(f"{path} cannot be read: {describe_os_error(error)}") from None
     except (ValueError, RecursionError):
-        raise StudyRefused(f"{path}: is damaged: not valid JSON") from None
+        raise StudyRefused(f"{path} is damaged: not valid JSON") from None
     if not isinstance(document, dict):
-        raise StudyRefused(f"{path}: is damaged: unexpected contents")
+        raise StudyRefused(f"{path} is damaged: unexpected contents")
     return document
 
 
@@ -95,13 +95,13 @@ def lock_directory(directory: Path) -> Iterator[None]:
     try:
         descriptor = os.open(directory, os.O_RDONLY)
     except OSError as error:
-        raise StudyRefused(f"{directory}: cannot be read: {describe_os_error(error)}") from None
+        raise StudyRefused(f"{directory} cannot be read: {describe_os_error(error)}") from None
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except OSError as error:
         if error.errno in {errno.EWOULDBLOCK, errno.EACCES}:
             os.close(descriptor)
-            raise StudyRefused(f"{directory}: is in use by another sengu process") from None
+            raise StudyRefused(f"{directory} is in use by another sengu process") from None
     try:
         yield
     finally:
@@ -114,7 +114,7 @@ def translate_disk_errors(directory: Path) -> Iterator[None]:
     try:
         yield
     except OSError as error:
-        raise StudyError(f"{directory}: cannot be written: {describe_os_error(error)}") from None
+        raise StudyError(f"{directory} cannot be written: {describe_os_error(error)}") from None
 
 
 def begin_study(directory: Path, study: Study) -> ChunkFiles:
@@ -132,10 +132,10 @@ def reopen(directory: Path) -> tuple[Study, ChunkFiles]:
     """Return a directory's unfinished study and its chunk files; else raise StudyRefused."""
     document = read_document(directory)
     if not is_unfinished(directory):
-        finished = "" if (directory / COMPLETE).exists() else f", and {COMPLETE} is missing too"
-        raise StudyRefused(
-            f"{directory}: contains no unfinished study: there is no {CHUNKS}{finished}"
+        missing = (
+            f"{CHUNKS} is" if (directory / COMPLETE).exists() else f"{CHUNKS} and {COMPLETE} are"
         )
+        raise StudyRefused(f"{directory} contains no unfinished study: {missing} missing")
     study = study_from_document(document, directory)
     return study, ChunkFiles(directory, digest((directory / SPEC).read_bytes()))
 
@@ -179,7 +179,7 @@ def translate_foreign_chunks(directory: Path) -> Iterator[None]:
         yield
     except ForeignChunk:
         raise StudyRefused(
-            f"{directory / SPEC}: was changed after {count_saved_runs(directory)} runs had been "
+            f"{directory / SPEC} was changed after {count_saved_runs(directory)} runs had been "
             "saved; undo the change, or start over with `sengu run --force`"
         ) from None
 
@@ -190,7 +190,7 @@ def translate_damaged_chunks(directory: Path) -> Iterator[None]:
     try:
         yield
     except DamagedChunk as error:
-        raise StudyError(f"{directory}: was damaged on disk: {error}") from None
+        raise StudyError(f"{directory} was damaged on disk: {error}") from None
 
 
 def _mark_complete(
@@ -228,25 +228,25 @@ def count_failed_runs(directory: Path) -> int | None:
     if {TABLES_KEY, _CHECKSUM_KEY} & {*record} and record.pop(
         _CHECKSUM_KEY, None
     ) != _compute_record_checksum(record):
-        raise StudyRefused(f"{path}: is damaged: its checksum does not match")
+        raise StudyRefused(f"{path} is damaged: checksum mismatch")
     runs, failed = record.get("runs"), record.get("failed")
     if not isinstance(runs, int) or not isinstance(failed, int):
-        raise StudyRefused(f"{path}: is damaged: unexpected contents")
+        raise StudyRefused(f"{path} is damaged: unexpected contents")
     try:
         if record.get("spec") != digest((directory / SPEC).read_bytes()):
             read_json_object(directory / SPEC)  # Damage is the more specific cause.
-            raise StudyRefused(f"{directory / SPEC}: was changed after the study was run")
+            raise StudyRefused(f"{directory / SPEC} was changed after the study was run")
         stored_runs = count_rows(directory, "runs")
     except OSError as error:
         raise StudyRefused(
-            f"{directory / SPEC}: cannot be read: {describe_os_error(error)}"
+            f"{directory / SPEC} cannot be read: {describe_os_error(error)}"
         ) from None
     except ResultsError as error:
         raise StudyRefused(str(error)) from None
     if stored_runs != runs:
         raise StudyRefused(
             f"{directory}: runs.parquet has {stored_runs} runs, but {COMPLETE} lists {runs}; "
-            "they belong to different studies"
+            "the two files belong to different studies"
         )
     return failed
 
@@ -256,11 +256,11 @@ def require_complete(directory: Path) -> int:
     failed = count_failed_runs(directory)
     if failed is None:
         hint = (
-            f"; `sengu resume {quote(str(directory))}` finishes it"
+            f"; to finish the study, run `sengu resume {quote(str(directory))}`"
             if is_unfinished(directory)
             else f": {COMPLETE} is missing"
         )
-        raise StudyRefused(f"{directory}: there is no complete study{hint}")
+        raise StudyRefused(f"{directory} contains no complete study{hint}")
     return failed
 
 

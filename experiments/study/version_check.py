@@ -44,8 +44,8 @@ def require_code(directory: Path, study: Study) -> None:
             if not script.has_code:
                 raise StudyRefused(
                     f"{directory}: script {name}: {missing_code_error(name, script.code)}; "
-                    "`sengu resume "
-                    f"{quote(str(directory))} --as-is` finishes the study with the saved runs"
+                    "to finish the study with only the saved runs, run "
+                    f"`sengu resume {quote(str(directory))} --as-is`"
                 )
 
 
@@ -74,8 +74,8 @@ def verify_saved_chunks(
         raise StudyRefused(
             f"{directory}: {saved_runs} of {study.runs} runs were saved "
             f"{_describe_version(document)}: {difference}; "
-            f"`sengu resume {quote(str(directory))} --as-is` finishes the study "
-            "with them, or run it again in another directory"
+            f"run `sengu resume {quote(str(directory))} --as-is` to finish with only the saved "
+            "runs, or repeat the study in another directory"
         )
 
 
@@ -94,8 +94,9 @@ def verify_complete_study(directory: Path, study: Study, affected_runs: int) -> 
     )
     if difference:
         raise StudyRefused(
-            f"{directory}: already contains this study, saved {_describe_version(document)}: "
-            f"{difference}; use it unchanged, choose another directory, or rerun it with --force"
+            f"{directory} already contains this study, saved {_describe_version(document)}: "
+            f"{difference}; use the saved study as it is, choose another directory, or rerun the "
+            "study with --force"
         )
 
 

@@ -228,7 +228,7 @@ class _Stop:
 
 
 def _run_abortable(pickled: bytes) -> Any:
-    """Run the pickled call in a worker; both it and its imports can be aborted."""
+    """Unpickle and run a call in a worker, so that slow imports can be aborted too."""
     _Stop.can_abort = True
     try:
         if _Stop.requested:

@@ -134,7 +134,7 @@ def check_ordered(family: str, **values: float) -> None:
 def check_durations(family: str, values_s: tuple[float, ...]) -> None:
     """Raise ValueError if there are no values, or if any is outside 0 to 1e18 s."""
     if not values_s:
-        raise ValueError(f"{family}: needs at least one value")
+        raise ValueError(f"{family} needs at least one value")
     for number, value in enumerate(values_s, start=1):
         check_not_negative(family, **{f"value {number}": value})
 

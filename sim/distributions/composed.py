@@ -33,14 +33,14 @@ class Mixture(SamplingMixin):
     def __post_init__(self) -> None:
         components, weights = tuple(self.laws), tuple(self.weights)
         if not components:
-            raise ValueError("mixture: needs at least one distribution")
+            raise ValueError("mixture needs at least one distribution")
         if len(weights) != len(components):
             raise ValueError(f"mixture: {len(weights)} weights for {len(components)} distributions")
         for number, weight in enumerate(weights, start=1):
             if not 0 < weight < math.inf:
                 raise ValueError(f"mixture: weight {number} must be above 0, not {weight}")
         if any(isinstance(component, Replay) for component in components):
-            raise ValueError("mixture: cannot preserve the order of a trace; use empirical")
+            raise ValueError("mixture cannot preserve the order of a trace; use empirical")
         total = math.fsum(weights)
         object.__setattr__(self, "weights", tuple(weight / total for weight in weights))
         object.__setattr__(self, "laws", components)

@@ -117,7 +117,7 @@ def distribution_from_mapping(
         return Replay(_read_trace(data[key], base or Path()))
     items = data[key]
     if isinstance(items, str) or not isinstance(items, Sequence):
-        raise ValueError(f"{name} {key}: must be a list, not {items!r}")
+        raise ValueError(f"{name} {key} must be a list, not {items!r}")
     if name == "empirical":
         numbered = enumerate(items, start=1)
         return Empirical(
@@ -177,7 +177,7 @@ def _check_mean_matches_count(distribution: Distribution, data: Mapping[str, obj
         raise ConflictingKeysError(
             _REDUNDANT_FORM,
             f"a mean of {data['mean']} is inconsistent with {counted:g} events in "
-            f"{distribution.years:g} years; remove one of them",
+            f"{distribution.years:g} years; remove either the mean or the event count",
         )
 
 
@@ -193,7 +193,7 @@ def _parse_mixture(items: Sequence[object], base: Path | None) -> Distribution:
     for number, item in enumerate(items, start=1):
         context = f"mixture entry {number}"
         if not isinstance(item, Mapping):
-            raise ValueError(f"{context}: must be {{weight: ..., law: ...}}, not {item!r}")
+            raise ValueError(f"{context} must be {{weight: ..., law: ...}}, not {item!r}")
         entry = _normalize_law_key(item)
         _reject_unknown_keys(context, [str(key) for key in entry], ("weight", "law"))
         for key in ("weight", "law"):
@@ -245,7 +245,7 @@ def _read_trace(file: object, base: Path) -> tuple[float, ...]:
     heading.
     """
     if not isinstance(file, str):
-        raise ValueError(f"trace file: must be a path, not {file!r}")
+        raise ValueError(f"trace file must be a path, not {file!r}")
     path = base / file
     try:
         if path.exists() and not path.is_file():
@@ -279,7 +279,7 @@ def _read_trace(file: object, base: Path) -> tuple[float, ...]:
 def _parse_duration_s(value: object, context: str) -> float:
     # Convert bare numbers to text too, so that parse_duration reports the missing unit.
     if isinstance(value, bool) or not isinstance(value, str | int | float):
-        raise ValueError(f"{context}: must be a duration such as 30s, not {value!r}")
+        raise ValueError(f"{context} must be a duration such as 30s, not {value!r}")
     try:
         return to_seconds(parse_duration(str(value)))
     except ValueError as error:
@@ -288,7 +288,7 @@ def _parse_duration_s(value: object, context: str) -> float:
 
 def _parse_number(value: object, context: str) -> float:
     if isinstance(value, bool) or not isinstance(value, int | float):
-        raise ValueError(f"{context}: must be a number, not {_quote(value)}")
+        raise ValueError(f"{context} must be a number, not {_quote(value)}")
     return float(value)
 
 

@@ -23,7 +23,7 @@ def distribution_to_text(dist: Distribution) -> str:
             return f"exponential(mean {_duration_text(dist.mean_s)}: {counted})"
         case Ranged():
             between = f"{_duration_text(dist.low_s)} to {_duration_text(dist.high_s)}"
-            return f"exponential(mean {_duration_text(dist.mean_s)}, which may be {between})"
+            return f"exponential(mean {_duration_text(dist.mean_s)}, plausible range {between})"
         case Exponential():
             return f"exponential(mean {_duration_text(dist.mean_s)})"
         case Weibull():

@@ -66,11 +66,11 @@ def test_stress_multiplies_rates_and_leaves_durations() -> None:
     calm = profile_of("cloud-2015")
     stormy = stress(calm, 500)
     for cause, fault in calm.faults.items():
-        hastened = stormy.faults[cause].every
-        if fault.every is None or hastened is None:
+        accelerated = stormy.faults[cause].every
+        if fault.every is None or accelerated is None:
             assert stormy.faults[cause] == fault
             continue
-        assert hastened.mean_s == pytest.approx(fault.every.mean_s / 500)
+        assert accelerated.mean_s == pytest.approx(fault.every.mean_s / 500)
         assert stormy.faults[cause].lasts == fault.lasts
     with pytest.raises(ValueError, match="factor must be positive"):
         stress(calm, 0)
@@ -81,14 +81,14 @@ def test_an_accelerated_distribution_is_scaled() -> None:
     in time.
     """
     base = Exponential(1000.0)
-    hastened = Accelerated(base, 4)
-    assert hastened.median_s == base.median_s / 4
-    assert hastened.quantile(0.3) == base.quantile(0.3) / 4
-    assert hastened.cdf(100.0) == base.cdf(400.0)
-    assert hastened.residual_at(0.2, 0.7) == base.residual_at(0.2, 0.7) / 4
+    accelerated = Accelerated(base, 4)
+    assert accelerated.median_s == base.median_s / 4
+    assert accelerated.quantile(0.3) == base.quantile(0.3) / 4
+    assert accelerated.cdf(100.0) == base.cdf(400.0)
+    assert accelerated.residual_at(0.2, 0.7) == base.residual_at(0.2, 0.7) / 4
     stream, twin = (Streams(1, 0).stream("a") for _ in range(2))
-    assert hastened.sample_ns(stream) == round(base.sample_ns(twin) / 4)
-    assert hastened.first_residual_ns(stream) == round(base.first_residual_ns(twin) / 4)
+    assert accelerated.sample_ns(stream) == round(base.sample_ns(twin) / 4)
+    assert accelerated.first_residual_ns(stream) == round(base.first_residual_ns(twin) / 4)
 
 
 def test_a_difference_is_shown_with_context() -> None:

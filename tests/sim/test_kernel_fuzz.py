@@ -94,8 +94,8 @@ def _ignore_maybe_stale(self: _Cell[Any]) -> None:
 
 
 def _stale_until_settled(self: _Cell[Any]) -> None:
-    asked_for = sys._getframe(1).f_code.co_name == "read"
-    if self.value is None or not asked_for:
+    is_read = sys._getframe(1).f_code.co_name == "read"
+    if self.value is None or not is_read:
         _REFRESH(self)
 
 

@@ -28,13 +28,13 @@ class Lamp(Entity):
 class House(Entity):
     lamps: Final[tuple[Lamp, ...]]
     computations: Final[list[int]]
-    judgements: Final[list[int]]
+    evaluations: Final[list[int]]
 
     def __init__(self, kernel: Kernel, lamps: tuple[Lamp, ...]) -> None:
         super().__init__(kernel, "house")
         self.lamps = lamps
         self.computations = []
-        self.judgements = []
+        self.evaluations = []
 
     @computed
     def any_lit(self) -> bool:
@@ -45,7 +45,7 @@ class House(Entity):
     @computed
     def appearance(self) -> str:
         """A cell that depends on another cell."""
-        self.judgements.append(1)
+        self.evaluations.append(1)
         return "inhabited" if self.any_lit else "empty"
 
 
@@ -183,11 +183,11 @@ def test_a_cell_is_not_recomputed_if_its_source_is_unchanged(kernel: Kernel, lam
     Watch(kernel, "street", lambda: house.appearance, lambda _: None, initial="empty")
     lamp.lit = True
     kernel.settle()
-    judged_so_far, computed_so_far = len(house.judgements), len(house.computations)
+    evaluated_so_far, computed_so_far = len(house.evaluations), len(house.computations)
     other.lit = True
     kernel.settle()
     assert len(house.computations) == computed_so_far + 1
-    assert len(house.judgements) == judged_so_far
+    assert len(house.evaluations) == evaluated_so_far
     other.lit = lamp.lit = False
     assert house.appearance == "empty"
 

@@ -110,10 +110,10 @@ def follow(host):
     while True:
         yield host.timeout(1)
         yield host.ask("redis@a", "PING")
-        leads = (yield host.ask(f"redis@{host.name}", "ROLE")) == "master"
-        if leads != had:
-            had = leads
-            yield host.ask("localhost", f"ip address {'add' if leads else 'del'} vip")
+        is_master = (yield host.ask(f"redis@{host.name}", "ROLE")) == "master"
+        if is_master != had:
+            had = is_master
+            yield host.ask("localhost", f"ip address {'add' if is_master else 'del'} vip")
 
 
 def once(host):

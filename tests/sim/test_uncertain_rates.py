@@ -30,7 +30,7 @@ YEAR_S = 365.25 * 86400
         (
             {"law": "exponential", "mean": "2y", "low": "1y", "high": "9y"},
             Ranged(2 * YEAR_S, YEAR_S, 9 * YEAR_S),
-            "mean 2y, which may be 1y to 9y",
+            "mean 2y, plausible range 1y to 9y",
         ),
     ],
 )

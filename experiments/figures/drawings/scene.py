@@ -57,7 +57,7 @@ class Scene(NamedTuple):
         masters: the servers that acknowledge writes, by store; two are a split brain.
         replication: (source, target) wherever data flows.
         requests: (client, server) for each hop of the requests that succeed, including proxies.
-        notes: votes and quorums, such as "1 of 3 Sentinels see the master of foo down".
+        notes: votes and quorums, such as "1 of 3 Sentinels consider the master of foo down".
     """
 
     at_s: float = 0.0
@@ -240,7 +240,7 @@ def _quorum_notes(world: World) -> Iterator[str]:
     for name, manager in world.managers.items():
         states = [lane.read() for lane in manager.lanes if lane.kind == "sentinel"]
         if votes := sum(state in _SENTINEL_VOTES for state in states):
-            yield f"{votes} of {len(states)} Sentinels see the master of {name} down"
+            yield f"{votes} of {len(states)} Sentinels consider the master of {name} down"
     for lane in world.cluster_lanes:
         if STATES[lane.kind].get(state := lane.read()) not in HEALTHY_STYLES:
             yield f"{lane.name}: {state}"

@@ -106,7 +106,7 @@ def unseen_factor(count: Floats) -> Floats:
 def compound_bounds(
     total: Floats, squares: Floats, unseen: Floats, confidence: float
 ) -> tuple[Floats, Floats]:
-    """Return bounds on the expected total, element-wise for samples with at least one outage.
+    """Return bounds on the expected total of each sample; each needs at least one outage.
 
     `total` and `squares` are the sums of the outages and of their squares. `unseen` is the length
     of the unobserved outage.
@@ -217,5 +217,5 @@ def _validate_parts(sample: Floats, parts: Sequence[float] | Floats | Parts | No
     if sample.min() < 0 or smallest <= 0:
         raise ValueError("values must be non-negative, and parts must be positive")
     if not math.isclose(sample.sum(), outages.total, rel_tol=1e-6):
-        raise ValueError(f"the parts sum to {outages.total}, but the values to {sample.sum()}")
+        raise ValueError(f"the parts sum to {outages.total}, but the values sum to {sample.sum()}")
     return outages

@@ -68,7 +68,7 @@ def decision_distance(
 
 
 def distance_of_means(higher: Interval, lower: Interval, margin_share: float) -> float:
-    """Like `distance`, for two independent means with 95 % intervals."""
+    """Like `decision_distance`, for two independent means with 95 % intervals."""
     return _distance(
         difference_of_means(higher, lower, confidence=CONFIDENCE), margin_share * lower.estimate
     )

@@ -18,7 +18,7 @@ Measured coverage of the nominal 95 % interval (Poisson outages, lognormal repai
 
 Johnson's modified t was within .016 of the plain t everywhere. Hall's interval costs up to 2.2
 times the length of the t interval on the worst rows and nothing on the first. It undercovers for
-heavy tails (.89 to .92 with s = 1.94), and far more so for rare events: use `rare_mean` for
+heavy tails (.89 to .92 with s = 1.94), and far more so for rare events: use `rare_event_mean` for
 downtime and other sums of outages.
 """
 

@@ -66,7 +66,8 @@ class UndersampledCause:
 class RateUncertainty:
     """The uncertainty of the failure rates that affect one design under one profile.
 
-    ``rates`` maps causes to distributions that specify the uncertainty of their mean.
+    ``rates`` maps causes to distributions that specify the uncertainty of their mean. ``unmet``
+    lists the causes that are too rare to have been sampled well.
     """
 
     rates: dict[str, Distribution]
@@ -168,7 +169,7 @@ def _rate_ratio_quantiles(distribution: Distribution, shares: Floats) -> Floats:
         )
         rates = np.exp(half_width * _normal_quantiles(shares) - middle)
     else:
-        raise TypeError(f"{distribution} has no uncertainty for its mean")
+        raise TypeError(f"{distribution} does not specify the uncertainty of its mean")
     return np.asarray(rates * distribution.mean_s, dtype=np.float64)
 
 
@@ -199,7 +200,7 @@ def _sample_rate_ratio(parts: Parts, uncertainty: RateUncertainty) -> Floats:
 
 
 def _sample_mean(mean: Interval, name: str) -> Floats:
-    """Sample the true mean, so that its confidence bounds are the sample's quantiles."""
+    """Draw values of the true mean whose quantiles match the interval's confidence bounds."""
     shares = _stratified_uniforms(f"years of {name}")
     if not mean.estimate:
         # No events were observed, so use an exponential distribution.

@@ -156,7 +156,7 @@ class _EntryWriter:
 
 
 def _extract_host(value: str) -> str:
-    """Return the host of a process name. A proxy's ``backend/server`` is returned unchanged."""
+    """Return the host part of a process name, or a proxy's ``backend/server`` unchanged."""
     return value if "/" in value else value.rpartition("@")[2]
 
 

@@ -1,4 +1,4 @@
-"""Record symptoms that programs notice but that are not traced: failed writes and lost peers."""
+"""Record the symptoms that programs log but the trace lacks: failed writes and lost peers."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from sengu.sim.metering import StateMeter
 
 
 class FailingWrites(NamedTuple):
-    """The failure mode of an application's writes: kind of store, error and host."""
+    """How an application's writes fail: the kind of store, the error, and the target host."""
 
     store: str
     mode: WriteFailure

@@ -38,7 +38,7 @@ class RunRecord(NamedTuple):
 def simulate(
     config: RunOrder, run: DrivenWorld | None = None, *, traced: bool = False
 ) -> RunRecord:
-    """Simulate one run; ``run`` is its world, if that exists already. Model errors propagate."""
+    """Simulate one run, in the existing world ``run`` if given. Model errors propagate."""
     world, recorder = run or build_run(config, traced=traced)
     world.kernel.run_until(config.end_ns)
     recorder.close()

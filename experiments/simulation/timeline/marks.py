@@ -177,7 +177,7 @@ def _mark_restore(record: Record, fields: Fields, places: LaneMap) -> Place:
 
 
 def _mark_job(record: Record, fields: Fields, places: LaneMap) -> Place:
-    """Mark an operator's job on the users' lane, because such jobs end most long outages."""
+    """Mark an operator's job on the users' lane, since operators end most long outages."""
     return CLASS_LANE, "operator paged" if record.event == "page" else "operator's fix done"
 
 

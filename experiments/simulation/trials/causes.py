@@ -61,7 +61,7 @@ class _OutageCause(NamedTuple):
 
 
 class _SplitBrain(NamedTuple):
-    """Two masters of one store, by host, and those of the two that have been restarted."""
+    """The hosts of a store's two masters; ``restarted`` lists those that have restarted."""
 
     old: str
     new: str
@@ -79,7 +79,7 @@ class _StoreState(NamedTuple):
 
 
 class CauseRecorder:
-    """Records a trial, and describes the cause of each of its harms in a clause."""
+    """A trial recorder that explains each outage, split brain and write loss in one clause."""
 
     def __init__(self, trial: Trial) -> None:
         self._trial, self._world = trial, trial.world
@@ -128,7 +128,7 @@ class CauseRecorder:
     # Outage ------------------------------------------------------------------------------------
 
     def _outage_cause(self, trial: Trial) -> str:
-        """Return the cause that lasted longest, and then any other that outlasts the trial."""
+        """Return the longest-lasting cause, followed by the cause still active at the end."""
         durations_ns = Counter[str]()
         for cause, lasted_ns in self._outages.totals_ns.items():
             if cause is not None:
@@ -153,11 +153,11 @@ class CauseRecorder:
         host = _host(manager.store.first_master)
         targets = {fault.target.rpartition("@")[2] for fault in trial.config.faults}
         if targets & {host, trial.config.design.hosts[host].site, cause.store}:
-            return "no failover takes place, so service returns only with the master"
+            return "no failover takes place, so the outage lasts until the master returns"
         return f"{manager.title} stops writes on {host}, although that server has not failed"
 
     def _diagnose_outage(self) -> _OutageCause | None:
-        """Return the current cause; None unless something besides a hung instance fails."""
+        """Return the current cause of the outage, or None if at most a hung instance is failing."""
         service = self._world.service
         if not service.find_failing_applications(service.balanced_shares):
             return None
@@ -172,7 +172,7 @@ class CauseRecorder:
         return _OutageCause(*self._diagnose_store(blocker, manager), manager.store.name)
 
     def _diagnose_store(self, blocker: Blocker, manager: Manager) -> tuple[str, str]:
-        """Return why a store does not serve a pool: if no failover follows, and if one does."""
+        """Return two causes of a store's outage: without a later failover, and with one."""
         stage, first = blocker.stage, manager.store.first_master
         if stage == "path":
             cause = self._describe_unreachable(blocker)
@@ -196,7 +196,7 @@ class CauseRecorder:
         return cause, cause
 
     def _describe_misrouting(self, blocker: Blocker) -> str:
-        """Return why a pool cannot get to a master that accepts writes; empty if it only waits."""
+        """Return why a pool cannot reach a writable master, or "" if the pool is only waiting."""
         pool, route = blocker.needs, self._world.network.route
         assert isinstance(pool, Pool)
         masters, proxy = self._world.stores[pool.store].writable_masters, pool.resolution.proxy
@@ -221,7 +221,7 @@ class CauseRecorder:
         return ""
 
     def _describe_stalled_master(self, manager: Manager) -> str:
-        """Return why a running master acknowledges no write; empty if none is running."""
+        """Return why a running master acknowledges no writes, or "" if no master is running."""
         servers = manager.store.servers.values()
 
         def unreachable_from(master: Server) -> list[str]:
@@ -277,7 +277,7 @@ class CauseRecorder:
         return f"no instance of {instance.name} is running"
 
     def _describe_partition(self, client: str, pool: Pool) -> str:
-        """Name the broken link between a pool and the master; a proxy's affects all its clients."""
+        """Describe the broken link to the master, from the pool's proxy or else from its client."""
         masters = [_host(server) for server in self._world.stores[pool.store].writable_masters]
         if (proxy := pool.resolution.proxy) is not None:
             route = partial(self._world.network.route, proxy.host.name)
@@ -294,7 +294,7 @@ class CauseRecorder:
         }
         is_alone = sum(group == groups.get(process.path) for group in groups.values()) == 1
         text = f"{_process_name(process)} {'hangs' if process.alive else 'is down'}, and "
-        text += "there is no second one" if is_alone else "still gets requests"
+        text += "has no redundant instance" if is_alone else "still gets requests"
         for vrrp in design.keepalived.values():
             checks = {script.asks for script in vrrp.track_script.values()}
             if process.host.name in vrrp.hosts and not checks:
@@ -357,12 +357,14 @@ class CauseRecorder:
         if has_failed_over and all(
             store.writable_masters == (store.first_master,) for store in stores
         ):
-            return "the old master takes its role back without the writes of its successor"
+            return "the old master becomes master again, but lacks the writes of its successor"
         was_alone = self._alone.totals_ns.get(True, 0) > NS_PER_S
         if split and (was_alone or trial.recorder.written.totals_ns.get(True)):
             return split
         if has_failed_over and was_alone:
-            return "the master keeps acknowledging writes that reach no replica, and is replaced"
+            return (
+                "the master keeps acknowledging writes that reach no replica, and is then replaced"
+            )
         if has_failed_over:
             return REPLICATION_LAG
         for manager in self._world.managers.values():
@@ -370,13 +372,13 @@ class CauseRecorder:
                 return f"members diverge, and one side's writes are dropped: {manager.fencing_gap}"
         if any(store.is_volatile and store.lost_writes for store in stores):
             return EMPTY_RESTART
-        return "the master restarts with older data or none, and its replicas copy that"
+        return "the master restarts with stale or no data, and its replicas resynchronise from it"
 
 
 def _describe_split(manager: Manager, states: Sequence[_StoreState], settled: _StoreState) -> str:
-    """Describe how a split brain arose; ``states`` ends with its first moment.
+    """Describe how a split brain arose; the last of ``states`` is its onset.
 
-    ``settled`` is its longest state, which identifies the old and the new master.
+    ``settled``, the longest-lasting state, identifies the old and the new master.
     """
     onset = states[-1].split
     assert onset is not None and settled.split is not None
@@ -398,7 +400,7 @@ def _describe_split(manager: Manager, states: Sequence[_StoreState], settled: _S
 
 
 def _describe_hung_manager(manager: Manager) -> str:
-    """Name the hung programs of a manager as the reason for no failover; empty without any."""
+    """Report that a hung failover manager prevents the failover; return "" if none is hung."""
     processes = (program.process for program in manager.programs)
     hosts = sorted(
         {process.host.name for process in processes if process.alive and not process.running}
@@ -416,17 +418,17 @@ def _describe_delay(stage: Stage, manager: Manager) -> str:
 
 
 def _describe_obstacle(manager: Manager, stage: Stage, stalled: str) -> str:
-    """Return why no failover is possible; empty if one is, or ``stalled`` explains more."""
+    """Return why failover is impossible, or "" if it is possible or ``stalled`` is the cause."""
     store = manager.store
     if stage != "no-spare":
         return manager.obstacle if stage == "repair" else ""
     if any(not server.is_master for server in store.spares):
-        return f"the settings of {manager.title} bar each remaining replica from promotion"
+        return f"the settings of {manager.title} exclude all remaining replicas from promotion"
     if len(store.servers) == 1:
         return f"{store.name} has no replica"
     hosts = (server.process.host for server in store.servers.values())
     if manager.needs_bootstrap and all(host.running for host in hosts):
-        return f"{manager.title} does not form again by itself: an operator must bootstrap it"
+        return f"{manager.title} does not recover by itself: an operator must bootstrap the cluster"
     if stalled:
         return ""
     if not any(server.process.host.running for server in store.servers.values()):

@@ -31,10 +31,10 @@ _EXAMPLE: Final[dict[TargetType, str]] = {
 _SYNONYMS: Final = {
     **dict.fromkeys(("crash", "fail", "die"), "kill for a program, down for a host"),
     **dict.fromkeys(("stop", "halt"), "down for a program, shutdown for a host"),
-    "poweroff": "shutdown, which stops its programs first, or down, which cuts the power",
+    "poweroff": "shutdown for a clean stop, or down for a power failure",
     **dict.fromkeys(("split", "disconnect"), "cut for a link, isolate for a host, or partition"),
     **dict.fromkeys(("pause", "freeze"), "hang"),
-    "failover": "switchover for a planned one; any other follows a fault, such as down",
+    "failover": "switchover for a planned failover, or a fault such as down for an unplanned one",
 }
 """Hints for common words that are not fault verbs."""
 
@@ -161,12 +161,12 @@ def _parse(words: list[str], names: TargetNames) -> FaultCommand:
     clauses = _parse_clauses(verb, rest[3:])
     lasts_ns, options = _parse_fault_duration(verb, clauses), _parse_options(verb, clauses)
     if options.period_ns and (lasts_ns or 0) > MAX_CYCLES * options.period_ns:
-        raise ValueError(f"a link flaps at most {MAX_CYCLES:,} times; make 'every' longer")
+        raise ValueError(f"a link can flap at most {MAX_CYCLES:,} times; make 'every' longer")
     return FaultCommand(verb, target, at_ns, lasts_ns, options)
 
 
 def _check_target(verb: str, text: str, names: TargetNames) -> str:
-    """Return the full name of a target. A leader alias is kept, if it is valid for some leader."""
+    """Return a target's full name. A valid alias such as ``consul-leader`` is not resolved."""
     alias = names.find_leader_alias(text)
     if alias is None:
         return resolve_target(verb, text, names).text
@@ -188,7 +188,7 @@ def _example(verb: str, target_type: TargetType) -> str:
 
 
 def _duration_keyword(verb: str) -> str | None:
-    """Return the keyword that introduces a fault's duration; None if it has none."""
+    """Return the keyword that introduces a fault's duration, or None for an instant fault."""
     if FAULT_KINDS[verb].duration == "at once":
         return None
     return "after" if verb == "restart" else "for"
@@ -209,7 +209,9 @@ def _parse_clauses(verb: str, words: list[str]) -> dict[str, str]:
     while remaining:
         keyword = remaining.pop(0)
         if keyword not in possible:
-            takes = f"it takes {', '.join(possible)}" if possible else "it takes no options"
+            takes = (
+                f"valid options: {', '.join(possible)}" if possible else "this fault has no options"
+            )
             if keyword in all_keywords:
                 raise ValueError(f"'{keyword}' cannot be used with {verb}; {takes}")
             hint = did_you_mean(keyword, sorted(possible)) or f"; {takes}"
@@ -288,7 +290,9 @@ def _parse_duration(keyword: str, value: str) -> int:
     except ValueError as error:
         raise ValueError(f"'{keyword}': {error}") from None
     if duration_ns > LONGEST_NS:
-        raise ValueError(f"'{keyword}': a script is at most {format_duration(LONGEST_NS)} long")
+        raise ValueError(
+            f"'{keyword}': a fault script can last at most {format_duration(LONGEST_NS)}"
+        )
     return duration_ns
 
 

@@ -104,7 +104,11 @@ def _store_harm(trial: Trial, manager: Manager) -> Harm:
         address: f"{round(count):,} are only on {address}" for address, count in only_on.items()
     }
     if rivals:
-        where = f"{join_words([*counts.values()])}, and only one master can stay" if counts else ""
+        where = (
+            f"{join_words([*counts.values()])}, and only one of the masters can keep its writes"
+            if counts
+            else ""
+        )
     else:
         where = "; ".join(
             f"{text}, {_describe_fate(store, address, replaced=bool(masters))}"
@@ -142,8 +146,8 @@ def _describe_fate(store: Store, address: str, *, replaced: bool) -> str:
     if not replaced:
         return f"which is {halt}"
     if halt:
-        return f"which is {halt}, and are lost when it returns"
-    return "which has been replaced, and are lost when it follows the new master"
+        return f"which is {halt} and will discard them when it returns"
+    return "which has been replaced and will discard them when it follows the new master"
 
 
 class AffectedApplications:
@@ -175,7 +179,7 @@ class AffectedApplications:
 
 
 def _format_count(lost: float, sign: str = "") -> str:
-    """Format a number of lost writes; a fraction is the probability that one was in flight."""
+    """Format a number of lost writes; an expected value between 0 and 1 becomes "0 or 1"."""
     return "0 or 1" if _ROUNDING_ERROR < lost < 1 else f"{lost:{sign}.0f}"
 
 

@@ -32,7 +32,7 @@ def failure_without_faults(design: DesignSpec) -> Failure | None:
         for instance in instances:
             if reason := reasons.get(instance.process.path):
                 return _failure(world, design, name, instance, reason)
-    return Failure(f"its state is {world.service.availability_class}", ())
+    return Failure(f"the availability class is {world.service.availability_class}", ())
 
 
 def _failure(
@@ -42,15 +42,15 @@ def _failure(
         if pool.write_target is None:
             server = pool.server
             option = server.refusal[1] if server is not None and server.is_master else ""
-            path = _place_of(design, pool.store, option)
+            path = _find_option_path(design, pool.store, option)
             return Failure(
-                f"{name} cannot write to {pool.store}, {reason}",
+                f"{name} cannot write to {pool.store}: {reason}",
                 path or ("applications", name, "stores", pool.store),
             )
-    return Failure(f"{name} does not serve: {reason}", ("applications", name))
+    return Failure(f"{name} cannot serve requests: {reason}", ("applications", name))
 
 
-def _place_of(design: DesignSpec, store: str, option: str) -> tuple[str, ...]:
+def _find_option_path(design: DesignSpec, store: str, option: str) -> tuple[str, ...]:
     """Return the path of a store's option, in whichever block defines it."""
     for key in type(design).model_fields:
         block = getattr(design, key)

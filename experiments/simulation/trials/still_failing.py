@@ -39,7 +39,7 @@ def _describe_failure(world: World, instance: Application) -> str:
     if reason := next(filter(None, reasons), ""):
         return reason
     if instance.is_overloaded:
-        return "more requests than it can serve"
+        return "receives more requests than it can serve"
     for call in instance.calls:
         if call.success_share_for(()) < 1.0:
             lookup = instance.spec.calls[call.callee].lookup
@@ -59,9 +59,7 @@ def _describe_unknown_name(world: World, target: str, lookup: str | None) -> str
         return ""
     correct_name = design.consul.format_dns_name(service)
     return (
-        ""
-        if lookup == correct_name
-        else f"the name {lookup} does not resolve; write {correct_name}"
+        "" if lookup == correct_name else f"the name {lookup} does not resolve; use {correct_name}"
     )
 
 
@@ -72,7 +70,9 @@ def _describe_pool_failure(world: World, pool: Pool) -> str:
             return unknown
         addresses = " or ".join(candidate.address for candidate in pool.resolution.servers)
         return (
-            f"no connection to {addresses}" if addresses else f"no master of {pool.store} is found"
+            f"no connection to {addresses}"
+            if addresses
+            else f"cannot find a master of {pool.store}"
         )
     if pool.write_target is not None:
         replaced = world.managers[pool.store].is_superseded(server)
@@ -81,4 +81,4 @@ def _describe_pool_failure(world: World, pool: Pool) -> str:
         return f"no answer from {server.address}"
     if server.is_master:
         return f"{server.address} {server.refusal[0]}"
-    return f"keeps its connection to {server.address}, no longer the master"
+    return f"keeps its connection to {server.address}, which is no longer the master"

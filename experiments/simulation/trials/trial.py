@@ -85,22 +85,22 @@ class ServerMeter:
 
     @property
     def accepting_intervals(self) -> list[tuple[int, int]]:
-        """The intervals (start, end) in which it accepted writes, in ns and in order."""
+        """The sorted (start, end) intervals, in ns, in which the server accepted writes."""
         return [(start_ns, end_ns) for accepts, start_ns, end_ns in self._accepts if accepts]
 
     def count_acked(self, start_ns: int, end_ns: int) -> float:
-        """Return the writes that it acknowledged between two times, from its clients' rates."""
+        """Return the writes acknowledged between two times, computed from the clients' rates."""
         return sum(
             rate * max(0, min(end, end_ns) - max(start, start_ns)) / NS_PER_S
             for rate, start, end in self._acked
         )
 
     def next_ack_ns(self, at_ns: int) -> int | None:
-        """Return the first time from ``at_ns`` on at which it acknowledged a write, or None."""
+        """Return the first time from ``at_ns`` on when the server acknowledged a write, or None."""
         return _next_positive_ns(at_ns, self._acked)
 
     def next_accept_ns(self, at_ns: int) -> int | None:
-        """Return the first time from ``at_ns`` on at which it accepted writes, or None."""
+        """Return the first time from ``at_ns`` on when the server accepted writes, or None."""
         return _next_positive_ns(at_ns, self._accepts)
 
 
@@ -133,7 +133,7 @@ class Trial:
 
     @property
     def store(self) -> Store | None:
-        """The store that the milestones follow: the first of the design."""
+        """The design's first store, which the milestones describe."""
         return next(iter(self.world.stores.values()), None)
 
     @property

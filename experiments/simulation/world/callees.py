@@ -163,7 +163,7 @@ def _check_login(server: Server) -> None:
 
 
 def _program_callees(world: World) -> Iterator[tuple[str, Callee]]:
-    """Yield a callee for each process: first a generic one, then one with its own commands."""
+    """Yield a generic callee for each process, then those with program-specific commands."""
     for path, process in world.processes.items():
         yield path, Callee.program(process, (), None)
     for program in world.instances:

@@ -186,7 +186,7 @@ def first_store(design: DesignSpec) -> str:
 
 
 def find_unkilled_stores(design: DesignSpec, profile: ProfileSpec) -> list[System]:
-    """Return the kinds of data store that no ``kill`` fault targets; empty without such faults."""
+    """Return the kinds of store that no ``kill`` fault targets, if the profile has such faults."""
     kills = [spec for spec in profile.faults.values() if spec.fault == "kill"]
     killed = {name for spec in kills for name in resolve_targets(spec, design)}
     stores = (system for system in SYSTEMS if system.stores_data) if kills else ()

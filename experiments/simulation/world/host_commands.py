@@ -84,7 +84,7 @@ def _write_hosts(context: HostContext, name: str, host: str) -> None:
         raise ValueError(f"unknown store '{name}'; the stores are {known}")
     server = context.stores[name].server_on(host)
     if server is None:
-        raise ValueError(f"'{host}' has no server of {name}")
+        raise ValueError(f"'{host}' does not run a server of {name}")
     context.written[name].write(context.host.name, server)
 
 

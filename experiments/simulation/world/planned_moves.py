@@ -21,7 +21,7 @@ _AWAIT_ADDRESS: Final = "ssh {} ip -br -4 address   # until it has the moving ad
 
 
 def move_leader(world: World, target: str, remaining: Sequence[str]) -> Iterator[str]:
-    """Move etcd leadership off a member that is about to stop, preferably to an updated one.
+    """Move etcd leadership off a member that will stop, preferring an already updated member.
 
     The leader at maintenance time is not known in advance, so the command is issued for every
     member.

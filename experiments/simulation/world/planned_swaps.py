@@ -109,7 +109,7 @@ class Swaps(Entity):
         self._promote(candidate)
 
     def _abandon(self) -> None:
-        """Abandon the swap, and resume writes on the old master unless another one accepts them."""
+        """Abandon the swap, and resume writes on the old master unless there is a new master."""
         self.skipped += 1
         self.operator.record("swap-given-up")
         if not self.runbook.store.writable_masters:

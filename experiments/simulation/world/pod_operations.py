@@ -55,7 +55,7 @@ def _uses_hook(world: World, pod: str, runbook: Runbook) -> bool:
 
 
 def _replicated_runbooks(world: World, pod: str) -> list[Runbook]:
-    """Return the runbooks of the stores with a server in this pod and another one elsewhere."""
+    """Return the runbooks of the stores that have servers both in this pod and elsewhere."""
     return [
         runbook
         for _, runbook in sorted(world.runbooks.items())

@@ -91,7 +91,7 @@ class ServiceState(Entity):
 
     @computed
     def balanced_shares(self) -> Mapping[str, float]:
-        """Like :attr:`shares`, but as if the implicit load balancer removed hung instances."""
+        """Like `success_shares`, but as if the implicit load balancer removed hung instances."""
         shares = {
             name: _success_share(
                 tuple(instance for instance in group if not self.is_hung(instance))

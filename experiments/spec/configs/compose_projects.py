@@ -76,6 +76,6 @@ def find_compose_projects(listed: Mapping[str, bool]) -> ComposeProjects:
             ):
                 guess = f"that {Path(variant).name} is not merged into {Path(main).name}"
                 report_gap(
-                    Gap(guess, "name both files to merge them", scope=(main,), is_minor=True)
+                    Gap(guess, "pass both files to merge them", scope=(main,), is_minor=True)
                 )
     return projects

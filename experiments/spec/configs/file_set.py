@@ -108,7 +108,7 @@ class FileSet:
         )
 
     def require_readable(self) -> FileSet:
-        """Raise the first read error, or an error if every file was skipped; else return self."""
+        """Return self; raise SpecError if a file is unreadable or every file was skipped."""
         if self.errors:
             raise self.errors[0]
         gaps = [gap for gap in self.gaps if not gap.is_minor]
@@ -130,7 +130,7 @@ class FileSet:
             [Path(error.file).absolute().parent for error in self.skipped]
         )
         hints = (
-            f"for {name} ({path}), pass the files as they are on the servers"
+            f"for {name} ({path}), pass the files as deployed on the servers"
             for name, path in find_mentions(self.paths).items()
         )
         reason = f"no file here has failover settings that sengu reads; {next(hints, SUPPORTED)}"

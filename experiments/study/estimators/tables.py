@@ -17,16 +17,17 @@ if TYPE_CHECKING:
     from sengu.experiments.study.estimators.splitting.study import SplittingStudy
 
 INCIDENT_CAPTION: Final = (
-    "Annual mean with its 95 % CI (Fay-Feuer, jackknife over streams of incidents). Seen in:\n"
-    "incidents with a non-zero value. Effective: effective sample size. Gathered: the share of a\n"
-    "year's incidents whose start was rarely simulated. The mean is rough if the effective size\n"
-    "is below 30 or gathered is above 50 %; in that case, raise --incidents."
+    "Annual mean with its 95 % CI (Fay-Feuer, jackknife over batches of incidents).\n"
+    "Non-zero: the number of incidents that contribute to the mean. ESS: effective sample size.\n"
+    "Undersampled: the share of annual incidents whose initial conditions were rarely sampled.\n"
+    "The mean is unreliable if the ESS is below 30 or that share exceeds 50 %; if so, increase\n"
+    "--incidents."
 )
 SPLITTING_CAPTION: Final = (
-    "Mean with its 95 % CI (Fay-Feuer over trees: a run and its branches). Runs alone: the same\n"
-    "runs without branches; z: the difference of the two means in standard errors. Effective: the\n"
-    "effective sample size in trees; below 30 the mean is rough. Reached: how often one, two, ...\n"
-    "faults were active at once, in runs and branches together."
+    "Mean with its 95 % CI (Fay-Feuer; a run and its branches count as one observation).\n"
+    "Runs alone: the mean of the same runs without branches. z: the difference between the two\n"
+    "means, in standard errors. ESS: effective sample size; the mean is unreliable below 30.\n"
+    "Reached: how often 1, 2, ... faults were active at once, over all runs and branches."
 )
 
 
@@ -35,7 +36,7 @@ def incident_table(studies: Sequence[IncidentStudy]) -> Table:
     config = studies[0].order
     table = number_table(
         f"{config.metric.label}, under {config.profile_name}, one incident at a time",
-        ("mean", "seen in", "effective", "gathered", "incidents"),
+        ("mean", "non-zero", "ESS", "undersampled", "incidents"),
     )
     for study in studies:
         estimate = study.estimate
@@ -73,7 +74,7 @@ def splitting_table(studies: Sequence[SplittingStudy]) -> Table:
     splits = " x ".join(map(str, config.splits))
     table = number_table(
         f"{config.label}, under {config.profile_name}, split {splits}",
-        ("mean", "runs\nalone", "z", "effective", "reached", "branches"),
+        ("mean", "runs\nalone", "z", "ESS", "reached", "branches"),
     )
     for study in studies:
         table.add_row(

@@ -106,14 +106,16 @@ def test_a_split_brain_shows_two_masters_and_the_broken_link() -> None:
 def test_each_kind_of_fault_looks_different(
     fault: str, hosts: dict[str, str], routes: set[tuple[str, str]]
 ) -> None:
-    """A partitioned host that still takes writes would look as if it were powered off."""
+    """If this fails, a partitioned host that still takes writes would look as if it were powered
+    off.
+    """
     scene = [scene for scene in play(fault) if scene.at_s < 60][-1]
     assert (scene.hosts, scene.broken_routes, scene.broken_links) == (hosts, routes, set())
 
 
 @pytest.mark.parametrize("name", ["galera-haproxy", "innodb-cluster", "redis-cluster-3-hosts"])
 def test_the_initial_drawing_matches_the_simulation(name: str) -> None:
-    """Roles and arrows would jump when a fault starts to play."""
+    """If this fails, roles and arrows would jump when a fault starts to play."""
     _, design = load_design(name, [])
     first, rest = (
         play(f"down {next(iter(design.hosts))}", design)[0],

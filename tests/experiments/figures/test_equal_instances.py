@@ -17,7 +17,9 @@ SHOP = parse_design(
 
 
 def test_instances_with_the_same_history_share_one_row() -> None:
-    """Twenty rows of one application would leave no room for the database that failed."""
+    """If this fails, twenty rows of one application would leave no room for the database that
+    failed.
+    """
     script = parse_script(SHOP, ("down db1 at 60s", "kill shop7@app07 at 61s"))
     _, timeline = record_timeline(TrialConfig(SHOP, script, from_seconds(180)))
     lanes = list(dict.fromkeys(timeline.intervals["lane"]))
@@ -29,7 +31,7 @@ def test_instances_with_the_same_history_share_one_row() -> None:
 
 
 def test_identical_hosts_share_one_box() -> None:
-    """The drawing on the review page would be a wall of application servers."""
+    """If this fails, the drawing on the review page would be a wall of application servers."""
     topology = build_topology(SHOP)
     assert topology.sites == {"fra": ["app[01-10]", "db1"], "ber": ["app11", "app12", "db2", "db3"]}
     assert [program.text for program in topology.programs["app[01-10]"]] == ["shop (10 instances)"]

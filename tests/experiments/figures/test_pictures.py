@@ -87,7 +87,7 @@ def test_a_thin_bar_keeps_its_colour_in_a_notebook() -> None:
 
 
 def test_a_colour_has_one_meaning() -> None:
-    """A design's line would look like an outage, or a master like a failover."""
+    """If this fails, a design's line would look like an outage, or a master like a failover."""
     colours = [*palette.STATE_COLOURS.values(), *palette.DESIGNS]
     assert len({*colours}) == len(colours)
 

@@ -80,7 +80,7 @@ def test_lanes_are_in_order_with_the_users_on_top() -> None:
 
 @pytest.mark.slow
 def test_a_legend_that_is_too_wide_has_fewer_columns() -> None:
-    """The last entries would be cut off at the edge of the picture."""
+    """If this fails, the last entries would be cut off at the edge of the picture."""
     states = [(kind, state) for kind, looks in STATE_STYLES.items() for state in looks]
     times = [{"start_s": float(n), "end_s": n + 1.0} for n in range(len(states))]
     rows = [
@@ -132,7 +132,7 @@ def assert_labels_do_not_overlap(figure: Figure, ax: Axes) -> int:
 
 @pytest.mark.parametrize("lanes", [("sentinel s1",), ("sentinel s1", "host a01", "class")])
 def test_labels_of_marks_do_not_collide(lanes: tuple[str, ...]) -> None:
-    """The log of a failover, nine lines in four seconds, would be unreadable."""
+    """If this fails, the log of a failover, nine lines in four seconds, would be unreadable."""
     figure, ax = new_figure()
     plot_timeline(incident(), marks(*lanes), ax)
     assert assert_labels_do_not_overlap(figure, ax) == len(FAILOVER) * len(lanes)
@@ -151,7 +151,7 @@ def test_many_labels_do_not_collide() -> None:
 
 @pytest.mark.parametrize(("options", "rows"), [({}, 8), ({"rows": 40}, 23)])
 def test_eight_rows_are_shown_by_default(options: dict[str, Any], rows: int) -> None:
-    """A large design would be 26 rows on a slide that is no longer 16:9."""
+    """If this fails, a large design would be 26 rows on a slide that is no longer 16:9."""
     hosts = [incident().iloc[[3, 4]].assign(lane=f"host {number}") for number in range(20)]
     figure, ax = new_figure()
     plot_timeline(pd.concat([*hosts, incident()]), marks("sentinel s1"), ax, grow=True, **options)
@@ -162,7 +162,7 @@ def test_eight_rows_are_shown_by_default(options: dict[str, Any], rows: int) -> 
 
 
 def test_the_last_marks_of_a_burst_are_labelled() -> None:
-    """A failover would show its first suspicion, and not its outcome."""
+    """If this fails, a failover would show its first suspicion, and not its outcome."""
     _, ax = new_figure()
     ax.set_xlim(0, 180)
     placed = place_labels([(10.0, text) for text in "abcde"], ax, levels=2)
@@ -170,7 +170,7 @@ def test_the_last_marks_of_a_burst_are_labelled() -> None:
 
 
 def test_a_mark_on_an_unknown_lane_is_rejected() -> None:
-    """A misspelt lane would drop the marks that explain the incident."""
+    """If this fails, a misspelt lane would drop the marks that explain the incident."""
     _, ax = new_figure()
     with pytest.raises(ValueError, match="nowhere"):
         plot_timeline(incident(), marks("nowhere"), ax)
@@ -179,7 +179,7 @@ def test_a_mark_on_an_unknown_lane_is_rejected() -> None:
 
 
 def test_a_long_incident_is_in_hours() -> None:
-    """A power cut of a day would be drawn in 86,400 seconds."""
+    """If this fails, a power cut of a day would be drawn in 86,400 seconds."""
     _, ax = new_figure()
     day = incident().assign(start_s=lambda t: t["start_s"] * 500, end_s=lambda t: t["end_s"] * 500)
     plot_timeline(day, NO_MARKS, ax)

@@ -167,7 +167,7 @@ def test_an_invalid_run_is_rejected(change: dict[str, object], message: str) -> 
 
 def test_a_directory_without_a_study_is_reported(tmp_path: Path) -> None:
     """If this fails, a mistyped path would end in a traceback of the Parquet library."""
-    with pytest.raises(ResultsError, match=r"no runs\.parquet, .*a study directory"):
+    with pytest.raises(ResultsError, match=r"lacks runs\.parquet, .*a study directory"):
         read_tables(tmp_path)
 
 
@@ -302,16 +302,18 @@ def test_a_summary_does_not_depend_on_the_batch_size(size: int) -> None:
     runs = [run_row("d", k, sum(lengths[3 * k : 3 * k + 3])) for k in range(3)]
     causes = [cause_row("d", k // 2, "crash", 0.1 * k) for k in range(6)]
     rows = {"runs": runs, "incidents": incidents, "causes": causes}
-    whole = {name: to_arrow(name, table_from_rows(name, of)) for name, of in rows.items()}
+    unbatched = {name: to_arrow(name, table_from_rows(name, of)) for name, of in rows.items()}
     pieces = [
         [table.slice(first, size) for first in range(0, table.num_rows, size)]
-        for table in whole.values()
+        for table in unbatched.values()
     ]
-    expected = summarise_sample("d", "cloud", read_sample(*([table] for table in whole.values())))
+    expected = summarise_sample(
+        "d", "cloud", read_sample(*([table] for table in unbatched.values()))
+    )
     assert summarise_sample("d", "cloud", read_sample(*pieces)) == expected
     by_run = [
         read_sample(
-            *([t.filter(pc.equal(t["replication"], k))] for t in whole.values()),
+            *([t.filter(pc.equal(t["replication"], k))] for t in unbatched.values()),
         )
         for k in range(3)
     ]

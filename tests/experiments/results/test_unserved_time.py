@@ -85,8 +85,8 @@ def test_an_old_study_has_the_headline_and_reports_missing_data(
     (summary,) = old.summary().designs
     by_cause = {name: part.estimate for name, part in summary.unserved_minutes_by_cause.items()}
     assert by_cause["split-brain"] > 0
-    whole = summary.numbers["unserved_minutes_per_year"].estimate
-    assert sum(by_cause.values()) == pytest.approx(whole)
+    total = summary.numbers["unserved_minutes_per_year"].estimate
+    assert sum(by_cause.values()) == pytest.approx(total)
     assert "earlier version" in old.promise(0.999)[0].text
     assert "earlier version" not in new.promise(0.999)[0].text
     with pytest.warns(UserWarning, match="earlier version"):

@@ -285,10 +285,10 @@ def test_runbook_queries_draw_no_random_numbers() -> None:
     """If this fails, a watch draws random numbers each time it is read, and the engines differ."""
     world = OperatorWorld("deck-mysql")
     manager = world.world.managers["foo-db"]
-    hands = MySqlRunbook(manager.store, manager, world.world.clusters)
+    runbook = MySqlRunbook(manager.store, manager, world.world.clusters)
     world.run_until(100.0)
     looks = {
-        (hands.candidate(), hands.is_ready_to_swap(), hands.misconfigured_servers())
+        (runbook.candidate(), runbook.is_ready_to_swap(), runbook.misconfigured_servers())
         for _ in range(5)
     }
     assert len(looks) == 1

@@ -1,4 +1,4 @@
-"""Faults on a command line: what is understood, and what a wrong command is told."""
+"""Parsing of fault commands, and the error messages for invalid ones."""
 
 import pytest
 
@@ -90,7 +90,10 @@ BAD = [
         "partition east,west at 60s",
         "'east,west' leaves no host on the other side; name one side only",
     ),
-    ("flap a01 at 60s for 1y every 1s", "a link flaps at most 10,000 times; make 'every' longer"),
+    (
+        "flap a01 at 60s for 1y every 1s",
+        "a link can flap at most 10,000 times; make 'every' longer",
+    ),
     ("kill", "kill needs a target; example: kill redis@a01 at 60s"),
     ("kill at 60s", "kill needs a target; example: kill redis@a01 at 60s"),
     ("kill redis@a01", "the time is missing; example: kill redis@a01 at 60s"),
@@ -123,25 +126,26 @@ BAD = [
         "cut east-wset at 60s",
         "unknown pair of hosts or sites 'east-wset'; did you mean 'east-west'?",
     ),
-    ("kill redis@a01 at 60s for 5s", "'for' cannot be used with kill; it takes no options"),
-    ("kill redis@a01 at 60s quickly", "unknown word 'quickly'; it takes no options"),
+    ("kill redis@a01 at 60s for 5s", "'for' cannot be used with kill; this fault has no options"),
+    ("kill redis@a01 at 60s quickly", "unknown word 'quickly'; this fault has no options"),
     ("isolate a01 at 60s fro 30s", "unknown word 'fro'; did you mean 'for'?"),
     ("isolate a01 at 60s for", "'for' needs a value, such as for 3s"),
     ("isolate a01 at 60s for refuse", "'for' needs a value, such as for 3s"),
     ("isolate a01 at 60s for 30s for 40s", "'for' is given twice"),
     ("isolate a01 at 60s for 0s", "'for' must be longer than 0s"),
-    ("kill redis@a01 at 101y", "'at': a script is at most 100y long"),
+    ("kill redis@a01 at 101y", "'at': a fault script can last at most 100y"),
     (
         "isolate a01 at 60s inbound outbound",
         "for both directions, omit 'inbound' and 'outbound'",
     ),
     (
         "isolate a01 at 60s one-way",
-        "'one-way' cannot be used with isolate; it takes for, refuse, inbound, outbound, share",
+        "'one-way' cannot be used with isolate; "
+        "valid options: for, refuse, inbound, outbound, share",
     ),
     ("isolate a01 at 60s for 30", "'for': \"30\" has no unit; write 30s, 30ms or 30min"),
     ("restart redis@a01 at 60s", "restart needs 'after', such as after 1s"),
-    ("restart redis@a01 at 60s for 1s", "'for' cannot be used with restart; it takes after"),
+    ("restart redis@a01 at 60s for 1s", "'for' cannot be used with restart; valid options: after"),
     ("disk-stall a01 at 60s", "disk-stall needs 'for', such as for 3s"),
     ("slow a01 at 60s for 2min", "slow needs options, such as 'by 10' or 'fsync 300ms'"),
     ("slow a01 at 60s by ten", "'by' needs a number, such as 10, not 'ten'"),
@@ -164,7 +168,7 @@ BAD = [
     ("detour a01 at 60s by 80ms p 30%", "'a01' is a host, not a pair of hosts or sites"),
     ("resolv-conf mysql at 60s", "'mysql' is a process, not a host"),
     ("latent a01 at 60s", "'a01' is a host, not a process"),
-    ("latent redis@a01 at 60s noticed", "unknown word 'noticed'; it takes for"),
+    ("latent redis@a01 at 60s noticed", "unknown word 'noticed'; valid options: for"),
     ("logins", "logins needs a target; example: logins mysql@a01 at 60s"),
     (
         "logins s1@a01 at 60s",
@@ -175,23 +179,23 @@ BAD = [
 
 
 @pytest.mark.parametrize(("text", "kind", "target", "lasts_ns", "options"), GOOD)
-def test_a_command_is_understood(
+def test_a_valid_command_is_parsed(
     text: str, kind: str, target: str, lasts_ns: int | None, options: dict[str, object]
 ) -> None:
-    """If this fails, a fault that was ordered is another one than the text says."""
+    """Each command is parsed into its kind, target, time, duration and options."""
     expected = FaultCommand(kind, target, 60 * S, lasts_ns, FaultOptions(**options))  # type: ignore[arg-type]
     assert parse_fault(text, NAMES) == expected
 
 
 @pytest.mark.parametrize(("text", "message"), BAD)
-def test_a_wrong_command_is_told_what_is_wrong(text: str, message: str) -> None:
-    """If this fails, a slip on the command line is met by a message that does not help."""
+def test_an_invalid_command_is_explained(text: str, message: str) -> None:
+    """Each kind of mistake gets a message that says how to correct it."""
     with pytest.raises(ValueError) as caught:
         parse_fault(text, NAMES)
     assert str(caught.value) == f"fault '{text}': {message}"
 
 
-def test_a_pair_that_can_be_read_two_ways_is_refused() -> None:
+def test_an_ambiguous_pair_of_hosts_is_rejected() -> None:
     """If this fails, the wrong link may be cut where host names contain dashes."""
     names = TargetNames(dict.fromkeys(("a", "a-b", "b-c", "c"), "here"), ())
     with pytest.raises(
@@ -201,14 +205,14 @@ def test_a_pair_that_can_be_read_two_ways_is_refused() -> None:
 
 
 def test_a_message_is_one_line() -> None:
-    """If this fails, a pasted line break tears an error message apart."""
+    """If this fails, a pasted line break splits an error message."""
     with pytest.raises(ValueError) as caught:
         parse_fault("kil\nredis@a01\tat 60s", NAMES)
     assert "\n" not in str(caught.value)
 
 
-def test_a_host_has_its_names_of_the_configuration_files() -> None:
-    """If this fails, `hang pg1` is refused for a design that was made of the files of pg1."""
+def test_a_host_can_be_named_by_its_alias() -> None:
+    """`hang pg1` works in a drafted design that lists pg1 by its IP address."""
     names = TargetNames({"192.0.2.1": "x"}, ("redis@192.0.2.1",), also={"pg1": "192.0.2.1"})
     assert parse_fault("hang pg1 at 60s", names).target == "192.0.2.1"
     assert parse_fault("kill redis@pg1 at 60s", names).target == "redis@192.0.2.1"

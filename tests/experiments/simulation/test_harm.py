@@ -1,4 +1,4 @@
-"""What a trial says of two masters and of lost writes, store by store."""
+"""Split brain and lost writes of a trial, reported for each data store."""
 
 from __future__ import annotations
 
@@ -44,22 +44,22 @@ def promoter(host):
 '''
 
 
-def _tried(
-    design: str, folder: Path, *faults: str, until: str, scripts: Sequence[str] = ()
+def _simulate(
+    design: str, directory: Path, *faults: str, until: str, scripts: Sequence[str] = ()
 ) -> tuple[Trial, list[Harm]]:
-    file = folder / "design.yaml"
+    file = directory / "design.yaml"
     file.write_text(design)
-    chosen = sengu.design(str(file), scripts=scripts)
-    trial = run_trial(plan_trials(chosen, faults, until=until)[1][0])
+    loaded = sengu.design(str(file), scripts=scripts)
+    trial = run_trial(plan_trials(loaded, faults, until=until)[1][0])
     return trial, harm_of(trial)
 
 
 @pytest.mark.parametrize("system", STORES)
-def test_writes_that_only_a_wrong_master_has_are_told(system: str, tmp_path: Path) -> None:
-    """If this fails, a trial says that nothing is lost, while a cut-off master has it alone."""
+def test_writes_stranded_on_a_replaced_master_are_reported(system: str, tmp_path: Path) -> None:
+    """Writes that only a partitioned, replaced master has count as lost."""
     hosts = "hosts: {east: [a, web], west: [b, c, d, e, f]}\n"
     design = f"{hosts}{STORES[system]}{CLIENT}"
-    _, (harm, *_) = _tried(design, tmp_path, "cut east-west at 60s", until="5min")
+    _, (harm, *_) = _simulate(design, tmp_path, "cut east-west at 60s", until="5min")
     (old,), (count,) = harm.only_on, harm.only_on.values()
     assert old.endswith("@a") and 100 < count <= 12_000
     assert count == pytest.approx(harm.lost, abs=1.5)
@@ -67,31 +67,31 @@ def test_writes_that_only_a_wrong_master_has_are_told(system: str, tmp_path: Pat
 
 
 def test_writes_of_a_dead_server_are_lost_when_it_returns(tmp_path: Path) -> None:
-    """If this fails, "0 writes lost" stands over what only a dead master has (redis#12570)."""
+    """Writes that only a dead master has are not reported as "0 writes lost" (redis#12570)."""
     design = f"hosts: [a, b, c, web]\n{STORES['redis']}{CLIENT}"
-    away = "down redis@a at 60s for 7min"
-    _, left = _tried(design, tmp_path, away, "down redis@b at 6min", until="15min")
-    _, lost = _tried(design, tmp_path, away, "down redis@b at 6min for 10min", until="20min")
-    count = round(left[0].lost)
+    outage = "down redis@a at 60s for 7min"
+    _, stranded = _simulate(design, tmp_path, outage, "down redis@b at 6min", until="15min")
+    _, lost = _simulate(design, tmp_path, outage, "down redis@b at 6min for 10min", until="20min")
+    count = round(stranded[0].lost)
     assert count > 10_000
-    assert describe_lost_writes(left) == (
+    assert describe_lost_writes(stranded) == (
         f"{count} acknowledged writes lost: {count:,} are only on redis@b, "
-        "which is down, and are lost when it returns"
+        "which is down and will discard them when it returns"
     )
     assert describe_lost_writes(lost) == f"{count} acknowledged writes lost"
 
 
-def test_old_masters_of_mysql_are_told_of(tmp_path: Path) -> None:
-    """If this fails, nobody learns that the server which took over last has orders alone."""
+def test_writes_stranded_on_each_mysql_master_are_reported(tmp_path: Path) -> None:
+    """After two masters fail in turn, the report lists the writes that only each one has."""
     design = "hosts: [a, b, c, web]\nmysql: {shop: [a, b]}\nmysqlfailover: {monitor: c}\n"
     faults = "down mysql@a at 60s for 7min", "down mysql@b at 6min"
-    _, (harm,) = _tried(design + CLIENT, tmp_path, *faults, until="15min")
+    _, (harm,) = _simulate(design + CLIENT, tmp_path, *faults, until="15min")
     assert harm.only_on.keys() == {"mysql@a", "mysql@b"}
     assert min(harm.only_on.values()) > 10_000
 
 
-def test_a_split_brain_without_an_end_is_told_to_its_end(tmp_path: Path) -> None:
-    """If this fails, a script that leaves two masters looks perfect, as all clients are served."""
+def test_an_unresolved_split_brain_is_reported_to_the_end(tmp_path: Path) -> None:
+    """A script that leaves two masters is reported, even though all clients are served."""
     script = tmp_path / "promoter.py"
     script.write_text(SCRIPT)
     design = (
@@ -99,43 +99,43 @@ def test_a_split_brain_without_an_end_is_told_to_its_end(tmp_path: Path) -> None
         "applications: {web: {instances: [a, b], stores: [shop]}}\n"
         "scripts: {promoter: c}\n"
     )
-    away = "isolate a at 60s for 60s"
-    trial, harm = _tried(design, tmp_path, away, until="20min", scripts=[str(script)])
+    outage = "isolate a at 60s for 60s"
+    trial, harm = _simulate(design, tmp_path, outage, until="20min", scripts=[str(script)])
     assert "redis@a, redis@b: both accept writes" in " ".join(list_remarks(trial))
-    assert "only one master can stay" in describe_lost_writes(harm)
+    assert "only one of the masters can keep its writes" in describe_lost_writes(harm)
     _, timeline = record_timeline(trial.config)
     assert timeline.intervals["end_s"].max() - timeline.origin_s == pytest.approx(1200)
 
 
 def test_each_store_has_its_own_harm(tmp_path: Path) -> None:
-    """If this fails, two masters of the sessions read as two masters of the orders."""
+    """Split brain and lost writes are attributed to the store in which they occur."""
     design = (
         "hosts: [a, b, c, web]\nredis: {sessions: [a, b]}\nsentinel: {sessions: [a, b, c]}\n"
         "postgresql: {orders: [a, b]}\npatroni: [orders]\netcd: [a, b, c]\n"
         "applications: {shop: {instances: [web], stores: [sessions, orders]}}\n"
     )
-    trial, harm = _tried(design, tmp_path, "hang patroni@a at 60s", until="5min")
+    trial, harm = _simulate(design, tmp_path, "hang patroni@a at 60s", until="5min")
     assert "Split brain in orders for" in TrialReport(trial.config).summary()
     lost = round(harm[1].lost)
-    # What was on its way to a replica may be lost with the master, and commits that waited are not.
-    _, crashed = _tried(design, tmp_path, "down a at 60s", until="5min")
+    # Writes in flight to a replica may be lost with the master; commits that waited for it are not.
+    _, crashed = _simulate(design, tmp_path, "down a at 60s", until="5min")
     assert "(0 or 1 of sessions, " in describe_lost_writes(crashed)
     assert lost > 1000 and f" lost (0 of sessions, {lost:,} of orders)" in describe_lost_writes(
         harm
     )
 
 
-def test_who_is_down_is_named_where_others_are_served() -> None:
-    """If this fails, all customers are told of an outage that one of two shops has."""
+def test_a_partial_outage_names_the_affected_application() -> None:
+    """If only one of two applications is down, the summary names that application."""
     design = (
         "hosts: [a, b, web]\nmysql: {here: {master: a}, there: {master: b}}\n"
         "applications: {shop: {instances: [web], stores: [here]},"
         " stall: {instances: [web], stores: [there]}}\n"
     )
-    struck = AffectedApplications()
-    orders = plan_trials(design, ["down b at 60s for 1min"], until="10min")[1]
-    trial = run_trial(orders[0], struck.attach)
-    assert struck.names == ["stall"]
+    affected = AffectedApplications()
+    configs = plan_trials(design, ["down b at 60s for 1min"], until="10min")[1]
+    trial = run_trial(configs[0], affected.attach)
+    assert affected.names == ["stall"]
     assert TrialReport(trial.config).summary().startswith("Users of stall were down for")
 
 
@@ -150,16 +150,16 @@ def test_downtime_from_a_hung_instance_is_named() -> None:
     assert "is due to a hung application instance" in report.summary()
 
 
-def test_a_fault_that_strikes_what_is_gone_is_told_why(tmp_path: Path) -> None:
-    """If this fails, timers are blamed for a server that was never started again."""
+def test_a_fault_on_a_dead_process_gets_a_hint(tmp_path: Path) -> None:
+    """Restarting a process that is still down prints the command that ends the fault."""
     design = f"hosts: [a, b, c, web]\n{STORES['redis']}{CLIENT}"
     faults = "down redis@a at 60s", "restart redis@a at 8min after 1s"
-    trial, _ = _tried(design, tmp_path, *faults, until="10min")
+    trial, _ = _simulate(design, tmp_path, *faults, until="10min")
     assert "To end it at this time: down redis@a at 60s for 7min" in " ".join(list_remarks(trial))
 
 
-def test_some_users_are_not_all_users(tmp_path: Path) -> None:
-    """If this fails, who was served all the time reads that users are not (two rooms, one cut)."""
+def test_a_partial_outage_reports_the_share_of_users(tmp_path: Path) -> None:
+    """A partition that affects one of two sites is reported as an outage for half the users."""
     file = tmp_path / "two-rooms.yaml"
     file.write_text(
         "hosts: {app1: a, app2: b, db1: a, db2: b, w: c}\n"
@@ -168,8 +168,8 @@ def test_some_users_are_not_all_users(tmp_path: Path) -> None:
         "applications: {shop: {instances: [app1, app2], stores: [orders, sessions]}}\n"
     )
     design, wanted = sengu.design(str(file)).spec, {"cut a-b", "hang patroni@db1"}
-    tried = [fault for fault in possible_faults(design, 1800 * NS_PER_S) if fault.name in wanted]
-    outcomes = survey_faults(design, tried, trials=1, seed=0, workers=1)
+    faults = [fault for fault in possible_faults(design, 1800 * NS_PER_S) if fault.name in wanted]
+    outcomes = survey_faults(design, faults, trials=1, seed=0, workers=1)
     titles = " ".join(build_finding(outcome, design).title for outcome in outcomes)
     assert "a and b are partitioned, half of the users are down until" in titles
     assert "two masters of orders accept writes until" in titles

@@ -99,8 +99,8 @@ def test_a_planned_swap_has_its_own_stage() -> None:
     """If this fails, the cost of a planned swap is counted among the failures."""
     swaps = "operator.swaps={every: 10min, stores: [foo-db], takes: 30s}"
     _, design = load_design("deck-mysql", [swaps])
-    order = RunOrder("swaps", design, "calm", no_faults(), horizon_ns=1500 * NS_PER_S)
-    rows = simulate(order).rows["stages"]
+    config = RunOrder("swaps", design, "calm", no_faults(), horizon_ns=1500 * NS_PER_S)
+    rows = simulate(config).rows["stages"]
     planned = [row["downtime_s"] for row in rows if row["stage"] == "planned-swap"]
     assert len(planned) == 2
     assert planned == pytest.approx([30.0, 30.0], abs=1.0)

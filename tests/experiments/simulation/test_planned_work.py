@@ -104,7 +104,7 @@ def test_an_unknown_verb_gets_a_suggestion() -> None:
     for text, message in {
         "swap pg at 60s": "for a single switchover, write switchover pg",
         "stop a at 60s": "shutdown for a host",
-        "failover pg at 60s": "switchover for a planned one",
+        "failover pg at 60s": "switchover for a planned failover",
         "switchover a at 60s": "'a' is a host, not a data store",
     }.items():
         with pytest.raises(ValueError, match=message):

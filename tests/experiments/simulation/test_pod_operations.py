@@ -112,7 +112,7 @@ def test_a_trial_lasts_until_its_update_is_done() -> None:
 
 
 def test_a_supervised_update_leaves_the_primary_alone() -> None:
-    """The operator waits for a manual switchover."""
+    """In a supervised update, the Kubernetes operator waits for a manual switchover."""
     supervised = "cloudnative-pg.orders.primary-update-strategy=supervised"
     assert down_s("cloudnative-pg", "rolling-update orders at 60s", supervised) == 0
 

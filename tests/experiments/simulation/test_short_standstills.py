@@ -32,8 +32,8 @@ def test_a_short_pause_is_simulated_only_if_it_can_matter(
     path = "sentinel.foo.down-after-milliseconds"
     design = sengu.design("sentinel-3-hosts").set(path, down_after)
     profile = sengu.parse_profile(PROFILE.format(felt_from=felt_from)).spec
-    order = RunOrder("design", design.spec, "profile", profile, horizon_ns=YEAR_NS // 8)
-    run = simulate(order, traced=True)
+    config = RunOrder("design", design.spec, "profile", profile, horizon_ns=YEAR_NS // 8)
+    run = simulate(config, traced=True)
     paused = [record for record in run.trace if record.event == "paused"]
     faults = [record for record in run.trace if record.event == "fault-begin"]
     assert bool(paused) is is_felt

@@ -144,10 +144,10 @@ def test_the_on_call_operator_repairs_a_failed_swap(
 ) -> None:
     """If this fails, a missed step costs nothing, or is never repaired."""
     world = make_world(design, store, p_wrong=1.0)
-    mended_s = EVERY_S + TAKES_S + ACKNOWLEDGE_S + RESTART_S
-    world.run_until(mended_s - 1.0)
+    repaired_s = EVERY_S + TAKES_S + ACKNOWLEDGE_S + RESTART_S
+    world.run_until(repaired_s - 1.0)
     assert masters(world, store) == []
-    world.run_until(mended_s + 120.0)
+    world.run_until(repaired_s + 120.0)
     assert masters(world, store) == [new]
     recorder = world.close()
     down_s = TAKES_S + ACKNOWLEDGE_S + RESTART_S

@@ -133,9 +133,9 @@ def test_a_hang_freezes_the_process_but_not_its_host() -> None:
     assert states(shown, "host a") == ["up"]
 
 
-def record_window(order: RunOrder, start_s: float, end_s: float) -> Timeline:
+def record_window(config: RunOrder, start_s: float, end_s: float) -> Timeline:
     start_ns, end_ns = round(start_s * NS_PER_S), round(end_s * NS_PER_S)
-    run = build_run(order, traced=True)
+    run = build_run(config, traced=True)
     collector = Collector(run.world)
     run.kernel.run_until(end_ns)
     collector.close()
@@ -246,7 +246,7 @@ ENDS: list[tuple[str, str, str, str, str]] = [
         "cut east-west at 60s for 45s",
         "down",
         "app1@a01",
-        "keeps its connection to redis@a01, no longer the master",
+        "keeps its connection to redis@a01, which is no longer the master",
     ),
     ("deck-mysql", "down db01 at 60s", "down", "web1@web01", "no connection to mysql@db01"),
     ("deck-mysql", "isolate db01 at 60s", "down", "web1@web01", "no connection to mysql@db01"),

@@ -57,7 +57,9 @@ def deployment(files: dict[str, str], sites: dict[str, str] | None = None) -> De
 
 
 def test_each_value_cites_its_source_line() -> None:
-    """Users could not distinguish values that were read from assumed or omitted ones."""
+    """If this fails, users could not distinguish values that were read from assumed or omitted
+    ones.
+    """
     text = draft(sentinel=SENTINEL, redis=REDIS)
     assert text.endswith(DESIGN)
     left_out = 'not-simulated:\n  - "redis.conf: aof-load-truncated"\n'
@@ -85,12 +87,14 @@ def test_each_value_cites_its_source_line() -> None:
     ],
 )
 def test_one_hosts_files_are_enough(files: dict[str, str]) -> None:
-    """A user's first draft would not run."""
+    """The files of a single host give a design that runs."""
     assert sengu.parse_design(draft(**files)).spec.redis
 
 
 def test_the_assumed_application_survives_its_host() -> None:
-    """A single application host would dominate the downtime: an hour a year, against a minute."""
+    """If this fails, a single application host would dominate the downtime: an hour a year, against
+    a minute.
+    """
     sites = {"192.0.2.11": "east", "192.0.2.12": "west", "192.0.2.13": "west"}
     text = draft_yaml(deployment({"sentinel.conf": SENTINEL}, sites))
     spec = sengu.parse_design(text).spec
@@ -100,13 +104,15 @@ def test_the_assumed_application_survives_its_host() -> None:
 
 
 def test_without_sentinels_an_operator_promotes() -> None:
-    """Redis would be down until its host is repaired, although an operator is on call."""
+    """If this fails, Redis would be down until its host is repaired, although an operator is on
+    call.
+    """
     operator = sengu.parse_design(draft(redis=REDIS)).spec.operator
     assert operator is not None and operator.promote_by_hand == ("redis",)
 
 
 def test_redis_cluster_is_not_mistaken_for_replication() -> None:
-    """The design would describe a different system."""
+    """Redis Cluster files are not drafted as a master with replicas."""
     with pytest.raises(SpecError, match=r"redis\.conf:2:1: .* CLUSTER NODES"):
         draft(redis="appendonly yes\ncluster-enabled yes")
 
@@ -122,7 +128,9 @@ vars currentEpoch 3 lastVoteEpoch 0
 
 
 def test_a_redis_cluster_is_read_from_cluster_nodes() -> None:
-    """Shards would get the wrong masters, or a node without slots would count as a master."""
+    """If this fails, shards would get the wrong masters, or a node without slots would count as a
+    master.
+    """
     conf = "cluster-enabled yes\ncluster-node-timeout 5000\ncluster-slave-validity-factor 0\n"
     text = draft(redis=conf, nodes=NODES)
     cluster = sengu.parse_design(text).spec.redis_cluster["cache"]
@@ -140,7 +148,9 @@ OPTIONS = "[mysqld]\nserver-id = 1\ngtid_mode = ON\nrpl_semi_sync_source_timeout
 
 
 def test_mysql_is_read_from_its_options_and_its_monitors() -> None:
-    """MySQL 8 option names would be ignored, or passwords on a command line would be shown."""
+    """If this fails, MySQL 8 option names would be ignored, or passwords on a command line would be
+    shown.
+    """
     text = draft(server=OPTIONS, monitor=MONITOR)
     spec = sengu.parse_design(text).spec
     group, monitor = spec.mysql["mysql"], spec.mysqlfailover["monitor"]
@@ -154,7 +164,7 @@ def test_mysql_is_read_from_its_options_and_its_monitors() -> None:
 
 
 def test_mysqlfailover_is_read_from_its_unit() -> None:
-    """The design would have no monitor, and no rule would check it."""
+    """If this fails, the design would have no monitor, and no rule would check it."""
     unit = f"[Unit]\nAfter=network.target\n{MONITOR}[Install]\nWantedBy=multi-user.target\n"
     text = draft(server=f"{OPTIONS}read_only = 1\n", monitor=unit)
     assert sengu.parse_design(text).spec.mysqlfailover
@@ -162,7 +172,7 @@ def test_mysqlfailover_is_read_from_its_unit() -> None:
 
 
 def test_without_a_monitor_an_operator_promotes() -> None:
-    """The pair would be down until the master's host is repaired, despite an on-call operator."""
+    """A MySQL pair without a monitor is failed over by the on-call operator."""
     server = "[mysqld]\nreport_host = {}\n{}"
     stand_by, master = server.format("db-b", "read_only\n"), server.format("db-a", "")
     spec = sengu.parse_design(draft(stand_by=stand_by, master=master)).spec
@@ -186,7 +196,9 @@ SHOWN = "loop_wait: 5\nttl: 20\nretry_timeout: 5\n"
 
 
 def test_dynamic_settings_override_bootstrap() -> None:
-    """The design would have the cluster's initial timers instead of its current ones."""
+    """If this fails, the design would have the cluster's initial timers instead of its current
+    ones.
+    """
     spec = sengu.parse_design(draft(shown=SHOWN, patroni=PATRONI)).spec
     assert spec.postgresql["shop"].primary == "db1"
     assert spec.postgresql["shop"].wal_sender_timeout == 5_000_000_000
@@ -198,7 +210,7 @@ def test_dynamic_settings_override_bootstrap() -> None:
 
 
 def test_etcd_member_list_takes_precedence() -> None:
-    """If Patroni names one of three members, losing that host would appear fatal."""
+    """The member list of etcd is used, even if Patroni names only one of three members."""
     text = draft(
         patroni=PATRONI.replace("192.0.2.11:2379,192.0.2.12:2379,", ""),
         etcd="ETCD_INITIAL_CLUSTER='a=http://192.0.2.13:2380,b=http://e2:2380,c=http://e3:2380'\n"
@@ -223,7 +235,7 @@ listen writes
 
 
 def test_an_application_reaches_postgresql_through_haproxy() -> None:
-    """The proxy's health checks would be read but have no effect."""
+    """If this fails, the proxy's health checks would be read but have no effect."""
     spec = sengu.parse_design(draft(patroni=PATRONI, proxy=PROXY)).spec
     section = spec.haproxy["proxy"].listen["writes"]
     assert (section.check, section.uri, section.fall) == ("httpchk", "/primary", 3)
@@ -252,7 +264,7 @@ vrrp_instance VI_1
 
 
 def test_load_balancers_are_spread_over_sites() -> None:
-    """Both would be at one of two sites, and fail with it."""
+    """Two load balancers are placed at different sites, so that one survives a site failure."""
     files = {"patroni": PATRONI, "proxy": PROXY, "address": ADDRESS}
     sites = {"192.0.2.11": "a", "192.0.2.12": "b"}
     hosts = sengu.parse_design(draft_yaml(deployment(files, sites))).spec.hosts
@@ -265,7 +277,7 @@ def test_load_balancers_are_spread_over_sites() -> None:
 
 
 def test_a_virtual_ip_routes_to_two_proxies() -> None:
-    """A pair of proxies would be simulated as a single point of failure."""
+    """If this fails, a pair of proxies would be simulated as a single point of failure."""
     files = {"patroni": PATRONI, "proxy": PROXY, "address": ADDRESS}
     spec = sengu.parse_design(draft(**files)).spec
     assert spec.haproxy["proxy"].hosts == ("proxy1", "proxy2")
@@ -276,7 +288,7 @@ def test_a_virtual_ip_routes_to_two_proxies() -> None:
 
 @pytest.mark.parametrize(("state", "keeps"), [("MASTER", False), ("BACKUP", True)])
 def test_state_master_preempts(state: str, keeps: bool) -> None:
-    """The address would not return, although keepalived ignores nopreempt with state MASTER."""
+    """The address moves back, because keepalived ignores nopreempt with state MASTER."""
     address = ADDRESS.replace("state MASTER", f"state {state}\n    nopreempt")
     spec = sengu.parse_design(draft(patroni=PATRONI, proxy=PROXY, address=address)).spec
     assert spec.keepalived["address"].nopreempt is keeps
@@ -295,7 +307,7 @@ dcs-type: etcd3
 
 @pytest.mark.parametrize("scope", ["pg", "shop"])
 def test_vip_manager_follows_patroni(scope: str) -> None:
-    """Clients would be simulated without their virtual IP.
+    """If this fails, clients would be simulated without their virtual IP.
 
     A vip-manager that watches another cluster's key never gets the address; the draft reports that.
     """
@@ -313,7 +325,7 @@ def test_vip_manager_follows_patroni(scope: str) -> None:
 
 
 def test_vip_manager_interval_for_patroni_is_in_milliseconds() -> None:
-    """It would poll every 2000 s, and a failover would take half an hour."""
+    """If this fails, vip-manager polls every 2000 s, and a failover takes half an hour."""
     files = {
         "patroni.yml": "scope: pg\netcd3: {hosts: 'e1:2379,e2:2379,e3:2379'}\n",
         "vip.yml": "interval: 2000\ndcs-type: patroni\ntrigger-key: /leader\ntrigger-value: 200\n",
@@ -323,7 +335,7 @@ def test_vip_manager_interval_for_patroni_is_in_milliseconds() -> None:
 
 
 def test_proxies_work_with_consul() -> None:
-    """Patroni with Consul, HAProxy and keepalived would end in a traceback."""
+    """If this fails, Patroni with Consul, HAProxy and keepalived would end in a traceback."""
     keys = PATRONI.replace("etcd3:", "x:") + "consul: {host: '127.0.0.1:8500'}\n"
     spec = sengu.parse_design(draft(patroni=keys, proxy=PROXY, address=ADDRESS)).spec
     assert spec.keepalived["address"].track_script["chk_haproxy"].of == "proxy"
@@ -355,12 +367,12 @@ service {
     ],
 )
 def test_a_draft_contains_no_passwords(text: str) -> None:
-    """A design is shared with people who must not have the passwords of the servers."""
+    """A draft omits passwords, because designs are shared more widely than server files."""
     assert "hunter2" not in draft(file=text, redis=REDIS.replace("hunter2", ""))
 
 
 def test_services_of_consul_become_applications() -> None:
-    """A deployment with only Consul would have nothing to simulate."""
+    """If this fails, a deployment with only Consul would have nothing to simulate."""
     spec = sengu.parse_design(draft(agent=AGENT)).spec
     assert spec.consul is not None
     assert spec.consul.servers == ("192.0.2.11", "192.0.2.12", "consul1")
@@ -386,14 +398,16 @@ def test_services_of_consul_become_applications() -> None:
     ids=["quorum", "semi-sync", "MariaDB", "show-config"],
 )
 def test_values_are_read_as_the_programs_read_them(text: str, lines: list[str]) -> None:
-    """A setting would be ignored, and the program's default would decide the outcome."""
+    """If this fails, a setting would be ignored, and the program's default would decide the
+    outcome.
+    """
     actual = draft(file=text)
     assert [line for line in lines if line not in actual] == []
 
 
 @pytest.mark.parametrize("name", templates())
 def test_templates_are_valid(name: str, capsys: pytest.CaptureFixture[str]) -> None:
-    """A template would fail validation."""
+    """If this fails, a template would fail validation."""
     assert main(["design", "--template", name]) == 0
     assert capsys.readouterr().out == template(name)
     assert sengu.parse_design(template(name)).title
@@ -416,7 +430,7 @@ def test_templates_are_valid(name: str, capsys: pytest.CaptureFixture[str]) -> N
 def test_the_deployed_version_is_simulated(
     program: str, text: str, version: str, blocks: list[str], tmp_path: Path
 ) -> None:
-    """The design would have the behaviour of another release."""
+    """If this fails, the design would have the behaviour of another release."""
     file = tmp_path / "its.conf"
     file.write_text(text, encoding="utf-8")
     design = yaml.safe_load(sengu.draft(file, versions={program: version}))
@@ -426,7 +440,9 @@ def test_the_deployed_version_is_simulated(
 
 
 def test_a_proxy_keeps_its_retries_and_check_parameters() -> None:
-    """The simulated proxy would give up sooner, or send readers to a lagging replica."""
+    """If this fails, the simulated proxy would give up sooner, or send readers to a lagging
+    replica.
+    """
     haproxy = """
 defaults
   retries 7
@@ -443,7 +459,9 @@ listen readers
 
 
 def test_a_server_with_several_sections_is_counted_once() -> None:
-    """Three servers with Debian's option files would become two, with invented names."""
+    """If this fails, three servers with Debian's option files would become two, with invented
+    names.
+    """
     files = {
         f"db{number}": f"[mysqld]\nserver-id={number}\nreport-host=192.0.2.1{number}\n[mariadb]\n"
         for number in (1, 2, 3)
@@ -453,7 +471,7 @@ def test_a_server_with_several_sections_is_counted_once() -> None:
 
 
 def test_each_mysqld_multi_server_is_included() -> None:
-    """A replica on its master's host would be missing from the design."""
+    """If this fails, a replica on its master's host would be missing from the design."""
     text = "[mysqld]\ngtid_mode=ON\n[mysqld1]\nserver-id=1\nport=3306\n[mysqld2]\nserver-id=2\n"
     text += "port=3307\n[mysqld3]\nserver-id=3\nport=3308\n"
     (group,) = sengu.parse_design(draft(file=text)).spec.mysql.values()
@@ -480,7 +498,9 @@ def vrrp(priority: int, extra: str = "state BACKUP") -> str:
 def test_the_virtual_ip_follows_the_keepalived_configuration(
     first: tuple, second: tuple, priorities: tuple[int, int], *, stays: bool
 ) -> None:
-    """The virtual IP would start on the replica, or fail to move when the real one does."""
+    """If this fails, the virtual IP would start on the replica, or fail to move when the real one
+    does.
+    """
     text = draft(sentinel=SENTINEL, one=vrrp(*first), two=vrrp(*second))
     (address,) = sengu.parse_design(text).spec.keepalived.values()
     assert (tuple(address.priority.values()), address.nopreempt) == (priorities, stays)
@@ -488,7 +508,7 @@ def test_the_virtual_ip_follows_the_keepalived_configuration(
 
 
 def test_the_version_supports_the_options_in_the_file() -> None:
-    """A MySQL 8 server would be drafted as 5.7, although its options show otherwise."""
+    """A server with MySQL 8 options is not drafted as version 5.7."""
     text = draft(server="[mysqld]\nserver-id=1\nrpl_semi_sync_source_enabled=1\n")
     (line,) = (line for line in text.split("\n") if "version:" in line)
     assert "8.0.26 or later (server.conf:3)" in line
@@ -507,7 +527,9 @@ def test_the_version_supports_the_options_in_the_file() -> None:
     ],
 )
 def test_an_assumed_host_gets_a_unique_name(files: dict[str, str]) -> None:
-    """The file of a host called db2 would give a design with db2 twice, which cannot run."""
+    """If this fails, the file of a host called db2 would give a design with db2 twice, which cannot
+    run.
+    """
     text = draft(**files)
     assert sengu.parse_design(text)
     for line in text.split("\n"):
@@ -527,7 +549,7 @@ ROOM_PROXY = "listen erp\n  option httpchk /primary\n  server pg1 10.40.1.11:543
 
 
 def test_sites_come_from_directories() -> None:
-    """Two rooms would be merged, so the loss of one could not be simulated."""
+    """If this fails, two rooms would be merged, so the loss of one could not be simulated."""
     files = {
         f"{room}/{name}": text
         for number, room in ((1, "room-a"), (2, "room-b"))
@@ -557,7 +579,7 @@ NAMES = {
 
 
 def test_names_from_scripts_are_in_the_design() -> None:
-    """The talk's files would not reproduce its failure: a name that stays wrong."""
+    """DNS names that scripts publish are drafted, so a name that stays wrong is reproduced."""
     text = draft_yaml(deployment(NAMES))
     spec = sengu.parse_design(text).spec
     use, (group,) = spec.applications["app"].stores["shop"], spec.redis.values()
@@ -568,7 +590,7 @@ def test_names_from_scripts_are_in_the_design() -> None:
 
 
 def test_a_name_follows_the_master_only_with_a_consul_leader() -> None:
-    """A failover would look complete while no client finds the new master."""
+    """If this fails, a failover would look complete while no client finds the new master."""
     design = sengu.parse_design(draft_yaml(deployment(NAMES)))
     down = "down redis@192.0.2.11 at 60s"
     alone = [f"down consul@{host} at 50s for 5min" for host in ("a", "b")]
@@ -581,7 +603,7 @@ def test_a_name_follows_the_master_only_with_a_consul_leader() -> None:
 
 
 def test_a_directory_of_files_is_a_design(tmp_path: Path) -> None:
-    """Comparing two directories would be refused, or two rooms would be merged."""
+    """If this fails, comparing two directories would be refused, or two rooms would be merged."""
     for number in (1, 2):
         (tmp_path / f"pg{number}.yml").write_text(ROOM.format(number))
     (tmp_path / "my-design.yaml").write_text("# Made from others\ntitle: old\n")

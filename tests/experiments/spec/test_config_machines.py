@@ -170,20 +170,20 @@ def machines(spec: Any) -> dict[str, list[str]]:
     ],
 )
 def test_the_machines_match_the_files(texts: list[str], wanted: dict[str, str]) -> None:
-    """A real outage would be missed, or an impossible one reported."""
+    """If this fails, a real outage would be missed, or an impossible one reported."""
     expected = machines(sengu.parse_design(draft(*texts)).spec)
     assert {name: " ".join(expected[name]) for name in wanted} == wanted
 
 
 def test_the_file_of_another_cluster_is_left_out() -> None:
-    """Two clusters would become one, with a host of the other as its replica."""
+    """If this fails, two clusters are merged, with one's host as the other's replica."""
     text = draft(FIRST, SECOND.replace("shop", "orders"))
     assert "f2.yml belongs to another cluster, orders" in text
     assert "192.0.2.12" not in text
 
 
 def test_tags_stay_with_their_host() -> None:
-    """The only replica would be promoted although its configuration forbids that."""
+    """If this fails, the only replica would be promoted although its configuration forbids that."""
     spec = sengu.parse_design(draft(FIRST, f"{SECOND}tags: {{nofailover: true}}\n")).spec
     assert spec.patroni["shop"].tags["db2"].nofailover
 
@@ -198,7 +198,7 @@ listen {0}
 
 
 def test_writes_go_through_the_first_section_for_the_leader() -> None:
-    """With servers in a template's loop, the proxy would be missing or use the wrong section."""
+    """The right proxy section is used even if a template loop generates its servers."""
     pages = {"writes": "OPTIONS/master", "direct": "/primary", "reports": "/replica"}
     text = draft(FIRST, "".join(LOOP.format(*item) for item in pages.items()))
     spec = sengu.parse_design(text).spec
@@ -212,7 +212,7 @@ def test_writes_go_through_the_first_section_for_the_leader() -> None:
 
 
 def test_a_proxy_for_other_servers_is_reported() -> None:
-    """Its file would be skipped silently, and its virtual IP assigned to the servers."""
+    """An unrelated proxy's file is reported, and its virtual IP is not given to the servers."""
     text = draft(FIRST, "listen web\n  server a 192.0.2.31:80 check\n", ADDRESS.format(100))
     assert "that clients bypass HAProxy (f2.conf routes to none of these servers)" in text
     app = sengu.parse_design(text).spec.applications["app"]
@@ -221,14 +221,16 @@ def test_a_proxy_for_other_servers_is_reported() -> None:
 
 
 def test_a_url_may_point_to_a_proxy() -> None:
-    """An application behind a proxy would never leave the initial primary."""
+    """If this fails, an application behind a proxy would never leave the initial primary."""
     text = draft(FIRST, "url=jdbc:postgresql://proxy:5000/shop")
     assert "f2.conf:1: proxy is not a server in your files" in text
     assert sengu.parse_design(text).spec.applications["app"].stores["shop"].resolver == "hosts"
 
 
 def test_a_virtual_ip_moves_between_two_mysql_servers() -> None:
-    """A virtual IP in front of MySQL would be omitted, and an operator would move the clients."""
+    """If this fails, a virtual IP in front of MySQL would be omitted, and an operator would move
+    the clients.
+    """
     servers = [SERVERS.format(1), SERVERS.format(2)]
     spec = sengu.parse_design(draft(*servers, ADDRESS.format(150), ADDRESS.format(100))).spec
     assert spec.keepalived["address"].priority == {"db1": 150, "db2": 100}
@@ -243,7 +245,7 @@ def test_a_virtual_ip_moves_between_two_mysql_servers() -> None:
     ],
 )
 def test_an_unsupported_system_is_refused_by_name(text: str, name: str) -> None:
-    """The design would describe a different system."""
+    """An unsupported system is rejected by name instead of being drafted as another one."""
     with pytest.raises(SpecError, match=f"{name}.* is not simulated"):
         draft(text)
 
@@ -256,14 +258,16 @@ def test_an_unsupported_system_is_refused_by_name(text: str, name: str) -> None:
     ],
 )
 def test_a_placeholder_is_not_a_value(text: str, line: str) -> None:
-    """An assumed value would cite a line as if the file set it."""
+    """If this fails, an assumed value would cite a line as if the file set it."""
     expected = draft(text)
     assert sengu.parse_design(expected).spec.redis
     assert re.search(line, expected)
 
 
 def test_a_host_named_in_two_domains_is_counted_once() -> None:
-    """Members on PostgreSQL's hosts would get separate hosts, which fail independently."""
+    """If this fails, members on PostgreSQL's hosts would get separate hosts, which fail
+    independently.
+    """
     patroni = "scope: a\nname: pg1\netcd3: {hosts: 'pg1.int:2379,pg2.int:2379,pg3.int:2379'}\n"
     patroni += "postgresql: {connect_address: 'pg1.int:5432'}\n"
     haproxy = "listen a\noption httpchk GET /primary\n" + "".join(

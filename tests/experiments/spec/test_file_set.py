@@ -38,7 +38,9 @@ def _repository(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 def test_an_unknown_file_does_not_fail_a_command(
     name: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A playbook, chart or dump beside the configuration would make the command fail."""
+    """If this fails, a playbook, chart or dump beside the configuration would make the command
+    fail.
+    """
     Path(name).parent.mkdir(parents=True, exist_ok=True)
     with Path(name).open("wb") as file:
         file.write(OTHERS[name]) if name in OTHERS else file.truncate(MAX_BYTES + 1)
@@ -54,13 +56,15 @@ def test_an_unknown_file_does_not_fail_a_command(
     [("redis.conf", 'requirepass "a\n'), ("shop.yaml", "hosts: {a: east}\nredis: {shop: 3}\n")],
 )
 def test_a_broken_file_of_a_known_kind_is_an_error(name: str, text: str) -> None:
-    """A typo in a configuration or design would pass the check in CI."""
+    """If this fails, a typo in a configuration or design would pass the check in CI."""
     Path(name).write_text(text)
     assert main(["check", "."]) == 2
 
 
 def test_many_skipped_files_take_one_line() -> None:
-    """The result would be buried under one line for each source file of the repository."""
+    """If this fails, the result would be buried under one line for each source file of the
+    repository.
+    """
     for number in range(40):
         Path(f"module{number:02}.c").write_text("int main;\n")
     (line,) = read_files(["."]).deployment().unread
@@ -68,7 +72,7 @@ def test_many_skipped_files_take_one_line() -> None:
 
 
 def test_each_document_of_a_manifest_keeps_its_lines() -> None:
-    """Documents are parsed one by one; findings would point at the lines of the first."""
+    """Findings in a multi-document manifest cite line numbers of the whole file."""
     cluster = "apiVersion: postgresql.cnpg.io/v1\nkind: Cluster\nspec:\n  instances: 1\n"
     text = f"apiVersion: v1\nkind: Service\n---\n{cluster}---\nkind: Pod\na: [\n"
     (config,) = parse_configs(text, "all.yaml")

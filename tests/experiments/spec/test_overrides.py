@@ -159,7 +159,7 @@ def test_values_are_yaml() -> None:
             "sentinel.foo.quorum: no 'sentinel' at the top level; did you mean 'sentinels'?",
         ),
         ("hosts.a0.site=west", "hosts.a0.site: no 'a0' under 'hosts'; did you mean 'a01'?"),
-        ("hosts.2.site=west", "hosts.2.site: no item 2 under 'hosts', whose length is 2"),
+        ("hosts.2.site=west", "hosts.2.site: no item 2 under 'hosts', which has 2 items"),
         ("hosts.-1.site=west", "hosts.-1.site: no '-1' under 'hosts'"),
         ("name.x=1", "name.x: no 'x' under 'name', which is a single value"),
         (

@@ -26,7 +26,7 @@ def test_random_designs_keep_the_invariants(first: int) -> None:
 
 @pytest.mark.filterwarnings("ignore::UserWarning")
 def test_most_designs_are_accepted() -> None:
-    """The test above would cover little if most designs were rejected."""
+    """Most random designs are valid, so that the invariants are checked on enough of them."""
     refused, total = 0, 50
     for seed in range(total):
         try:

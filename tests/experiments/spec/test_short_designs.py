@@ -212,7 +212,7 @@ def _drop_keys(random: Random, block: dict[str, Any]) -> None:
 @pytest.mark.filterwarnings("ignore::UserWarning")
 @SEEDS
 def test_any_value_is_accepted_or_rejected_cleanly(seeds: range) -> None:
-    """Defaults are derived before validation, so an invalid value could crash that step."""
+    """An invalid value does not crash the derivation of defaults, which precedes validation."""
     for seed in seeds:
         random = Random(seed)
         design = random_design(random)
@@ -293,17 +293,17 @@ def test_stating_an_assumed_value_changes_nothing(text: str) -> None:
         complete_document(parse_document(text, "d.yaml"), DesignSpec),
     )
     # A short design gives hosts and instances as lists of names.
-    whole = to_plain(completed.document)
-    short = {**to_plain(parse_document(text, "d.yaml")), "title": whole["title"]}
+    expanded = to_plain(completed.document)
+    short = {**to_plain(parse_document(text, "d.yaml")), "title": expanded["title"]}
     for key in ("network", "etcd", "operator"):
-        if key in whole:
-            short[key] = whole[key]
-    short["hosts"] = whole["hosts"]
+        if key in expanded:
+            short[key] = expanded[key]
+    short["hosts"] = expanded["hosts"]
     assert parse_short_design(as_text(short)) == spec
-    for application, block in whole["applications"].items():
+    for application, block in expanded["applications"].items():
         shortened = dict(block, instances=[*block["instances"].values()])
         shortened.pop("restart", None)
-        short["applications"] = {**whole["applications"], application: shortened}
+        short["applications"] = {**expanded["applications"], application: shortened}
         assert parse_short_design(as_text(short)) == spec
 
 

@@ -140,15 +140,15 @@ def test_compare_prints_tables_and_json(
 
 
 @pytest.mark.parametrize(
-    ("words", "complaint"),
+    ("words", "message"),
     [
         (["deck-redis"], "a comparison needs two designs"),
         (["deck-redis", "deck-redis"], "two designs are called 'deck-redis'"),
     ],
 )
 def test_a_comparison_needs_two_different_designs(
-    words: list[str], complaint: str, capsys: pytest.CaptureFixture[str]
+    words: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """If this fails, a design is compared with itself."""
     assert main(["compare", *words, "--profile", "cloud-2015"]) == 2
-    assert complaint in capsys.readouterr().err
+    assert message in capsys.readouterr().err

@@ -34,16 +34,16 @@ HIT = 4
 """The number of incidents in five that have a non-zero value."""
 
 
-def make_sample(brings: dict[int, float], hit: int = HIT) -> WeightedSample:
+def make_sample(outcomes: dict[int, float], hit: int = HIT) -> WeightedSample:
     """Return a hundred streams with both faults, in a single state.
 
-    ``brings`` maps a fault to its value, which it has ``hit`` times out of five.
+    ``outcomes`` maps a fault to its value, which it has ``hit`` times out of five.
     """
     streams = []
     for number in range(100):
         incidents = []
         for first in (0, 1) * 4:
-            value = brings.get(first, 0.0) if number % 5 < hit else 0.0
+            value = outcomes.get(first, 0.0) if number % 5 < hit else 0.0
             start = Start(first, 1.0, 0.0, NO_FAULT, 60.0)
             incidents.append(Cycle("rest", "rest", start, 60.0, value, 0.0, 50))
         streams.append(IncidentStream(incidents, 0))
@@ -51,19 +51,19 @@ def make_sample(brings: dict[int, float], hit: int = HIT) -> WeightedSample:
 
 
 @pytest.mark.parametrize(
-    ("brings", "times"),
+    ("outcomes", "times"),
     [
         pytest.param({0: 10.0, 1: 10.0}, 1, id="all alike"),
         pytest.param({1: 10.0}, 10, id="one fault in ten"),
     ],
 )
 def test_biasing_helps_with_rare_faults_but_not_with_random_outcomes(
-    brings: dict[int, float], times: float
+    outcomes: dict[int, float], times: float
 ) -> None:
     """If this fails, the factor would not match the ratio of the total variance to that given the
     start.
     """
-    assert max_variance_reduction(make_sample(brings)) == pytest.approx(
+    assert max_variance_reduction(make_sample(outcomes)) == pytest.approx(
         times / (1 - HIT / 5), rel=0.01
     )
 

@@ -48,10 +48,10 @@ def test_an_incident_without_events_has_a_cost() -> None:
     world = driven_world(design, profile, 0, 0).world
     base = base_proposals(world)
     mixture = Mixture((base.biased,), (1.0,))
-    orders = [
+    configs = [
         StreamConfig(design, profile, 0, number, "unserved_s", mixture) for number in range(4)
     ]
-    assert min(cycle.cost for order in orders for cycle in simulate_stream(order)) == 20
+    assert min(cycle.cost for config in configs for cycle in simulate_stream(config)) == 20
 
 
 @pytest.mark.slow
@@ -62,12 +62,12 @@ def test_simulated_starts_match_the_proposal() -> None:
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
     world = driven_world(design, profile, 0, 0).world
     base = base_proposals(world)
-    order = StreamConfig(design, profile, 0, 0, "unserved_s", Mixture((base.biased,), (1.0,)))
+    config = StreamConfig(design, profile, 0, 0, "unserved_s", Mixture((base.biased,), (1.0,)))
     host = source_index(world, "host-crash/a01")
     alone = [
         cycle
         for number in range(8)
-        for cycle in simulate_stream(replace(order, number=number))
+        for cycle in simulate_stream(replace(config, number=number))
         if cycle.start.first_fault == host and cycle.start.second_fault == NO_FAULT
     ]
     assert len(alone) > 10

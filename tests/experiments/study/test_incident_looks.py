@@ -76,8 +76,8 @@ def test_incidents_decide_between_the_designs_of_an_undecided_profile() -> None:
     )
     assert [reach.design for reach in reaches] == ["a", "b"] and reaches[0].share < 1
     assert reaches[1] == closed
-    vague = {A: estimate(9, 0.1, gathered=0.7), B: estimate(3, 0.1)}
-    assert next(goal.measure_with_incident_means([open_], vague)).share == math.inf
+    undersampled_means = {A: estimate(9, 0.1, gathered=0.7), B: estimate(3, 0.1)}
+    assert next(goal.measure_with_incident_means([open_], undersampled_means)).share == math.inf
 
 
 def test_a_higher_confidence_widens_the_interval() -> None:
@@ -107,7 +107,7 @@ def test_years_continue_if_they_are_cheaper() -> None:
 
 
 def test_incident_mode_pauses_when_over_budget() -> None:
-    """With long double faults, incidents would take minutes where years take seconds."""
+    """Incident mode pauses when long double faults make it slower than simulating years."""
     goal = Precision(0.3, incidents=True)
     study = Study((POINT,), 10_000, precision=goal)
     open_ = (Reach("toy", "toy", "downtime", math.inf, 0),)
@@ -135,12 +135,12 @@ def test_a_study_can_end_in_incident_mode_and_stores_its_means(tmp_path: Path) -
     number = summary.numbers["unserved_minutes_per_year"]
     by_years = summarise_stored(tmp_path)[0].numbers["unserved_minutes_per_year"]
     assert number.period == INCIDENT and by_years.low < number.estimate < by_years.high
-    assert "From 1,024 single incidents of each design" in _caption([summary])
+    assert "Estimated from 1,024 individual incidents per design" in _caption([summary])
 
 
 @pytest.mark.slow
 def test_incidents_can_rank_designs() -> None:
-    """Rare long repairs dominate this downtime, so ranking by years would take over a thousand."""
+    """Incident mode ranks designs for which rare long repairs would need over 1,000 years."""
     designs = ["deck-redis", "deck-redis-never-moved"]
     comparison = sengu.run(designs, "cloud-2015", years=20, decide="downtime").compare()
     assert comparison.decisions[0].startswith("deck-redis has less downtime")

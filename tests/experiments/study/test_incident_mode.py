@@ -110,12 +110,12 @@ def test_the_start_control_removes_the_variance_of_weights() -> None:
     errors = []
     for trial in range(10):
         streams = [toy_stream(32 * trial + number, mixture) for number in range(32)]
-        alike = [
+        identical = [
             [cycle._replace(value=values[cycle.start.first_fault]) for cycle in stream]
             for stream in streams
         ]
         sample = WeightedSample(
-            [IncidentStream(incidents, 0) for incidents in alike], TOY, [mixture]
+            [IncidentStream(incidents, 0) for incidents in identical], TOY, [mixture]
         )
         errors.append([sample.mean - truth, subtract_expected(sample).mean - truth])
     as_weighted, controlled = np.sqrt(np.square(errors).mean(axis=0))
@@ -188,9 +188,11 @@ def test_a_rarely_seen_state_is_not_absorbing() -> None:
         [IncidentStream(stream, 0) for stream in streams], TOY, [mixture]
     ).mean
     lost = [cycle._replace(state_before="lost", state_after="lost") for cycle in streams[0][:2]]
-    led = [[*stream[:-1], stream[-1]._replace(state_after="lost")] for stream in streams]
-    led[0] += lost
-    sample = WeightedSample([IncidentStream(stream, 0) for stream in led], TOY, [mixture])
+    ending_in_lost = [[*stream[:-1], stream[-1]._replace(state_after="lost")] for stream in streams]
+    ending_in_lost[0] += lost
+    sample = WeightedSample(
+        [IncidentStream(stream, 0) for stream in ending_in_lost], TOY, [mixture]
+    )
     assert sample.mean == pytest.approx(baseline, rel=0.1)
 
 
@@ -240,9 +242,9 @@ def run_deck_redis(word: str, incidents: int, workers: int = 1) -> IncidentStudy
     """Run an incident study of deck-redis under clean-lab."""
     metric = next(metric for metric in ESTIMATED if metric.word == word)
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
-    order = IncidentOrder("deck-redis", design, "clean-lab", profile, incidents, metric)
+    config = IncidentOrder("deck-redis", design, "clean-lab", profile, incidents, metric)
     with worker_map(workers) as map_over:
-        return run_incident_study(order, map_over)
+        return run_incident_study(config, map_over)
 
 
 @pytest.fixture(scope="module")
@@ -283,27 +285,27 @@ def test_the_number_of_processes_does_not_change_the_result(split_brain: Inciden
 def test_a_study_uses_its_seed(monkeypatch: pytest.MonkeyPatch) -> None:
     """If this fails, a second seed would repeat the first result."""
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
-    orders = [
+    configs = [
         StreamConfig(design, profile, seed, 0, "split_brain_s", build_initial_mixture(TOY))
         for seed in (7, 8)
     ]
-    assert simulate_stream(orders[0]) != simulate_stream(orders[1])
+    assert simulate_stream(configs[0]) != simulate_stream(configs[1])
 
-    class Enough(Exception):
+    class StopStudy(Exception):
         """Raised to stop the study when its first stream is requested."""
 
-    def asked(order: StreamConfig) -> list[Cycle]:
-        raise Enough(order.seed)
+    def asked(config: StreamConfig) -> list[Cycle]:
+        raise StopStudy(config.seed)
 
     monkeypatch.setattr(study, "simulate_stream", asked)
-    with pytest.raises(Enough, match=r"^9$"):
+    with pytest.raises(StopStudy, match=r"^9$"):
         run_incident_study(IncidentOrder("deck-redis", design, "clean-lab", profile, 1, seed=9))
 
 
 def refusal_message(design: str, profile: ProfileSpec, sets: tuple[str, ...] = ()) -> str:
-    order = IncidentOrder(design, design_of(design, sets), "profile", profile, 1)
+    config = IncidentOrder(design, design_of(design, sets), "profile", profile, 1)
     with pytest.raises(NotExact) as caught:
-        run_incident_study(order)
+        run_incident_study(config)
     return str(caught.value)
 
 
@@ -312,7 +314,7 @@ def test_unsupported_profiles_are_refused_with_a_reason() -> None:
     clean = profile_of("clean-lab")
     crash = clean.faults["host-crash"].model_copy(update={"every": Weibull(0.7, 1e7)})
     worn = clean.model_copy(update={"faults": {**clean.faults, "host-crash": crash}})
-    assert "its distribution (weibull) is not memoryless" in refusal_message("deck-redis", worn)
+    assert "the weibull distribution is not memoryless" in refusal_message("deck-redis", worn)
     assert "no fault of the profile" in refusal_message("deck-redis", profile_of("no-faults"))
 
 

@@ -59,7 +59,7 @@ def test_months_years_and_causes_match_the_incidents() -> None:
 
 
 @pytest.mark.parametrize(
-    ("often", "years", "at_most", "answer", "said"),
+    ("often", "years", "at_most", "answer", "expected_text"),
     [
         (0.02, 1000, 0.01, "yes", "a missed month once in 59 years (95 % CI 37 to 100 years)"),
         (0.06, 400, 0.001, "no", " has more than 21 min 55 s of downtime, "),
@@ -71,12 +71,12 @@ def test_months_years_and_causes_match_the_incidents() -> None:
     ],
 )  # fmt: skip
 def test_the_verdict_states_the_frequency_of_misses(
-    often: float, years: int, at_most: float, answer: str, said: str
+    often: float, years: int, at_most: float, answer: str, expected_text: str
 ) -> None:
     """If this fails, one bad month in centuries would give "no", or the rate would be omitted."""
     verdict = promise(often, years, at_most)
     assert verdict.answer == answer
-    assert said in verdict.text
+    assert expected_text in verdict.text
     assert verdict.text.startswith(f"99.95 % with d under p: {answer}")
 
 
@@ -136,7 +136,7 @@ def test_a_share_lies_between_0_and_1(share: float) -> None:
 def test_the_exit_code_distinguishes_yes_no_and_undecided(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """A pipeline could not distinguish an undecided SLO from a met or missed one."""
+    """If this fails, a pipeline could not distinguish an undecided SLO from a met or missed one."""
     few = ["run", "sentinel-2-hosts", "--profile", "cloud-2026", "--years", "1"]
     assert main([*few, "--promise", "99.9%"]) == 3
     assert "under cloud-2026: not sure yet whether" in capsys.readouterr().out

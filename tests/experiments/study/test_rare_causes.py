@@ -45,7 +45,9 @@ def test_a_study_warns_about_a_cause_it_may_have_missed() -> None:
     """
     results = sengu.run(["patroni-2-sites", "patroni-3-sites"], "cloud-2026", years=2)
     few = results.summary().designs[0]
-    assert few.too_few.endswith("zone-outage affects east once in 20 years, 80 needed")
+    assert few.too_few.endswith(
+        "zone-outage affects east only once in 20 years, so 80 years are needed"
+    )
     means = few.numbers["downtime_minutes_per_year"], few.seconds_by_class["down"]
     for mean in means:
         assert mean.text() == "too few years (about 80 needed)"

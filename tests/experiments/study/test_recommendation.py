@@ -127,7 +127,7 @@ def test_a_title_names_the_largest_decisive_lead() -> None:
 
 
 def test_decide_follows_its_metric_and_names_the_cost() -> None:
-    """With --decide split-brain the page would recommend the design with less downtime."""
+    """With --decide split-brain, the recommendation follows split brain, not downtime."""
     means = {"a": (10, 90, 0), "b": (50, 9, 0)}
     assert apply_rule(means, DOWNTIME).design == "a"
     advice = apply_rule(means, SPLIT_BRAIN)

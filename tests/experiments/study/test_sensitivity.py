@@ -51,12 +51,12 @@ def test_a_range_interpolates_its_values(
 
 
 @pytest.mark.parametrize(
-    ("text", "told"),
+    ("text", "message"),
     [("a.b=1", "at least two"), ("a.b=1,2,3", "two values"), ("a.b=5,1", "not below"), ("a", "=")],
 )
-def test_an_invalid_range_is_rejected(text: str, told: str) -> None:
+def test_an_invalid_range_is_rejected(text: str, message: str) -> None:
     """If this fails, a tornado would have a bar without ends."""
-    with pytest.raises(ValueError, match=told):
+    with pytest.raises(ValueError, match=message):
         range_of(read_variation(text))
 
 
@@ -89,9 +89,7 @@ def test_sobol_finds_the_known_indices() -> None:
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")
 @pytest.mark.parametrize("method", ["morris", "sobol"])
 def test_the_default_seed_is_reproducible(method: Method) -> None:
-    """SALib treats 0 as no seed, so the same command would print different
-    intervals.
-    """
+    """Seed 0 gives reproducible intervals, although SALib treats 0 as no seed."""
     points = [sample(method, RANGES, 16, 0) for _ in range(2)]
     assert (points[0] == points[1]).all()
     results, errors = ishigami(points[0]), np.zeros(len(points[0]))
@@ -159,7 +157,7 @@ def test_morris_runs_on_a_design(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 @pytest.mark.parametrize(
-    ("words", "told"),
+    ("words", "message"),
     [
         (["--vary", f"{DOWN_AFTER}=1s"], "at least two"),
         (["--vary", f"{DOWN_AFTER}=1s,5s", "--metric", "luck"], "--metric: expected one of"),
@@ -171,13 +169,13 @@ def test_morris_runs_on_a_design(capsys: pytest.CaptureFixture[str]) -> None:
     ],
 )
 def test_invalid_options_are_reported_in_one_line(
-    words: list[str], told: str, capsys: pytest.CaptureFixture[str]
+    words: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """If this fails, a typo would be found only after a hundred runs."""
     capsys.readouterr()
     assert main(["sensitivity", "deck-redis", *SHORT, "--years", "1", *words]) == 2
     printed = capsys.readouterr()
-    assert told in printed.err and printed.err.count("\n") == 1 and printed.out == ""
+    assert message in printed.err and printed.err.count("\n") == 1 and printed.out == ""
 
 
 def test_interpolated_durations_are_valid_text() -> None:

@@ -57,11 +57,11 @@ def test_a_first_year_that_differs_is_reported() -> None:
 
 def test_the_years_of_a_life_add_up_to_one_long_run() -> None:
     """If this fails, a counter would start a year with the totals of the years before it."""
-    years, whole = run(years=10).tables.runs, run(years=1, horizon="10y").tables.runs
+    years, single_run = run(years=10).tables.runs, run(years=1, horizon="10y").tables.runs
     columns = years.select_dtypes("number").columns.drop(
         ["replication", "service_year", "availability"]
     )
-    assert years[columns].sum().tolist() == pytest.approx(whole[columns].iloc[0].tolist())
+    assert years[columns].sum().tolist() == pytest.approx(single_run[columns].iloc[0].tolist())
 
 
 def test_an_outage_at_new_year_counts_in_both_years() -> None:

@@ -96,21 +96,23 @@ def test_a_branch_draws_lifetimes_conditional_on_age(waited_h: float) -> None:
     left_s = []
     for replication in range(2500):
         kernel = Kernel(seed=5, replication=replication)
-        struck: list[int] = []
+        starts_ns: list[int] = []
         unit = Unit(kernel, "unit")
         board = board_of(kernel)
         # The first life began before the run; the second begins when the first fault is over.
         wear(kernel, board, unit.path, unit.effect(), distribution, lasts=Fixed(0.0))
-        board.listen(lambda fault, began, to=struck: to.append(fault.start_ns) if began else None)
-        while not struck:
+        board.listen(
+            lambda fault, began, to=starts_ns: to.append(fault.start_ns) if began else None
+        )
+        while not starts_ns:
             kernel.step()
         born_ns = kernel.now
         kernel.run_until(born_ns + hours(waited_h))
-        if len(struck) == 1:
+        if len(starts_ns) == 1:
             kernel.branch(1)
-            while len(struck) == 1:
+            while len(starts_ns) == 1:
                 kernel.step()
-            left_s.append(to_seconds(struck[1] - born_ns))
+            left_s.append(to_seconds(starts_ns[1] - born_ns))
     since_s = waited_h * 3600
     survived = 1 - distribution.cdf(since_s)
     assert len(left_s) > 2000 * survived
@@ -128,24 +130,26 @@ def test_deterministic_lifetimes_are_unaffected_by_branching(law: Distribution) 
         kernel = Kernel(seed=0)
         unit, board = Unit(kernel, "unit"), board_of(kernel)
         wear(kernel, board, unit.path, unit.effect(), law, lasts=Fixed(60.0))
-        struck: list[int] = []
-        board.listen(lambda fault, began, to=struck: to.append(fault.start_ns) if began else None)
+        starts_ns: list[int] = []
+        board.listen(
+            lambda fault, began, to=starts_ns: to.append(fault.start_ns) if began else None
+        )
         # The first life began at an unknown time before the run, so it may be redrawn.
         kernel.run_until(hours(1.5))
         if number:
             kernel.branch(number)
         kernel.run_until(hours(6.0))
-        histories.add(tuple(struck))
+        histories.add(tuple(starts_ns))
     assert len(histories) == 1
 
 
 def test_the_result_does_not_depend_on_the_workers() -> None:
-    """Studies from different machines could not be compared."""
+    """If this fails, studies from different machines could not be compared."""
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
     names = ("deck-redis", design, "clean-lab", profile)
-    study = run_splitting_study(order := SplittingOrder(*names, roots=4, splits=(3, 2), seed=3))
+    study = run_splitting_study(config := SplittingOrder(*names, roots=4, splits=(3, 2), seed=3))
     with worker_map(2) as map_over:
-        assert study == run_splitting_study(order, map_over)
+        assert study == run_splitting_study(config, map_over)
     assert study.branches > 2 * study.order.roots and study.reached[0] > study.reached[1] >= 0
     rows = [simulate(RunOrder(*names, seed=3, replication=number)).run for number in range(4)]
     own_s = np.mean([row["unserved_s"] for row in rows])
@@ -172,7 +176,7 @@ def test_the_level_follows_the_active_faults() -> None:
 
 def test_a_mean_of_few_trees_is_rough() -> None:
     """If this fails, two lucky branches would look like a reliable result."""
-    order = SplittingOrder(
+    config = SplittingOrder(
         "deck-redis",
         design_of("deck-redis"),
         "no-faults",
@@ -181,7 +185,7 @@ def test_a_mean_of_few_trees_is_rough() -> None:
         horizon_ns=YEAR_NS // 12,
         metric=parse_metric("split-brain"),
     )
-    uneventful = run_splitting_study(order)
+    uneventful = run_splitting_study(config)
     assert uneventful.interval.estimate == uneventful.effective == uneventful.z == 0
     assert uneventful.interval.p_any_high is not None and uneventful.branches == 40
     few = SplittingOrder(

@@ -31,7 +31,7 @@ SHORT = ["deck-redis", "--profile", "no-faults", "--horizon", "1d", "--years", "
 
 
 @pytest.fixture(scope="module")
-def whole(tmp_path_factory: pytest.TempPathFactory) -> Path:
+def complete_study(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A complete study."""
     directory = tmp_path_factory.mktemp("whole")
     run_study(study(), directory=directory)
@@ -39,22 +39,22 @@ def whole(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.fixture
-def stored(whole: Path, tmp_path: Path) -> Path:
+def stored(complete_study: Path, tmp_path: Path) -> Path:
     """A copy of the complete study."""
-    return Path(shutil.copytree(whole, tmp_path / "stored"))
+    return Path(shutil.copytree(complete_study, tmp_path / "stored"))
 
 
-THEIRS = ("chunks/thesis.txt", "chunks/2024/0-0-0.zip", ".thesis.tmp", "notes.parquet", "a.tmp")
+USER_FILES = ("chunks/thesis.txt", "chunks/2024/0-0-0.zip", ".thesis.tmp", "notes.parquet", "a.tmp")
 
 
 def add_user_files(directory: Path) -> None:
-    for name in THEIRS:
+    for name in USER_FILES:
         (directory / name).parent.mkdir(parents=True, exist_ok=True)
         (directory / name).write_text("mine")
 
 
 def remaining_user_files(directory: Path) -> tuple[str, ...]:
-    return tuple(name for name in THEIRS if (directory / name).exists())
+    return tuple(name for name in USER_FILES if (directory / name).exists())
 
 
 def test_force_removes_only_what_sengu_wrote(tmp_path: Path) -> None:
@@ -64,19 +64,19 @@ def test_force_removes_only_what_sengu_wrote(tmp_path: Path) -> None:
     (tmp_path / ".runs.parquet.77.tmp").write_bytes(b"")
     for _ in range(2):
         finish_study(study(years=1), Execution(), tmp_path, force=True)
-        assert remaining_user_files(tmp_path) == THEIRS and require_complete(tmp_path) == 0
+        assert remaining_user_files(tmp_path) == USER_FILES and require_complete(tmp_path) == 0
     finish_study(study(years=2), Execution(), tmp_path)
-    assert remaining_user_files(tmp_path) == THEIRS and require_complete(tmp_path) == 0
+    assert remaining_user_files(tmp_path) == USER_FILES and require_complete(tmp_path) == 0
     assert not [*tmp_path.glob("chunks/*.zip"), *tmp_path.glob(".runs*")]
 
 
-def test_resuming_removes_only_what_sengu_wrote(whole: Path, tmp_path: Path) -> None:
+def test_resuming_removes_only_what_sengu_wrote(complete_study: Path, tmp_path: Path) -> None:
     """If this fails, finishing a study would delete files that a user had added in the meantime."""
     interrupted(tmp_path, 3)
     add_user_files(tmp_path)
     resume_study(tmp_path, Execution())
-    assert remaining_user_files(tmp_path) == THEIRS
-    assert tables_of(tmp_path) == tables_of(whole)
+    assert remaining_user_files(tmp_path) == USER_FILES
+    assert tables_of(tmp_path) == tables_of(complete_study)
 
 
 def test_a_foreign_file_of_the_same_name_is_not_overwritten(tmp_path: Path) -> None:
@@ -88,14 +88,14 @@ def test_a_foreign_file_of_the_same_name_is_not_overwritten(tmp_path: Path) -> N
     pd.DataFrame({"athlete": ["a"], "km": [42.2]}).to_parquet(table)
     for path in (spec, table):
         before = path.read_bytes()
-        with pytest.raises(StudyRefused, match=f"{path}: is not a sengu file"):
+        with pytest.raises(StudyRefused, match=f"{path} is not a sengu file"):
             finish_study(study(), Execution(), path.parent, force=True)
         assert path.read_bytes() == before
 
 
 @pytest.mark.parametrize("ending", [resume_study, end_study])
 def test_editing_the_spec_does_not_discard_saved_years(
-    ending: object, whole: Path, tmp_path: Path
+    ending: object, complete_study: Path, tmp_path: Path
 ) -> None:
     """If this fails, editing the seed would discard a night of simulation."""
     interrupted(tmp_path, 5)
@@ -108,7 +108,7 @@ def test_editing_the_spec_does_not_discard_saved_years(
     assert sorted((tmp_path / "chunks").iterdir()) == chunks
     spec.write_text(original)
     resume_study(tmp_path, Execution())
-    assert tables_of(tmp_path) == tables_of(whole)
+    assert tables_of(tmp_path) == tables_of(complete_study)
 
 
 def test_each_flipped_bit_is_noticed(stored: Path) -> None:
@@ -194,7 +194,7 @@ def test_a_permission_error_is_not_reported_as_damage(
 
     with monkeypatch.context() as patch:
         patch.setattr(Path, "open", refused)
-        with pytest.raises(ResultsError, match=r"runs\.parquet: cannot be read: permission denied"):
+        with pytest.raises(ResultsError, match=r"runs\.parquet cannot be read: permission denied"):
             read_tables(stored)
 
 
@@ -208,7 +208,7 @@ def test_a_memory_error_is_not_reported_as_damage(
         raise error
 
     monkeypatch.setattr("pyarrow.parquet.ParquetFile", refused)
-    with pytest.raises(ResultsError, match=r"runs\.parquet: cannot be read: ") as caught:
+    with pytest.raises(ResultsError, match=r"runs\.parquet cannot be read: ") as caught:
         read_tables(stored)
     assert "--force" not in str(caught.value)
 

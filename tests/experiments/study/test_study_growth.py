@@ -90,7 +90,7 @@ def test_a_study_that_was_ended_early_can_continue(tmp_path: Path) -> None:
 def test_a_study_that_ran_out_of_time_can_continue(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A study that hit its time limit could only be started over."""
+    """If this fails, a study that hit its time limit could only be started over."""
     words = ["run", "deck-redis", "sentinel-3-hosts", "--profile", "cloud-2015", "--horizon", "4d"]
     options = ["--years", "10", "--max-years", "20", "--decide", "writes-lost", "--worth", "1%"]
     main([*words, *options, "--max-time", "10ms", "--out", str(tmp_path), "--workers", "1"])

@@ -92,7 +92,7 @@ def use_fake_precision(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.fixture(scope="module")
-def whole(tmp_path_factory: pytest.TempPathFactory) -> Path:
+def uninterrupted(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The uninterrupted study that stops by `precise_from_142`."""
     directory = tmp_path_factory.mktemp("whole")
     with pytest.MonkeyPatch.context() as patch:
@@ -161,23 +161,23 @@ def test_a_study_stops_at_the_first_sufficient_check(tmp_path: Path) -> None:
     ("workers", "chunk_runs"), [pytest.param(1, 33, marks=pytest.mark.slow), (2, 50)]
 )
 def test_workers_and_chunks_do_not_change_the_stopping_point(
-    workers: int, chunk_runs: int, whole: Path, tmp_path: Path
+    workers: int, chunk_runs: int, uninterrupted: Path, tmp_path: Path
 ) -> None:
     """If this fails, the same command would simulate a different number of years on another
     machine.
     """
     run_study(study(), Execution(workers=workers, chunk_runs=chunk_runs), directory=tmp_path)
-    assert read_table_bytes(tmp_path) == read_table_bytes(whole)
+    assert read_table_bytes(tmp_path) == read_table_bytes(uninterrupted)
 
 
-class Enough(KeyboardInterrupt):
+class SimulatedInterrupt(KeyboardInterrupt):
     """A simulated Ctrl-C."""
 
 
 @pytest.mark.usefixtures("use_fake_precision")
 @pytest.mark.parametrize("after_runs", [*slow_unless(lambda runs: runs == 120, (30, 100, 120))])
 def test_an_interruption_does_not_change_the_stopping_point(
-    after_runs: int, whole: Path, tmp_path: Path
+    after_runs: int, uninterrupted: Path, tmp_path: Path
 ) -> None:
     """If this fails, a resumed study would check at different sizes."""
     done = 0
@@ -186,13 +186,13 @@ def test_an_interruption_does_not_change_the_stopping_point(
         nonlocal done
         done += runs
         if done >= after_runs:
-            raise Enough
+            raise SimulatedInterrupt
 
-    with pytest.raises(Enough):
+    with pytest.raises(SimulatedInterrupt):
         run_study(study(), Execution(chunk_runs=10, finished=count), directory=tmp_path)
     resume_study(tmp_path, Execution(chunk_runs=7))
-    assert read_table_bytes(tmp_path) == read_table_bytes(whole)
-    assert (tmp_path / "spec.json").read_bytes() == (whole / "spec.json").read_bytes()
+    assert read_table_bytes(tmp_path) == read_table_bytes(uninterrupted)
+    assert (tmp_path / "spec.json").read_bytes() == (uninterrupted / "spec.json").read_bytes()
 
 
 def test_reaching_the_year_limit_is_recorded(tmp_path: Path) -> None:
@@ -266,7 +266,7 @@ def test_the_precision_is_stored_with_the_study(tmp_path: Path) -> None:
     plain = Study(requested.points, 400)
     assert "precision" not in study_to_document(plain)
     document["precision"]["error"] = 5
-    with pytest.raises(StudyRefused, match="cannot be read back: must lie between"):
+    with pytest.raises(StudyRefused, match="cannot be read back: the error must be between"):
         study_from_document(document, tmp_path)
 
 

@@ -51,7 +51,7 @@ from tests.support.stored_tables import summarise, write_tables
 
 
 @pytest.fixture(scope="module")
-def whole(tmp_path_factory: pytest.TempPathFactory) -> Path:
+def uninterrupted(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Return the study, run without interruption."""
     directory = tmp_path_factory.mktemp("whole")
     run_study(study(), directory=directory)
@@ -60,39 +60,43 @@ def whole(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.mark.parametrize(("after_runs", "chunk_runs", "workers"), [(1, 1, 1), (5, 3, 2), (8, 1, 1)])
 def test_a_resumed_study_has_the_same_bytes(
-    whole: Path, tmp_path: Path, after_runs: int, chunk_runs: int, workers: int
+    uninterrupted: Path, tmp_path: Path, after_runs: int, chunk_runs: int, workers: int
 ) -> None:
     """If this fails, an interruption, or another machine, would change the numbers of a review."""
     interrupted(tmp_path, after_runs, chunk_runs=1 if chunk_runs > 1 else 2)
     assert not (tmp_path / "complete.json").exists()
     resume_study(tmp_path, Execution(workers, chunk_runs))
-    assert tables_of(tmp_path) == tables_of(whole)
-    assert (tmp_path / "spec.json").read_bytes() == (whole / "spec.json").read_bytes()
+    assert tables_of(tmp_path) == tables_of(uninterrupted)
+    assert (tmp_path / "spec.json").read_bytes() == (uninterrupted / "spec.json").read_bytes()
     assert sorted(path.name for path in tmp_path.iterdir()) == sorted(
-        path.name for path in whole.iterdir()
+        path.name for path in uninterrupted.iterdir()
     )
 
 
 def test_finished_runs_are_not_run_again(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """If this fails, a week of computing would be done a second time."""
     interrupted(tmp_path, 5)
-    ordered: list[int] = []
+    requested: list[int] = []
     original = execution.run_and_pack
 
-    def counted(orders: tuple[simulation.RunOrder, ...]) -> PackedChunk:
-        ordered.extend(order.replication for order in orders)
-        return original(orders)
+    def counted(configs: tuple[simulation.RunOrder, ...]) -> PackedChunk:
+        requested.extend(config.replication for config in configs)
+        return original(configs)
 
     monkeypatch.setattr(execution, "run_and_pack", counted)
     reports: list[tuple[int, int]] = []
-    resume_study(tmp_path, Execution(), begun=lambda kept, damaged: reports.append((kept, damaged)))
-    assert (reports, len(ordered)) == ([(5, 0)], 3)
+    resume_study(
+        tmp_path,
+        Execution(),
+        begun=lambda saved_runs, damaged: reports.append((saved_runs, damaged)),
+    )
+    assert (reports, len(requested)) == ([(5, 0)], 3)
 
 
 def test_ctrl_c_waits_for_a_chunk_to_be_written(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """If this fails, a second of work would be lost, or half written."""
+    """If this fails, Ctrl-C loses a finished chunk, or leaves its file half written."""
     add = ChunkFiles.add
 
     def interrupted_add(*args: object) -> None:
@@ -122,7 +126,7 @@ def empty(path: Path) -> None:
 
 
 @pytest.mark.parametrize("damage", [cut, flip, empty])
-def test_damaged_chunks_are_run_again(damage: object, whole: Path, tmp_path: Path) -> None:
+def test_damaged_chunks_are_run_again(damage: object, uninterrupted: Path, tmp_path: Path) -> None:
     """If this fails, a flipped bit would reach the report, or prevent the study from resuming."""
     interrupted(tmp_path, 4)
     victims = sorted((tmp_path / "chunks").iterdir())[:2]
@@ -130,12 +134,16 @@ def test_damaged_chunks_are_run_again(damage: object, whole: Path, tmp_path: Pat
         damage(victim)  # type: ignore[operator]
     (tmp_path / "chunks" / ".0-7-7.zip.1.tmp").write_bytes(b"half")
     reports: list[tuple[int, int]] = []
-    resume_study(tmp_path, Execution(), begun=lambda kept, damaged: reports.append((kept, damaged)))
+    resume_study(
+        tmp_path,
+        Execution(),
+        begun=lambda saved_runs, damaged: reports.append((saved_runs, damaged)),
+    )
     assert reports == [(2, 2)]
-    assert tables_of(tmp_path) == tables_of(whole)
+    assert tables_of(tmp_path) == tables_of(uninterrupted)
 
 
-def test_chunks_of_another_study_do_not_count(whole: Path, tmp_path: Path) -> None:
+def test_chunks_of_another_study_do_not_count(uninterrupted: Path, tmp_path: Path) -> None:
     """If this fails, a file copied from another directory would add another seed's years."""
     other = tmp_path / "other"
     begin_study(other, study(seed=4))
@@ -145,11 +153,11 @@ def test_chunks_of_another_study_do_not_count(whole: Path, tmp_path: Path) -> No
     ChunkFiles(other, "another").add(Chunk(0, 0, 0), foreign)
     (tmp_path / "this" / "chunks" / name).write_bytes((other / "chunks" / "0-0-0.zip").read_bytes())
     resume_study(tmp_path / "this", Execution())
-    assert tables_of(tmp_path / "this") == tables_of(whole)
+    assert tables_of(tmp_path / "this") == tables_of(uninterrupted)
 
 
 def test_a_full_disk_gives_a_one_line_error_and_loses_nothing(
-    whole: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    uninterrupted: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """If this fails, a full disk would end in a traceback and lose the finished runs."""
     original = ChunkFiles.add
@@ -167,11 +175,11 @@ def test_a_full_disk_gives_a_one_line_error_and_loses_nothing(
     monkeypatch.setattr(ChunkFiles, "add", original)
     assert count_saved_runs(tmp_path) == 3
     resume_study(tmp_path, Execution())
-    assert tables_of(tmp_path) == tables_of(whole)
+    assert tables_of(tmp_path) == tables_of(uninterrupted)
 
 
 def test_chunks_survive_a_full_disk_while_writing_tables(
-    whole: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    uninterrupted: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """If this fails, the chunks would be removed before the tables exist."""
 
@@ -185,19 +193,19 @@ def test_chunks_survive_a_full_disk_while_writing_tables(
     assert count_saved_runs(tmp_path) == study().runs
     assert not list(tmp_path.glob("*.parquet")) and not list(tmp_path.glob(".*.tmp"))
     resume_study(tmp_path, Execution())
-    assert tables_of(tmp_path) == tables_of(whole)
+    assert tables_of(tmp_path) == tables_of(uninterrupted)
 
 
 def test_the_first_failed_run_can_end_a_study(
-    whole: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    uninterrupted: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """If this fails, debugging a failure would mean waiting for all other runs."""
     original = simulation.simulate
 
-    def broken(order: simulation.RunOrder, run: simulation.DrivenWorld) -> simulation.RunRecord:
-        if order.replication == 2:
+    def broken(config: simulation.RunOrder, run: simulation.DrivenWorld) -> simulation.RunRecord:
+        if config.replication == 2:
             raise RuntimeError("the third run is broken")
-        return original(order, run)
+        return original(config, run)
 
     with monkeypatch.context() as patch:
         patch.setattr(simulation, "simulate", broken)
@@ -206,7 +214,7 @@ def test_the_first_failed_run_can_end_a_study(
         ):
             run_study(study(), Execution(chunk_runs=1, on_error="raise"), directory=tmp_path)
     resume_study(tmp_path, Execution())
-    assert tables_of(tmp_path) == tables_of(whole)
+    assert tables_of(tmp_path) == tables_of(uninterrupted)
 
 
 def test_two_processes_never_share_a_study(tmp_path: Path) -> None:
@@ -309,7 +317,7 @@ def test_different_specs_of_one_name_are_stored_separately(tmp_path: Path) -> No
     swept = Study((first, other), 2, 0, DAY_NS)
     document = json.loads(encode_document(study_to_document(swept)))
     assert study_from_document(document, tmp_path) == swept
-    with pytest.raises(StudyRefused, match="two points are called deck-redis under cloud-2015"):
+    with pytest.raises(StudyRefused, match="two points are both named deck-redis under cloud-2015"):
         study_to_document(Study((first, first), 2))
 
 
@@ -336,22 +344,24 @@ def test_the_remaining_time_is_estimated_from_saved_chunks() -> None:
     assert ChunkQueue(study(years=20), None, saved).cpu_left_s() == pytest.approx(15.0)
 
 
-def test_summaries_from_files_match_those_from_tables(whole: Path) -> None:
+def test_summaries_from_files_match_those_from_tables(uninterrupted: Path) -> None:
     """If this fails, streaming would omit a column that a summary needs."""
     result = run_study(study())
     document = read_document(result.directory)
-    assert result.summaries() == account_for_rare_causes(summarise(read_tables(whole)), document)
+    assert result.summaries() == account_for_rare_causes(
+        summarise(read_tables(uninterrupted)), document
+    )
     assert result.directory.exists()
     directory = result.directory
     del result
     assert not directory.exists()
 
 
-def test_a_file_does_not_depend_on_the_batch_size(whole: Path, tmp_path: Path) -> None:
+def test_a_file_does_not_depend_on_the_batch_size(uninterrupted: Path, tmp_path: Path) -> None:
     """If this fails, the files of two equal studies would differ, and no checksum could compare
     them.
     """
-    incidents = read_tables(whole).incidents
+    incidents = read_tables(uninterrupted).incidents
     many = incidents.loc[incidents.index.repeat(1 + 3 * ROWS_PER_GROUP // len(incidents))]
     many = many.reset_index(drop=True)
     written = []
@@ -367,5 +377,5 @@ def test_a_file_does_not_depend_on_the_batch_size(whole: Path, tmp_path: Path) -
     part = [b for b in iter_batches(tmp_path, "incidents", ["id"], ROWS_PER_GROUP - 2, 5)]
     ids = [identity for batch in part for identity in batch["id"].to_pylist()]
     assert ids == list(many["id"].iloc[ROWS_PER_GROUP - 2 : ROWS_PER_GROUP + 3])
-    write_tables(tmp_path / "again", read_tables(whole))
-    assert tables_of(tmp_path / "again") == tables_of(whole)
+    write_tables(tmp_path / "again", read_tables(uninterrupted))
+    assert tables_of(tmp_path / "again") == tables_of(uninterrupted)

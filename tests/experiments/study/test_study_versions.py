@@ -52,7 +52,7 @@ def copy_study(stored: Path, directory: Path) -> Path:
 def test_show_prints_a_stored_design_as_an_equivalent_file(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A design could not be recovered from a study whose input files are lost."""
+    """If this fails, a design could not be recovered from a study whose input files are lost."""
     study = study_from_document(read_document(COMPLETE), COMPLETE)
     assert main(["show", str(COMPLETE)]) == 0
     shown = capsys.readouterr().out
@@ -111,8 +111,8 @@ def run_as_other_version(
     original = simulation.simulate
     done = 0
 
-    def other(order: simulation.RunOrder, run: simulation.DrivenWorld) -> simulation.RunRecord:
-        record = original(order, run)
+    def other(config: simulation.RunOrder, run: simulation.DrivenWorld) -> simulation.RunRecord:
+        record = original(config, run)
         for column, number in offsets.items():
             record.run[column] += number
         return record
@@ -287,7 +287,7 @@ def test_an_option_added_later_has_its_default(tmp_path: Path) -> None:
 def test_a_file_of_an_earlier_format_is_migrated(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A study could only be read by the version that stored it."""
+    """If this fails, a study could only be read by the version that stored it."""
     document = stored()
     document["replications"] = document.pop("years")
     del document["format"]
@@ -311,7 +311,9 @@ def test_a_newer_format_names_the_required_version(tmp_path: Path) -> None:
     """If this fails, users would be told that the study is damaged."""
     document = stored(format=spec_json.FORMAT + 1, version="9.1.0")
     (tmp_path / "spec.json").write_text(json.dumps(document))
-    with pytest.raises(StudyRefused, match=r"has format 6.* upgrade to sengu 9\.1\.0 or later"):
+    with pytest.raises(
+        StudyRefused, match=r"has storage format 6.* upgrade to sengu 9\.1\.0 or later"
+    ):
         read_document(tmp_path)
 
 
@@ -322,7 +324,7 @@ def test_a_column_added_later_is_filled_in(tmp_path: Path, monkeypatch: pytest.M
     now.drop(columns=["swaps"]).to_parquet(tmp_path / "runs.parquet")
     # It has the checksum of the original table.
     (tmp_path / "complete.json").unlink()
-    with pytest.raises(ResultsError, match="it has no column swaps"):
+    with pytest.raises(ResultsError, match="missing column swaps"):
         read_tables(tmp_path)
     monkeypatch.setattr(parquet, "ADDED", {("runs", "swaps"): 0})
     assert read_tables(tmp_path).runs.equals(now)

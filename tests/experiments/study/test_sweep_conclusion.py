@@ -199,7 +199,7 @@ def test_a_parameter_without_effect_is_explained(design: str, vary: str, reason:
 
 
 def test_run_and_sweep_report_the_load() -> None:
-    """The order of hosts lines could be varied, and its effect not be seen."""
+    """The load per backend is reported, so that the effect of the hosts-file order is visible."""
     crashes = profile(fault="down", on=["foo-app01"], mtbf="2d", mttr="1min")
     results = sengu.run("deck-names", crashes, years=2, **SHORT)
     assert "foo1 100 %, foo2 0 %" in words(results)

@@ -27,9 +27,9 @@ MEAN = float(VALUES @ A_YEAR)
 def study(mean: float = MEAN) -> IncidentStudy:
     """Return ten one-minute incidents a year, and one of 25 hours in 500 years."""
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
-    order = IncidentOrder("deck-redis", design, "clean-lab", profile, metric=DOWNTIME)
+    config = IncidentOrder("deck-redis", design, "clean-lab", profile, metric=DOWNTIME)
     interval = Interval(mean, mean - 1, mean + 1, "as told", 2, 2)
-    return IncidentStudy(order, Estimate(interval, 0.5, 100.0, 0.0, 0.0, 1.0), 1, VALUES, A_YEAR)
+    return IncidentStudy(config, Estimate(interval, 0.5, 100.0, 0.0, 0.0, 1.0), 1, VALUES, A_YEAR)
 
 
 def years(large: int) -> Years:
@@ -64,7 +64,7 @@ def test_missing_large_incidents_are_detected() -> None:
 
 
 def test_metrics_without_incident_values_are_compared_by_mean() -> None:
-    """Metrics such as pages could not be validated."""
+    """If this fails, metrics such as pages could not be validated."""
     plain = years(large=2)._replace(incidents=np.zeros(0), year=np.zeros(0, dtype=np.int64))
     result = agreement([study()], plain)
     assert (result.limit, result.expected, result.seen, result.chance) == (np.inf, 0.0, 0, 1.0)

@@ -44,12 +44,12 @@ def test_a_worker_collects_after_each_run() -> None:
     """If this fails, a worker's worlds would accumulate, or a notebook's heap would be scanned
     after each run.
     """
-    left_alone = weakref.ref(Cycle())
+    uncollected = weakref.ref(Cycle())
     collect_after_run()
-    assert left_alone() is not None
+    assert uncollected() is not None
     collect_between_runs()
     collect_after_run()
-    assert left_alone() is None
+    assert uncollected() is None
 
 
 @pytest.mark.usefixtures("manual_gc")
@@ -97,9 +97,7 @@ def block_in_finaliser(marker: Path) -> None:
 
 
 def test_a_stop_that_a_finaliser_swallows_is_retried(tmp_path: Path) -> None:
-    """Python ignores an exception in a finaliser, so the work would run to its
-    end.
-    """
+    """The stop is raised again, because Python ignores an exception in a finaliser."""
     marker = tmp_path / "finalising"
     with process_pool(1) as pool:
         future = submit(pool, block_in_finaliser, marker)
@@ -184,7 +182,7 @@ def test_a_small_job_stays_in_this_process() -> None:
 def test_the_limits_of_a_container_are_read(
     files: dict[str, str], expected: tuple[float, float], tmp_path: Path
 ) -> None:
-    """With 64 processors and a quota of one, a study would use gigabytes and be killed."""
+    """Container quotas are read, so that a one-CPU quota on 64 cores does not exhaust memory."""
     for name, text in files.items():
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text(f"{text}\n")

@@ -90,8 +90,8 @@ def _require_match(draft: Draft, names: list[str]) -> None:
         if not filter_names(names, pattern)
     ]
     if unmatched and len(unmatched) == len(sites):
-        raise SpecError(unmatched[0], 0, 0, "matches no host in these files")
-    draft.doubts += (f"{pattern}: matches no host in these files" for pattern in unmatched)
+        raise SpecError(unmatched[0], 0, 0, "the pattern matches no host in these files")
+    draft.doubts += (f"{pattern} matches no host in these files" for pattern in unmatched)
 
 
 def _find_host_files(draft: Draft) -> dict[str, str]:

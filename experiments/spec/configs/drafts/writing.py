@@ -82,7 +82,7 @@ def _provenance(draft: Draft) -> Iterator[str]:
 
 
 def _proxy_hosts(draft: Draft) -> list[str]:
-    """Return the hosts of redundant MySQL proxies without a virtual IP; each has local clients."""
+    """Return the hosts of redundant MySQL proxies that have local clients and no virtual IP."""
     blocks = ["mysql-router", "proxysql", *["haproxy"] * ("galera" in draft.blocks)]
     host_lists = (
         proxy["hosts"].value for key in blocks for proxy in draft.blocks.get(key, {}).values()
@@ -151,7 +151,8 @@ _DEFAULT_STORE_OPTIONS: Final = {
     "write-rate": RATE,
 }
 _TIMEOUTS: Final = {
-    key: Sourced(value, "assumed; delete it if you set client") for key, value in TIMEOUTS.items()
+    key: Sourced(value, "assumed; delete this line if you set client")
+    for key, value in TIMEOUTS.items()
 }
 
 

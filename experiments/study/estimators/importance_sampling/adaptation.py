@@ -190,7 +190,7 @@ def _pool_by_kind(squares: Floats, counts: Floats, natural: Floats, kinds: Ints)
 
 
 def _neyman_allocation(natural: Floats, rows: Ints, columns: Ints, squares: Floats) -> Floats:
-    """Return the Neyman allocation of each row, or the natural one if the row has no data."""
+    """Return each row's Neyman allocation, or its natural probabilities if it has no data."""
     sums = sum_by_index(rows * natural.shape[1] + columns, squares, natural.size).reshape(
         natural.shape
     )

@@ -126,7 +126,7 @@ def _check_regenerative(world: World) -> None:
         if not isinstance(source.every, Exponential):
             name = type(source.every).__name__.lower()
             raise NotExact(
-                f"{source.path.removeprefix('fault/')}: its distribution ({name}) is not "
+                f"{source.path.removeprefix('fault/')}: the {name} distribution is not "
                 "memoryless; incident mode needs exponential times between faults"
             )
     if world.swaps:
