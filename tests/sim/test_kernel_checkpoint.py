@@ -91,7 +91,9 @@ def test_each_idle_design_can_be_checkpointed(name: str) -> None:
     the cost.
     """
     runner = TrialRunner(TrialConfig(design_of(name), (), 0))
-    assert runner._beginning._checkpoint is not None, "something in its world cannot be put back"
+    assert runner._initial_trial._checkpoint is not None, (
+        "something in its world cannot be put back"
+    )
 
 
 @pytest.mark.parametrize(

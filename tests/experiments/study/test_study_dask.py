@@ -56,7 +56,7 @@ def test_an_unreachable_scheduler_is_reported(
     """If this fails, a wrong address would end in Dask's tracebacks, or leave a partial study."""
     monkeypatch.setattr("sengu.experiments.study.dask_cluster._TIMEOUT_S", 0.2)
     out = tmp_path / "results"
-    with pytest.raises(StudyRefused, match="cannot be reached"):
+    with pytest.raises(StudyRefused, match="cannot reach the scheduler"):
         run_study(study(), Execution(dask="tcp://127.0.0.1:1"), directory=out)
     assert not out.exists()
 

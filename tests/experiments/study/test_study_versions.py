@@ -167,7 +167,8 @@ def test_a_study_is_refused_under_a_version_with_different_results(
     run_as_other_version(tmp_path, monkeypatch, 4, pages=1)
     pattern = (
         r"4 of 12 runs were saved by sengu 0\.0\.9, but this version gives different results: "
-        r"pages of deck-redis/cloud-2015/0 was \d+, now \d+; `sengu resume .* --as-is` finishes"
+        r"pages of deck-redis/cloud-2015/0 was \d+, now \d+; "
+        r"run `sengu resume .* --as-is` to finish"
     )
     with pytest.raises(StudyRefused, match=pattern):
         resume_study(tmp_path, Execution())
