@@ -34,12 +34,12 @@ def guard_outputs(targets: Sequence[Target]) -> Iterator[None]:
         with report_write_errors(argument, path):
             _require_writable(argument, path, kind)
         if not is_special_file(path) and named.setdefault(path.resolve(), argument) != argument:
-            raise ArgumentError(argument, f"{path}: is used for two outputs; choose another file")
+            raise ArgumentError(argument, f"{path} is used for two outputs; choose another file")
     try:
         with declare_outputs((argument, path) for argument, path, _ in targets):
             yield
     except InputIsOutput as error:
-        why = f"{error.path}: is also an input, and would be overwritten; choose another file"
+        why = f"{error.path} is also an input, and would be overwritten; choose another file"
         raise ArgumentError(error.argument, why) from None
 
 
@@ -55,11 +55,11 @@ def _require_writable(argument: str, path: Path, kind: Output) -> None:
     if not path.absolute().parent.is_dir():
         raise ArgumentError(argument, f"{path}: no such directory")
     if path.is_dir():
-        raise ArgumentError(argument, f"{path}: is a directory; specify a file in it")
+        raise ArgumentError(argument, f"{path} is a directory; specify a file in it")
     if is_special_file(path):
         return
     if path.exists() and _is_part_of_study(path.resolve()):
-        raise ArgumentError(argument, f"{path}: is part of a stored study; choose another file")
+        raise ArgumentError(argument, f"{path} is part of a stored study; choose another file")
     # Test by writing: permissions do not reveal a read-only file system to root.
     probe = temporary_path(path)
     probe.touch()
@@ -79,7 +79,7 @@ def _is_part_of_study(path: Path) -> bool:
 def require_replaceable(argument: str, path: Path, header: str) -> None:
     """Raise ArgumentError if the file exists and does not start with sengu's header."""
     if path.is_file() and not path.read_bytes().startswith(header.encode()):
-        raise ArgumentError(argument, f"{path}: was not written by sengu; choose another directory")
+        raise ArgumentError(argument, f"{path} was not written by sengu; choose another directory")
 
 
 def generate_directory(
@@ -119,7 +119,7 @@ def _list_generated(argument: str, directory: Path) -> list[Path]:
         if name not in digests or not file.is_file() or digests[name] != _compute_digest(file):
             raise ArgumentError(
                 argument,
-                f"{directory}: contains {name}, which sengu did not write or which was edited; "
+                f"{directory} contains {name}, which sengu did not write or which was edited; "
                 "choose a new or empty directory",
             )
         files.append(file)

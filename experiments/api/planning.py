@@ -21,7 +21,7 @@ from sengu.experiments.api.arguments import (
 )
 from sengu.experiments.api.designs import Design, Profile, format_yaml_value
 from sengu.experiments.api.profile_targets import fit_profile
-from sengu.experiments.results.statistics.stopping import FIRST_LOOK
+from sengu.experiments.results.statistics.stopping import FIRST_CHECK_SIZE
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.simulation.world.faults import (
@@ -201,7 +201,7 @@ def _read_precision(error_share: float, metrics: Sequence[str], years: int) -> P
         unknown = ", ".join(str(metric)[:60] for metric in wanted if metric not in STOPPABLE)
         raise ArgumentError("metrics", f"expected one of {', '.join(STOPPABLE)}; got '{unknown}'")
     try:
-        return Precision(error_share, wanted, max(years, FIRST_LOOK))
+        return Precision(error_share, wanted, max(years, FIRST_CHECK_SIZE))
     except ValueError as error:
         raise ArgumentError("precision", str(error)) from None
 

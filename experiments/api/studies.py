@@ -156,7 +156,7 @@ def finish_study(
     claim_directory(out, force=force, study=study)
     if not force:
         if (stored := load_if_complete(out, study)) is not None:
-            print_status_once(f"{out}: already contains this study; --force runs it again")
+            print_status_once(f"{out} already contains this study; --force runs it again")
             return stored
         if can_grow(out, study):
             return extend_study(out, study.replications, execution, begun=begun)

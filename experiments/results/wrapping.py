@@ -15,14 +15,14 @@ _BEFORE_UNIT: Final = re.compile(
 _NO_BREAK: Final = "\N{NO-BREAK SPACE}"
 
 
-def join_units(text: str) -> str:
+def keep_units_attached(text: str) -> str:
     """Join each number to its unit with a no-break space."""
     return _BEFORE_UNIT.sub(_NO_BREAK, text)
 
 
 def wrap(text: str, width: int, **options: Any) -> list[str]:
     """Like `textwrap.wrap`, but keep each number on the same line as its unit."""
-    lines = textwrap.wrap(join_units(text), width, **options)
+    lines = textwrap.wrap(keep_units_attached(text), width, **options)
     return [line.replace(_NO_BREAK, " ") for line in lines]
 
 

@@ -170,7 +170,7 @@ def _drop_superseded(shape: Shape, entries: Mapping[str, Entry], key: str) -> Ma
             **{parameter: entry for parameter, entry in entries.items() if parameter in remaining},
         }
     superseded = {
-        other for model in spec_classes(shape) for other in model.in_place_of.get(key, ())
+        other for model in spec_classes(shape) for other in model.conflicting_keys.get(key, ())
     }
     return {option: entry for option, entry in entries.items() if option not in superseded}
 

@@ -78,7 +78,7 @@ class FaultSpec(StrictModel):
             "put it in a distribution, as in mtbf: {distribution: weibull, shape: 3, mean: 90d}",
         ),
     }
-    in_place_of: ClassVar[Mapping[str, tuple[str, ...]]] = {
+    conflicting_keys: ClassVar[Mapping[str, tuple[str, ...]]] = {
         "every": ("at-boot",),
         "at-boot": ("every",),
         "lasts": ("repaired-by", "fix", "noticed"),

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.tables import Tables, table_from_rows
-from sengu.experiments.simulation.recording.driven_world import RunOrder
+from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.rows import Row
 from sengu.experiments.simulation.recording.simulation import simulate_all
 from sengu.experiments.study.chunk_files import PackedChunk, pack_tables
@@ -21,7 +21,7 @@ class ChunkRows(NamedTuple):
     cpu_s: float
 
 
-def run_chunk(configs: tuple[RunOrder, ...]) -> ChunkRows:
+def run_chunk(configs: tuple[RunConfig, ...]) -> ChunkRows:
     """Simulate ``configs`` in sequence; a failed run becomes a row with status "failed"."""
     started_s = time.process_time()
     rows: dict[str, list[Row]] = {name: [] for name in TABLES}
@@ -36,7 +36,7 @@ def chunk_tables(rows: ChunkRows) -> Tables:
     return Tables(**{name: table_from_rows(name, rows.rows[name]) for name in TABLES})
 
 
-def run_and_pack(configs: tuple[RunOrder, ...]) -> PackedChunk:
+def run_and_pack(configs: tuple[RunConfig, ...]) -> PackedChunk:
     """Simulate ``configs`` and pack their tables."""
     started_s, began_s = time.process_time(), time.monotonic()
     chunk = run_chunk(configs)

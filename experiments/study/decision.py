@@ -14,7 +14,7 @@ from sengu.experiments.results.metrics import HARM, Metric
 from sengu.experiments.results.sample import Sample
 from sengu.experiments.results.statistics.decision import decision_distance, distance_of_means
 from sengu.experiments.results.statistics.stopping import interim_sample_sizes
-from sengu.experiments.study.precision import STOPPABLE, PointMetric, Precision, Reach
+from sengu.experiments.study.precision import STOPPABLE, GoalDistance, PointMetric, Precision
 
 if TYPE_CHECKING:
     from sengu.experiments.study.estimators.importance_sampling.yearly_mean import Estimate
@@ -41,7 +41,7 @@ class Decision:
 
     Attributes:
         metric: a key of `DECIDABLE`.
-        worth_share: the equivalence margin, as a share of the best design's mean.
+        margin_share: the equivalence margin, as a share of the best design's mean.
         first_look: the replications before the first interim check.
         incidents: whether incident mode may replace further years.
 
@@ -49,16 +49,16 @@ class Decision:
     """
 
     metric: str
-    worth_share: float = DEFAULT_MARGIN
+    margin_share: float = DEFAULT_MARGIN
     first_look: int = MIN_YEARS
     incidents: bool = False
 
     def __post_init__(self) -> None:
         if self.metric not in DECIDABLE:
             raise ValueError(f"expected one of {', '.join(DECIDABLE)}; got '{self.metric[:60]}'")
-        if not 0 < self.worth_share < 1:
+        if not 0 < self.margin_share < 1:
             raise ValueError(
-                f"the margin must be between 0 % and 100 %, not {100 * self.worth_share:g} %"
+                f"the margin must be between 0 % and 100 %, not {100 * self.margin_share:g} %"
             )
         if self.first_look < MIN_YEARS:
             raise ValueError(f"the first interim check needs at least {MIN_YEARS} years")
@@ -75,7 +75,7 @@ class Decision:
 
     def measure(
         self, names: Sequence[tuple[str, str]], samples: Sequence[Sample]
-    ) -> Iterator[Reach]:
+    ) -> Iterator[GoalDistance]:
         """Yield how far each comparison with the best design is from being decided."""
         for profile in dict.fromkeys(profile for _, profile in names):
             by_design = {
@@ -92,7 +92,7 @@ class Decision:
             if not common:
                 # No year was finished by every design.
                 yield from (
-                    Reach(name, profile, self.metric, math.inf, 0) for name in [*values][1:]
+                    GoalDistance(name, profile, self.metric, math.inf, 0) for name in [*values][1:]
                 )
                 continue
             means = {design: STOPPABLE[self.metric](sample) for design, sample in by_design.items()}
@@ -100,12 +100,14 @@ class Decision:
             for design, own_values in values.items():
                 if design != best:
                     mean_pair = means[design], means[best]
-                    share = decision_distance(own_values, values[best], self.worth_share, mean_pair)
+                    share = decision_distance(
+                        own_values, values[best], self.margin_share, mean_pair
+                    )
                     differing_years = int(np.count_nonzero(own_values - values[best]))
-                    yield Reach(design, profile, self.metric, share, differing_years)
+                    yield GoalDistance(design, profile, self.metric, share, differing_years)
 
     def pending_means(
-        self, reaches: Sequence[Reach], names: Sequence[tuple[str, str]]
+        self, reaches: Sequence[GoalDistance], names: Sequence[tuple[str, str]]
     ) -> list[PointMetric]:
         """Return the means of all designs under the profiles that are still undecided."""
         undecided = {reach.profile for reach in reaches if reach.share > self.bound}
@@ -116,8 +118,8 @@ class Decision:
         ]
 
     def measure_with_incident_means(
-        self, reaches: Sequence[Reach], means: Mapping[PointMetric, Estimate]
-    ) -> Iterator[Reach]:
+        self, reaches: Sequence[GoalDistance], means: Mapping[PointMetric, Estimate]
+    ) -> Iterator[GoalDistance]:
         """Like `measure`, but using ``means`` from incident mode where available."""
         for profile in dict.fromkeys(reach.profile for reach in reaches):
             estimates = {
@@ -132,9 +134,9 @@ class Decision:
                 share = math.inf
                 if estimate.states_known and best_estimate.states_known:
                     share = distance_of_means(
-                        estimate.interval, best_estimate.interval, self.worth_share
+                        estimate.interval, best_estimate.interval, self.margin_share
                     )
-                yield Reach(design, profile, self.metric, share, estimate.interval.events)
+                yield GoalDistance(design, profile, self.metric, share, estimate.interval.events)
 
     def _annual_values(self, sample: Sample) -> dict[int, float]:
         """Return the annual value of each successful replication, in the metric's unit."""
@@ -146,7 +148,7 @@ class Decision:
         """Serialise the goal for ``spec.json``."""
         return {
             "decide": self.metric,
-            "worth": self.worth_share,
+            "worth": self.margin_share,
             "first-look": self.first_look,
             **({"incidents": True} if self.incidents else {}),
         }

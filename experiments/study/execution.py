@@ -49,7 +49,7 @@ from sengu.experiments.study.workers import (
 )
 
 if TYPE_CHECKING:
-    from sengu.experiments.study.incident_looks import IncidentLooks
+    from sengu.experiments.study.incident_looks import IncidentChecks
 
 OnError = Literal["record", "raise"]
 """The handling of a failed run: record it as a row, or end the study."""
@@ -310,11 +310,11 @@ class _ChunkScheduler:
             years, chunks, Stopping(precision, tuple(looks.completed), limit, means)
         )
 
-    def make_incident_checks(self, executor: Executor) -> IncidentLooks:
+    def make_incident_checks(self, executor: Executor) -> IncidentChecks:
         """Return the incident-mode checks, which run on this executor."""
-        from sengu.experiments.study.incident_looks import IncidentLooks
+        from sengu.experiments.study.incident_looks import IncidentChecks
 
-        return IncidentLooks(self.study, partial(map_in_order, executor), self.execution.left)
+        return IncidentChecks(self.study, partial(map_in_order, executor), self.execution.left)
 
     def would_exceed_time_limit(self, years: int) -> bool:
         """Return whether reaching this check would exceed the time limit, at the current pace."""

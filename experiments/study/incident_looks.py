@@ -14,9 +14,12 @@ from collections.abc import Callable, Sequence
 from typing import Final
 
 from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, ESTIMATED, parse_metric
-from sengu.experiments.study.estimators.importance_sampling.cycles import STREAM_SIZE, NotExact
+from sengu.experiments.study.estimators.importance_sampling.cycles import (
+    STREAM_SIZE,
+    IncidentModeError,
+)
 from sengu.experiments.study.estimators.importance_sampling.study import (
-    IncidentOrder,
+    IncidentConfig,
     IncidentStudy,
     IncidentWork,
     Map,
@@ -33,7 +36,7 @@ class _OverBudget(Exception):
     """Raised when the simulated incidents exceed their budget of events."""
 
 
-class IncidentLooks:
+class IncidentChecks:
     """The incident-mode checks of a study.
 
     ``on_remaining`` is called with the estimated seconds until the current check is done.
@@ -78,7 +81,7 @@ class IncidentLooks:
             self.planned = sum(size - self._count_done(target) for target in wanted)
             try:
                 self.studies |= {target: self._simulate(target, size) for target in wanted}
-            except NotExact:
+            except IncidentModeError:
                 self.sizes.clear()
                 break
             except _OverBudget:
@@ -149,7 +152,7 @@ class IncidentLooks:
             for point in self.study.points
             if (point.design_name, point.profile_name) == wanted[:2]
         )
-        config = IncidentOrder(
+        config = IncidentConfig(
             *(point.design_name, point.design, point.profile_name, point.profile),
             metric=parse_metric(wanted.metric),
             seed=self.study.seed,

@@ -14,7 +14,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Final
 
-from sengu.experiments.simulation.recording.driven_world import RunOrder
+from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.spec.completion import Completed
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.decision import Goal
@@ -54,7 +54,7 @@ class Study:
     """A study: ``replications`` runs of each point, each ``horizon_ns`` long.
 
     If ``precision`` is set, the study stops as soon as that goal is reached. For ``life_runs`` see
-    `RunOrder`.
+    `RunConfig`.
     """
 
     points: tuple[StudyPoint, ...]
@@ -76,10 +76,10 @@ class Study:
             return iter((self.replications,))
         return self.precision.check_sizes(self.replications)
 
-    def order(self, point: int, replication: int) -> RunOrder:
+    def order(self, point: int, replication: int) -> RunConfig:
         """Return the parameters of one run of the point with this index."""
         fields = {name: getattr(self.points[point], name) for name in _POINT_FIELDS}
-        return RunOrder(
+        return RunConfig(
             **fields,
             seed=self.seed,
             replication=replication,

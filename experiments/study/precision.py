@@ -17,7 +17,7 @@ from sengu.experiments.results.estimates import (
 from sengu.experiments.results.sample import Sample
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.stopping import (
-    FIRST_LOOK,
+    FIRST_CHECK_SIZE,
     allowed_half_width,
     interim_sample_sizes,
     relative_half_width,
@@ -44,7 +44,7 @@ MEASURED: Final = (
 """The columns of ``runs`` that these metrics need."""
 
 
-class Reach(NamedTuple):
+class GoalDistance(NamedTuple):
     """The distance of one point's metric from the study's goal.
 
     ``share`` is the relative half-width of its interval, or a `Decision`'s distance. It shrinks
@@ -88,7 +88,7 @@ class Precision:
 
     error_share: float
     metrics: tuple[str, ...] = ("downtime",)
-    first_look: int = FIRST_LOOK
+    first_look: int = FIRST_CHECK_SIZE
     incidents: bool = False
 
     def __post_init__(self) -> None:
@@ -100,8 +100,8 @@ class Precision:
             raise ValueError(
                 f"the error must be between 0 % and 100 %, not {100 * self.error_share:g} %"
             )
-        if self.first_look < FIRST_LOOK:
-            raise ValueError(f"the first interim check needs at least {FIRST_LOOK} years")
+        if self.first_look < FIRST_CHECK_SIZE:
+            raise ValueError(f"the first interim check needs at least {FIRST_CHECK_SIZE} years")
 
     @property
     def bound(self) -> float:
@@ -114,18 +114,20 @@ class Precision:
 
     def measure(
         self, names: Sequence[tuple[str, str]], samples: Sequence[Sample]
-    ) -> Iterator[Reach]:
+    ) -> Iterator[GoalDistance]:
         """Yield the precision of each metric of each point; ``names`` are (design, profile)."""
         for (design, profile), sample in zip(names, samples, strict=True):
             for metric in self.metrics:
                 if not sample.runs:
-                    yield Reach(design, profile, metric, math.inf, None)
+                    yield GoalDistance(design, profile, metric, math.inf, None)
                     continue
                 interval = STOPPABLE[metric](sample)
-                yield Reach(design, profile, metric, relative_half_width(interval), interval.events)
+                yield GoalDistance(
+                    design, profile, metric, relative_half_width(interval), interval.events
+                )
 
     def pending_means(
-        self, reaches: Sequence[Reach], names: Sequence[tuple[str, str]]
+        self, reaches: Sequence[GoalDistance], names: Sequence[tuple[str, str]]
     ) -> list[PointMetric]:
         """Return the means that are not yet precise enough."""
         return [
@@ -135,8 +137,8 @@ class Precision:
         ]
 
     def measure_with_incident_means(
-        self, reaches: Sequence[Reach], means: Mapping[PointMetric, Estimate]
-    ) -> Iterator[Reach]:
+        self, reaches: Sequence[GoalDistance], means: Mapping[PointMetric, Estimate]
+    ) -> Iterator[GoalDistance]:
         """Like `measure`, but using ``means`` from incident mode where available."""
         for reach in reaches:
             estimate = means.get(PointMetric(reach.design, reach.profile, reach.metric))

@@ -22,7 +22,7 @@ from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.chunk_files import ChunkFiles
 from sengu.experiments.study.decision import Decision, Goal, goal_from_json
 from sengu.experiments.study.plan import Chunk, Study
-from sengu.experiments.study.precision import MEASURED, Reach
+from sengu.experiments.study.precision import MEASURED, GoalDistance
 from sengu.experiments.study.rare_causes import rare_causes
 
 DOWNTIME_METRICS: Final = ("downtime", "availability")
@@ -39,10 +39,10 @@ class Look:
     """
 
     years: int
-    reaches: tuple[Reach, ...]
+    reaches: tuple[GoalDistance, ...]
     incidents: int = 0
 
-    def worst(self) -> Reach:
+    def worst(self) -> GoalDistance:
         """Return the metric that is furthest from the goal; the first one in case of a tie."""
         return max(self.reaches, key=lambda reach: reach.share)
 
@@ -68,7 +68,9 @@ class Look:
     def from_json(cls, document: Mapping[str, Any]) -> Look:
         """Read the output of `to_json`; raises KeyError or TypeError."""
         reaches = (
-            Reach(**{**entry, "share": math.inf if entry["share"] is None else entry["share"]})
+            GoalDistance(
+                **{**entry, "share": math.inf if entry["share"] is None else entry["share"]}
+            )
             for entry in document["reaches"]
         )
         return cls(document["years"], tuple(reaches), document.get("incidents", 0))

@@ -62,7 +62,7 @@ class Pool(Entity):
     awaits_slots: bool = state(False)
     attempts: int = hidden(0)
     trying_since_ns: int = hidden(0)
-    ageing: Ticker | None = hidden(None)
+    expiry_ticker: Ticker | None = hidden(None)
     held_ns: Callable[[int], int] = hidden(lambda every_ns: 0)
     co_writers: Callable[[Server], tuple[Server, ...]] = state(lambda server: (server,))
     expected: NextAttempt = hidden(NextAttempt())
@@ -102,7 +102,7 @@ class Pool(Entity):
         if spec.max_lifetime is not None:
             age_ns = kernel.stream(self.path, "age").between(0, spec.max_lifetime)
             name, expiries = f"{self.path}/lifetime", Regular(age_ns, spec.max_lifetime)
-            self.ageing = Ticker(kernel, name, expiries, self._should_replace, self._replace)
+            self.expiry_ticker = Ticker(kernel, name, expiries, self._should_replace, self._replace)
         self.waiters = (
             WaitingRequests(kernel, self.path, self._is_served_elsewhere, self._open_new_connection)
             if spec.pool_size > 1
@@ -414,9 +414,9 @@ class Pool(Entity):
 
     def _connect(self, server: Server, relay: Relay | None, address: Address | None) -> None:
         self.connection = Connection.open(server, relay, address)
-        if self.ageing is not None and self.spec.max_lifetime is not None and self.attempts:
+        if self.expiry_ticker is not None and self.spec.max_lifetime is not None and self.attempts:
             first_ns = self.kernel.now + self.spec.max_lifetime
-            self.ageing.regrid(Regular(first_ns, self.spec.max_lifetime))
+            self.expiry_ticker.regrid(Regular(first_ns, self.spec.max_lifetime))
         through = {} if relay is None else {"through": relay.process.path}
         self._record("connected", server=server.address, **through)
 

@@ -134,7 +134,7 @@ APPLICATION: Final = System(
         },
         "load": {"none": "idle", "some": "nominal", "all": "nominal", "overloaded": "failed"},
     },
-    beliefs={"application": "application", "load": "load"},
+    observer_lanes={"application": "application", "load": "load"},
     log=APPLICATION_LOG,
     changes=(
         propose_master_discovery,

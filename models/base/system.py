@@ -136,7 +136,7 @@ class System:
         stores_data: whether it is a data store.
         has_role_check: whether a Consul script check can ask its servers for their role.
         leader: its documentation's term for a master.
-        all_write: whether all its servers accept writes.
+        is_multi_primary: whether all its servers accept writes.
         unit: its systemd unit, if that differs from ``process``.
         package: its Debian package, if that differs from ``unit``.
         runs: a process on the same host that it starts and stops itself.
@@ -146,12 +146,12 @@ class System:
         upgraded_with: a process on the same host whose package must have the same version.
         upgrade_note: the main warning of its upgrade guide.
         removal_note: how an operator removes a departed member from the quorum.
-        shows_health: a health command, then ``   # `` and its expected output. ``<hosts>`` stands
+        health_command: a health command, then ``   # `` and its expected output. ``<hosts>`` stands
             for all hosts of the program, and ``<host>`` for the first.
         away: the collective name of its programs, if an upgrade stops them all for minutes.
         in_words: translates a command for a version of the program.
         lanes: the kinds of its timeline lanes, each with its possible states.
-        beliefs: the lanes that show an observer's view, with their titles.
+        observer_lanes: the lanes that show an observer's view, with their titles.
         marks: the log events that are marked on the lane of the process that logs them.
         milestones: the columns of a table of trials, each with the event that it times.
         log: the messages of the real program's log about an outage.
@@ -172,7 +172,7 @@ class System:
     stores_data: bool = False
     has_role_check: bool = False
     leader: str = "master"
-    all_write: bool = False
+    is_multi_primary: bool = False
     unit: str = ""
     package: str = ""
     runs: str = ""
@@ -181,11 +181,11 @@ class System:
     upgraded_with: str = ""
     upgrade_note: str = ""
     removal_note: str = ""
-    shows_health: str = ""
+    health_command: str = ""
     away: str = ""
     in_words: Callable[[str, str], str] = lambda command, version: command
     lanes: Mapping[str, States] = field(default_factory=dict)
-    beliefs: Mapping[str, str] = field(default_factory=dict)
+    observer_lanes: Mapping[str, str] = field(default_factory=dict)
     marks: Mapping[str, Label] = field(default_factory=dict)
     milestones: Mapping[str, str] = field(default_factory=dict)
     log: ProgramLog | None = None

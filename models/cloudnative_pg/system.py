@@ -97,7 +97,7 @@ CLOUDNATIVE_PG: Final = System(
     ),
     process="cnpg-operator",
     selector="cnpg-operator",
-    shows_health="kubectl cnpg status <store>   # Cluster in healthy state",
+    health_command="kubectl cnpg status <store>   # Cluster in healthy state",
     lanes={
         "cloudnative_pg": {
             "healthy": "nominal",
@@ -107,7 +107,7 @@ CLOUDNATIVE_PG: Final = System(
             **HALTED,
         }
     },
-    beliefs={"cloudnative_pg": "CloudNativePG"},
+    observer_lanes={"cloudnative_pg": "CloudNativePG"},
     marks={
         "not-ready": label_by_name,
         "failing-over": label_by_name,

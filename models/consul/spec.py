@@ -199,7 +199,7 @@ class ConsulServiceSpec(StrictModel):
 
     kind: ClassVar[str] = "service"
     short_form: ClassVar[tuple[str, ...] | None] = ()
-    in_place_of: ClassVar[Mapping[str, tuple[str, ...]]] = {
+    conflicting_keys: ClassVar[Mapping[str, tuple[str, ...]]] = {
         "check": ("http-check",),
         "http-check": ("check",),
     }
@@ -224,7 +224,7 @@ class ConsulSpec(StrictModel):
 
     kind: ClassVar[str] = "consul"
     short_form: ClassVar[tuple[str, ...] | None] = ("servers",)
-    in_place_of: ClassVar[Mapping[str, tuple[str, ...]]] = {
+    conflicting_keys: ClassVar[Mapping[str, tuple[str, ...]]] = {
         "version": ("era",),
         "era": ("version",),
     }

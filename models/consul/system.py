@@ -30,12 +30,12 @@ CONSUL: Final = System(
         "clients, and the leader last: `consul info` shows which server that is. "
         "While an agent restarts, programs on its host cannot resolve Consul names."
     ),
-    shows_health=(
+    health_command=(
         "for h in <hosts>; do ssh $h consul info | grep -E 'state =|num_peers'; done"
         "   # one Leader and the rest Follower; num_peers counts all other servers"
     ),
     lanes={"consul": {"leader": "nominal", "members failed": "recovering", "no leader": "failed"}},
-    beliefs={"consul": "Consul"},
+    observer_lanes={"consul": "Consul"},
     log=CONSUL_LOG,
     changes=(propose_voter_move, propose_more_voters, propose_supervisor),
 )

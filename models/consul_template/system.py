@@ -23,5 +23,5 @@ CONSUL_TEMPLATE: Final = System(
     selector="consul-templates",
     host_selector="names-hosts",
     lanes={"names": {"current": "nominal", "stale": "wrong", "no dnsmasq": "failed"}},
-    beliefs={"names": "names on a host"},
+    observer_lanes={"names": "names on a host"},
 )

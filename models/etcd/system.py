@@ -25,8 +25,8 @@ ETCD: Final = System(
     process="etcd",
     selector="etcd",
     package="etcd-server",
-    shows_health="ssh <host> etcdctl endpoint health --cluster   # healthy, for each member",
-    beliefs={"etcd": "etcd"},
+    health_command="ssh <host> etcdctl endpoint health --cluster   # healthy, for each member",
+    observer_lanes={"etcd": "etcd"},
     upgrade="package",
     # Its upgrade guides for 3.4 and 3.5; "etcd" and "etcd3" in Patroni's configuration.
     upgrade_note=(

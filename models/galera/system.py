@@ -59,8 +59,8 @@ GALERA: Final = System(
     package='"mariadb-server*"',
     stores_data=True,
     leader="writer",
-    all_write=True,
-    shows_health=(
+    is_multi_primary=True,
+    health_command=(
         "for h in <hosts>; do mysql -h $h -Ne \"SHOW STATUS LIKE 'wsrep_%'\" | "
         "grep -E 'cluster_size|state_comment'; done   "
         "# the full cluster size, and Synced (except after wsrep_desync)"

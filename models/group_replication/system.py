@@ -71,7 +71,7 @@ GROUP_REPLICATION: Final = System(
     package='"mysql-server*"',
     stores_data=True,
     leader="primary",
-    shows_health=(
+    health_command=(
         "mysql -h <host> -Ne 'SELECT MEMBER_HOST, MEMBER_STATE, MEMBER_ROLE FROM "
         "performance_schema.replication_group_members'   # all ONLINE, one PRIMARY"
     ),

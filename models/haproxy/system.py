@@ -72,7 +72,7 @@ HAPROXY: Final = System(
     process="haproxy",
     selector="haproxy",
     host_selector="haproxy-hosts",
-    shows_health=(
+    health_command=(
         "for h in <hosts>; do ssh $h 'echo show stat | socat - /run/haproxy/admin.sock "
         "| grep BACKEND | cut -d, -f1,18'; done   # UP, for each section on each host"
     ),

@@ -61,7 +61,7 @@ KEEPALIVED: Final = System(
     process="keepalived",
     selector="keepalived",
     host_selector="keepalived-hosts",
-    shows_health=(
+    health_command=(
         "for h in <hosts>; do ssh $h ip -br -4 address; done   # the moving address, on one of them"
     ),
     upgrade="package",
@@ -75,7 +75,7 @@ KEEPALIVED: Final = System(
             **HALTED,
         }
     },
-    beliefs={"keepalived": "keepalived"},
+    observer_lanes={"keepalived": "keepalived"},
     marks={f"Entering {role} STATE": _label_state for role in ("MASTER", "BACKUP", "FAULT")},
     log=KEEPALIVED_LOG,
     changes=(propose_track_script, propose_probe, propose_reannouncement, propose_supervisor),

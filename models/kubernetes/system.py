@@ -23,9 +23,9 @@ KUBERNETES: Final = System(
     omits="The scheduler and volumes are left out: a stateful pod restarts on the same node.",
     process="kube-apiserver",
     selector="kube-apiserver",
-    shows_health="kubectl get --raw '/readyz?verbose'   # readyz check passed",
+    health_command="kubectl get --raw '/readyz?verbose'   # readyz check passed",
     away="the Kubernetes API server",
-    beliefs={"kubernetes": "Kubernetes"},
+    observer_lanes={"kubernetes": "Kubernetes"},
     upgrade="restart",
     lanes={
         "kubernetes": {"leader": "nominal", "members missing": "recovering", "no leader": "failed"}

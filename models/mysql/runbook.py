@@ -134,7 +134,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
             )
             self.execute(register, f"ssh {host} ./register-master-db.sh {host}")
         self.manager.restart(master)
-        self.typed_last = self.manager.restart_commands(master)
+        self.final_commands = self.manager.restart_commands(master)
 
     @property
     def _has_gtids(self) -> bool:

@@ -120,7 +120,7 @@ MYSQL: Final = System(
     selector="mysql",
     package='"mysql-server*"',
     stores_data=True,
-    shows_health=(
+    health_command=(
         "for h in <hosts>; do mysql -h $h -e 'SHOW SLAVE STATUS\\G' | grep -E '_Running:|Behind'; "
         "done   # Yes, Yes and 0 for each slave"
     ),

@@ -32,7 +32,7 @@ MYSQL_ROUTER: Final = System(
             **HALTED,
         }
     },
-    beliefs={"mysql-router": "MySQL Router"},
+    observer_lanes={"mysql-router": "MySQL Router"},
     marks={"leads-to": label_route},
     changes=(propose_local_proxies, propose_supervisor),
 )

@@ -40,7 +40,7 @@ MYSQLFAILOVER: Final = System(
             "gone": "failed",
         }
     },
-    beliefs={"monitor": "mysqlfailover"},
+    observer_lanes={"monitor": "mysqlfailover"},
     marks={
         "master-may-be-down": label_by_name,
         "master-is-confirmed-down": label_by_name,

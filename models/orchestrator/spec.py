@@ -112,7 +112,7 @@ class OrchestratorSpec(StrictModel):
             raise FieldError(("fail_master_promotion_if_sql_thread_not_up_to_date",), message)
         return self
 
-    def worth_choosing_beside(
+    def related_tunables(
         self, design: DesignSpec, name: str
     ) -> Iterator[tuple[Place, int, tuple[str, str]]]:
         """Yield the replicas' network timeout, which every failover has to wait for."""

@@ -56,7 +56,7 @@ ORCHESTRATOR: Final = System(
     process="orchestrator",
     selector="orchestrator",
     package="percona-orchestrator",
-    shows_health=(
+    health_command=(
         "orchestrator-client -c replication-analysis | grep -v StructureWarning   "
         "# it lists nothing"
     ),
@@ -72,7 +72,7 @@ ORCHESTRATOR: Final = System(
             **HALTED,
         }
     },
-    beliefs={"orchestrator": "Orchestrator"},
+    observer_lanes={"orchestrator": "Orchestrator"},
     marks=dict.fromkeys(
         (
             *("UnreachableMaster", "UnreachableMasterWithLaggingReplicas", "DeadMaster"),

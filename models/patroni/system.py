@@ -93,7 +93,7 @@ PATRONI: Final = System(
     process="patroni",
     selector="patroni",
     runs="postgresql",
-    shows_health=(
+    health_command=(
         f"ssh <host> {PATRONICTL} list <store>   # a Leader, and all others running or streaming"
     ),
     lanes={
@@ -106,7 +106,7 @@ PATRONI: Final = System(
             **HALTED,
         }
     },
-    beliefs={"patroni": "Patroni"},
+    observer_lanes={"patroni": "Patroni"},
     marks={
         "demoting-self": _label_demotion,
         "acquired-lock": label_by_name,

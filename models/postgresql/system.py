@@ -52,7 +52,7 @@ POSTGRESQL: Final = System(
         "data with pg_upgrade."
     ),
     stores_data=True,
-    shows_health=(
+    health_command=(
         "for h in <hosts>; do ssh $h runuser -u postgres psql "
         '<<< "SELECT application_name, state FROM pg_stat_replication"; done'
         "   # streaming, for each standby"

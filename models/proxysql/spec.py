@@ -83,7 +83,7 @@ class ProxySqlSpec(StrictModel):
     """How long a request waits for a backend before the client gets an error."""
     restart: SupervisorDelay = None
 
-    def worth_choosing_beside(
+    def related_tunables(
         self, design: DesignSpec, name: str
     ) -> Iterator[tuple[Place, int, tuple[str, str]]]:
         """Yield the check interval of the monitor for its kind of store."""

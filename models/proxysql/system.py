@@ -33,7 +33,7 @@ PROXYSQL: Final = System(
             **HALTED,
         }
     },
-    beliefs={"proxysql": "ProxySQL"},
+    observer_lanes={"proxysql": "ProxySQL"},
     marks={"leads-to": label_route},
     changes=(propose_local_proxies, propose_supervisor),
 )

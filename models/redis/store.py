@@ -23,7 +23,7 @@ class RedisStore(BranchingStore[RedisServer]):
     """A master and its replicas, with the replication link of each."""
 
     server_class: ClassVar[type[RedisServer]] = RedisServer
-    lost_when_master_lacks: ClassVar[bool] = False
+    master_is_authoritative: ClassVar[bool] = False
     spec: Final[RedisGroupSpec]
     history: Final[History]
     links: Final[Mapping[str, Replication]]

@@ -62,7 +62,7 @@ REDIS: Final = System(
     stores_data=True,
     has_role_check=True,
     unit="redis-server",
-    shows_health=(
+    health_command=(
         "for h in <hosts>; do redis-cli -h $h INFO replication | grep -E 'role|link_status'; done"
         "   # one master, and up for all others"
     ),

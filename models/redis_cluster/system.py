@@ -17,7 +17,7 @@ REDIS_CLUSTER: Final = System(
         Level.FITTED,
         "Timers follow the source code. Failovers were compared with 7.0.15.",
     ),
-    shows_health=(
+    health_command=(
         "redis-cli --cluster call <host>:6379 INFO replication | grep -E 'role|link_status'"
         "   # a master for each shard, and up for all replicas"
     ),
@@ -32,7 +32,7 @@ REDIS_CLUSTER: Final = System(
             "down": "failed",
         }
     },
-    beliefs={"cluster-bus": "Cluster node"},
+    observer_lanes={"cluster-bus": "Cluster node"},
     marks={
         "failing": label_by_name,
         "election-started": label_by_name,

@@ -61,7 +61,7 @@ class Code:
         except OSError as error:
             raise CodeError(f"{file}: {str(error.strerror).lower()}") from None
         except UnicodeDecodeError:
-            raise CodeError(f"{file}: is not UTF-8 text") from None
+            raise CodeError(f"{file} is not UTF-8 text") from None
 
     @cached_property
     def tree(self) -> ast.Module:

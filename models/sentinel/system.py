@@ -52,7 +52,7 @@ SENTINEL: Final = System(
     omits="Notification scripts, NAT, passwords and CPU load are left out.",
     selector="sentinels",
     unit="redis-sentinel",
-    shows_health=(
+    health_command=(
         "for h in <hosts>; do redis-cli -h $h -p 26379 SENTINEL slaves <store> | grep -A1 flags; "
         "done   # from every Sentinel: slave, without s_down"
     ),
@@ -75,7 +75,7 @@ SENTINEL: Final = System(
             "down": "failed",
         }
     },
-    beliefs={"sentinel": "Sentinel"},
+    observer_lanes={"sentinel": "Sentinel"},
     marks={
         "+sdown": _label_master_event,
         "+odown": label_by_name,

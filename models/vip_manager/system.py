@@ -42,7 +42,7 @@ VIP_MANAGER: Final = System(
             **HALTED,
         }
     },
-    beliefs={"vip-manager": "vip-manager"},
+    observer_lanes={"vip-manager": "vip-manager"},
     marks={"Configuring address": _label_acquired, "Removing address": _label_released},
     changes=(propose_supervisor,),
     log=VIP_MANAGER_LOG,

@@ -22,7 +22,7 @@ import simpy
 from rich.console import Console
 from rich.table import Table
 
-from sengu.experiments.simulation.recording.driven_world import RunOrder
+from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.garbage import (
     collect_after_run,
     collect_between_runs,
@@ -171,12 +171,12 @@ def measure_variant(variant: Variant, rounds: int) -> list[Figure]:
     ]
 
 
-def _make_order(replication: int, design: str = DESIGN) -> RunOrder:
+def _make_order(replication: int, design: str = DESIGN) -> RunConfig:
     spec, profile = design_of(design), profile_of(PROFILE)
-    return RunOrder(design, spec, PROFILE, profile, replication=replication)
+    return RunConfig(design, spec, PROFILE, profile, replication=replication)
 
 
-def _time_round(order: RunOrder) -> Round:
+def _time_round(order: RunConfig) -> Round:
     timeout_s = time_timeouts()
     naive = replace(order, engine="naive", horizon_ns=from_seconds(NAIVE_S))
     naive_s, _, _ = time_run(naive)
@@ -203,7 +203,7 @@ def time_timeouts() -> float:
     return (time.process_time() - started_s) / TIMEOUTS
 
 
-def time_run(order: RunOrder) -> tuple[float, int, int]:
+def time_run(order: RunConfig) -> tuple[float, int, int]:
     """Return a run's CPU seconds (without building), its faults, and its kernel events."""
     kernel = Kernel(engine=order.engine, seed=order.seed, replication=order.replication)
     world = build_world(order.design, order.profile, kernel, traced=False)
@@ -220,7 +220,7 @@ def time_collecting() -> float:
     return time.process_time() - started_s
 
 
-def time_drawing(order: RunOrder) -> tuple[float, int]:
+def time_drawing(order: RunConfig) -> tuple[float, int]:
     """Return the CPU seconds and the fault count of a year whose faults have no effect."""
     kernel = Kernel(seed=order.seed, replication=order.replication)
     trace = Trace(enabled=False)

@@ -20,7 +20,7 @@ from docs.writers.examples import parse_commands, run_examples, save_files
 from docs.writers.markdown import BLOCK, LINK
 from sengu.experiments.cli import application, main
 from sengu.experiments.results.schema import CLASS_COLUMNS
-from sengu.experiments.simulation.recording.driven_world import RunOrder
+from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.experiments.spec.json_schema import json_schema
 from sengu.experiments.spec.load import parse_spec
@@ -270,7 +270,7 @@ def test_designs_and_profiles_of_the_docs_run(name: str, profile: str) -> None:
     """A design or profile copied from the docs would be rejected."""
     design = parse_spec(DESIGNS[name], name, DesignSpec)
     profile_spec = parse_spec(PROFILES[profile], profile, ProfileSpec)
-    order = RunOrder(name, design, profile, profile_spec, horizon_ns=86_400 * NS_PER_S)
+    order = RunConfig(name, design, profile, profile_spec, horizon_ns=86_400 * NS_PER_S)
     assert simulate(order).run["status"] == "ok"
 
 

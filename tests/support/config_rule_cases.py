@@ -306,7 +306,7 @@ CASES = {
     ),
     "weight-moves-nothing": Case(
         files(one=keepalived("priority 150", 50), two=keepalived("priority 100", 50)),
-        "VI_1: alive has weight 50: priority drops to 150, and the others have 150",
+        "VI_1: alive has weight 50: priority drops to 150, and the other hosts have 150",
         files(one=keepalived("priority 150", 51), two=keepalived("priority 100", 51)),
     ),
     "nothing-tracked": Case(
@@ -419,7 +419,7 @@ CASES = {
     ),
     "server-at-localhost": Case(
         files(patroni=member("db1", "127.0.0.1"), haproxy=haproxy()),
-        "connect_address 127.0.0.1:5432, and HAProxy has other hosts",
+        "connect_address 127.0.0.1:5432, but HAProxy lists servers on other hosts",
         files(patroni=member("db1", A), haproxy=haproxy()),
     ),
     "strict-with-one-replica": Case(

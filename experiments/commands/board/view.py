@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 from sengu.experiments.api.configs import check_design
 from sengu.experiments.api.designs import Design, get_display_title
 from sengu.experiments.commands.board.edits import NEW_STORES, is_movable
-from sengu.experiments.commands.tune.timeouts import TimeOut, list_timeouts
+from sengu.experiments.commands.tune.timeouts import TunableOption, list_timeouts
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.fmea.candidates import proposed_changes
@@ -63,7 +63,7 @@ def describe_design(design: Design, warnings: Sequence[str] = ()) -> Json:
 
 
 def _list_problems(
-    design: Design, timeouts: Sequence[TimeOut], warnings: Sequence[str]
+    design: Design, timeouts: Sequence[TunableOption], warnings: Sequence[str]
 ) -> Iterator[Json]:
     """Yield the findings of `sengu check` and the warnings, each with the affected setting."""
     document = design.whole()

@@ -20,9 +20,9 @@ from sengu.experiments.api.display import WIDTH, Verbatim, width
 from sengu.experiments.api.progress import is_command_line
 from sengu.experiments.spec.configs.drafts.build import (
     require_draft,
-    require_places,
     summarise,
     unused_options,
+    validate_placements,
 )
 from sengu.experiments.spec.configs.file_set import read_files
 from sengu.experiments.spec.configs.reports import (
@@ -133,7 +133,7 @@ def check_files(
     file_set.skipped = [error for error in file_set.skipped if error not in errors]
     deployment = file_set.deployment(sites, versions, clients, places)
     config_findings = check_configs(deployment.configs, sites, versions, ignore, places)
-    require_places(deployment)
+    validate_placements(deployment)
     directories = files if all(Path(config).is_dir() for config in files) else ()
     answer = Checked(
         config_findings, deployment, designs, clients, strict=strict, directories=directories

@@ -27,8 +27,8 @@ MAX_CAUSES: Final = 3
 """Heuristic: the number of costliest faults that are named."""
 
 _NOTE: Final = (
-    "In brackets: 95 % CI of the yearly mean. All designs meet the same incidents (paired), so\n"
-    "their differences are more precise. Needless: the master would have been back within 2 min."
+    "In brackets: 95 % CI of the annual mean. Differences are more precise, as they are paired.\n"
+    "A failover is needless if the master would have been back within 2 min."
 )
 
 _NAMES: Final = {

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from sengu.sim.recorded_faults import RecordedFault
 
 OBSERVERS: Final = {"name": "published name"} | {
-    kind: label for system in SYSTEMS for kind, label in system.beliefs.items()
+    kind: label for system in SYSTEMS for kind, label in system.observer_lanes.items()
 }
 """The kinds of lanes that show an observer's belief rather than the true state."""
 

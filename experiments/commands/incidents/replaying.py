@@ -15,7 +15,7 @@ from sengu.experiments.commands.incidents.stored_run import (
     load_run_config,
     resimulate,
 )
-from sengu.experiments.simulation.recording.driven_world import RunOrder
+from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.rows import Point, stage_rows
 from sengu.experiments.simulation.timeline.timeline import Timeline, build_timeline
 from sengu.experiments.simulation.trials.event_log import as_events
@@ -57,7 +57,7 @@ class Replay(Answer):
     """
 
     incident: dict[str, Any]
-    order: RunOrder
+    order: RunConfig
     stages: dict[Stage, float]
     faults: tuple[RecordedFault, ...]
     records: tuple[Record, ...]

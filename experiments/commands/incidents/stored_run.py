@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from sengu.experiments.commands.incidents.listing import IncidentError
-from sengu.experiments.simulation.recording.driven_world import DrivenWorld, RunOrder, build_run
+from sengu.experiments.simulation.recording.driven_world import DrivenWorld, RunConfig, build_run
 from sengu.experiments.simulation.recording.rows import Point, incident_rows
 from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.study.errors import StudyRefused
@@ -38,7 +38,7 @@ class NotReproduced(SenguError):
     exit_code = 1
 
 
-def load_run_config(directory: Path, incident: Mapping[str, Any]) -> RunOrder:
+def load_run_config(directory: Path, incident: Mapping[str, Any]) -> RunConfig:
     """Return the parameters of the run that the incident belongs to.
 
     Raises IncidentError if the directory contains no study, or an unreadable one: from a later
@@ -83,7 +83,7 @@ class IncidentRun:
         return later[0].start_ns if later else self.run.kernel.now
 
 
-def resimulate(config: RunOrder, stored: Mapping[str, Any], margin_share: float) -> IncidentRun:
+def resimulate(config: RunConfig, stored: Mapping[str, Any], margin_share: float) -> IncidentRun:
     """Simulate a run again, with a trace, until an incident is over.
 
     Args:
@@ -135,7 +135,7 @@ def _run_until_next_incident(run: DrivenWorld, end_ns: int) -> None:
 
 
 def _compute_report_window(
-    incident: Mapping[str, Any], share: float, config: RunOrder
+    incident: Mapping[str, Any], share: float, config: RunConfig
 ) -> tuple[int, int]:
     """Return the period in which an incident is reported."""
     start_ns, end_ns = (

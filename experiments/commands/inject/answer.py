@@ -207,11 +207,13 @@ class Trials(Answer):
         directory holds anything else.
         """
         from sengu.experiments.api.outputs import generate_directory
-        from sengu.experiments.simulation.logs.folder import write_drill
+        from sengu.experiments.simulation.logs.folder import write_drill_logs
 
         config = self._get_config(trial)
         return generate_directory(
-            "directory", Path(directory), lambda path: write_drill(config, path, self._log_format)
+            "directory",
+            Path(directory),
+            lambda path: write_drill_logs(config, path, self._log_format),
         )
 
     def _get_config(self, trial: int) -> TrialConfig:

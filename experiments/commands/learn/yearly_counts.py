@@ -13,7 +13,7 @@ from functools import partial
 from typing import Final, NamedTuple
 
 from sengu.experiments.commands.learn.fault_effects import TrialSettings
-from sengu.experiments.simulation.recording.driven_world import RunOrder
+from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.experiments.spec.profile import ProfileSpec
@@ -51,7 +51,8 @@ def count_in_years(
     on_finished = settings.make_counter(YEARS)
     all_faults, all_outages = Counter[str](), Counter[str]()
     configs = (
-        RunOrder("", settings.design, "", profile, settings.seed, number) for number in range(YEARS)
+        RunConfig("", settings.design, "", profile, settings.seed, number)
+        for number in range(YEARS)
     )
     with worker_map(settings.workers) as map_over:
         for faults, outages in map_over(partial(_count_in_year, min_outage_s), configs):
@@ -61,7 +62,7 @@ def count_in_years(
     return {cause: FaultCount(number, all_outages[cause]) for cause, number in all_faults.items()}
 
 
-def _count_in_year(min_outage_s: float, config: RunOrder) -> tuple[Counter[str], Counter[str]]:
+def _count_in_year(min_outage_s: float, config: RunConfig) -> tuple[Counter[str], Counter[str]]:
     """Simulate one year, and count its faults and outages by cause."""
     incidents = simulate(config).rows["incidents"]
     collect_after_run()

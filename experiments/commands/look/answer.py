@@ -107,7 +107,7 @@ def _check_files(deployment: Deployment, *, everything: bool) -> None:
         emit(*describe_findings(findings, deployment))
     else:
         emit(*map(Verbatim, _truncate([*map(format_finding_headline, serious)])))
-        emit(f"{format_counts(findings)}; --all explains each, and what to write instead")
+        emit(f"{format_counts(findings)}; --all explains each one and how to fix it")
     for line in deployment.notes:
         print_status(line)
 

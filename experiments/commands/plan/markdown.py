@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.api.markdown import escape_markdown, format_code
 from sengu.experiments.commands.plan.runbook import RunbookStep
 from sengu.experiments.results.formatting import format_seconds
-from sengu.experiments.simulation.world.planned_rounds import PATIENCE_S
+from sengu.experiments.simulation.world.planned_rounds import STEP_TIMEOUT_S
 from sengu.experiments.spec.phrases import capitalise_first
 
 if TYPE_CHECKING:
@@ -51,7 +51,7 @@ def _render_head(plan: Plan) -> Iterator[str]:
     yield "## Health checks after each step\n"
     yield from map(_render_check, plan.healthy_again)
     yield "- Your application works. A proxy needs a few seconds to find a new master."
-    patience = format_seconds(PATIENCE_S)
+    patience = format_seconds(STEP_TIMEOUT_S)
     yield f"\nStop if a check still fails after {patience}, or if a command fails.\n"
     if plan.dangers:
         yield from (f"- {warning}" for warning in plan.warnings)

@@ -117,15 +117,15 @@ def list_health_checks(
     }
     hosts: dict[tuple[str, str], list[str]] = {}
     for program in design.programs():
-        if program.text and program.system.shows_health and program.host not in assumed_hosts:
+        if program.text and program.system.health_command and program.host not in assumed_hosts:
             store = program.watches or program.group
             key = clusters.get(store, (program.system.name, store))
             hosts.setdefault(key, []).append(program.host)
     for system in SYSTEMS:
         for (name, store), program_hosts in hosts.items():
-            if system.shows_health and name == system.name:
+            if system.health_command and name == system.name:
                 unique = [*dict.fromkeys(program_hosts)]
-                template = system.in_words(system.shows_health, versions.get((name, store), ""))
+                template = system.in_words(system.health_command, versions.get((name, store), ""))
                 command = template.replace("<store>", store)
                 command = command.replace("<hosts>", " ".join(unique)).replace("<host>", unique[0])
                 yield rewrite(command, store)

@@ -19,7 +19,7 @@ from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.fmea.table import describe_uncounted, finding_command
 from sengu.experiments.results.formatting import format_seconds
-from sengu.experiments.results.wrapping import join_units
+from sengu.experiments.results.wrapping import keep_units_attached
 from sengu.experiments.spec.completion import format_assumptions
 from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.version import program_version, source_digest
@@ -66,7 +66,7 @@ def _make_environment() -> Environment:
     """Return a Jinja environment that keeps each number on the same line as its unit."""
 
     def finalize(value: object) -> object:
-        return join_units(value) if type(value) is str else value
+        return keep_units_attached(value) if type(value) is str else value
 
     return make_environment("sengu.experiments.commands.review").overlay(
         finalize=finalize, cache_size=9

@@ -17,16 +17,16 @@ from sengu.experiments.api.display import format_notes
 from sengu.experiments.api.planning import build_study
 from sengu.experiments.api.progress import Notes, show_progress
 from sengu.experiments.results.metrics import Metric, parse_metric
-from sengu.experiments.study.estimators.importance_sampling.cycles import NotExact
+from sengu.experiments.study.estimators.importance_sampling.cycles import IncidentModeError
 from sengu.experiments.study.estimators.importance_sampling.study import (
-    IncidentOrder,
+    IncidentConfig,
     IncidentStudy,
     run_incident_study,
 )
 from sengu.experiments.study.estimators.splitting.study import (
     HARMS,
     SPLITS,
-    SplittingOrder,
+    SplittingConfig,
     SplittingStudy,
     check_splits,
     run_splitting_study,
@@ -126,7 +126,7 @@ def incident_mode(
     profile: ProfileLike,
     metric: str = "downtime",
     *,
-    incidents: int = IncidentOrder.incidents,
+    incidents: int = IncidentConfig.incidents,
     seed: int = 0,
     workers: int = 0,
     dask: str | None = None,
@@ -151,7 +151,7 @@ def incident_mode(
     size = read_integer("incidents", incidents, 1, _MAX_INCIDENTS)
     estimated, processes = _read_metric(metric), read_workers(workers)
     configs = [
-        IncidentOrder(
+        IncidentConfig(
             point.design_name,
             point.design,
             point.profile_name,
@@ -169,7 +169,7 @@ def incident_mode(
         for config in configs:
             try:
                 studies.append(run_incident_study(config, map_over, progress.finished))
-            except NotExact as error:
+            except IncidentModeError as error:
                 message = f"{config.design_name} under {config.profile_name}: {error}"
                 raise ArgumentError("", message) from None
     return IncidentMeans(studies, notes)
@@ -181,7 +181,7 @@ def splitting(
     profile: ProfileLike,
     metric: str = "downtime",
     *,
-    years: int = SplittingOrder.roots,
+    years: int = SplittingConfig.roots,
     splits: Sequence[int] = SPLITS,
     horizon: str = "1y",
     seed: int = 0,
@@ -215,7 +215,7 @@ def splitting(
         message = f"splitting estimates downtime or split-brain; got '{metric}' (use incident mode)"
         raise ArgumentError("metric", message)
     configs = [
-        SplittingOrder(
+        SplittingConfig(
             *(point.design_name, point.design, point.profile_name, point.profile),
             roots=study.replications,
             horizon_ns=study.horizon_ns,

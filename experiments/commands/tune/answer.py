@@ -26,7 +26,7 @@ from sengu.experiments.api.progress import emit, show_progress
 from sengu.experiments.commands.tune.choices import (
     BEST,
     CURRENT,
-    Silences,
+    UnreachableRate,
     estimate_unreachable_rate,
     remeasure_close_candidates,
     select_choices,
@@ -42,7 +42,7 @@ from sengu.experiments.commands.tune.patch import (
 )
 from sengu.experiments.commands.tune.search import Goal, find_extreme_settings, search_timeouts
 from sengu.experiments.commands.tune.timeouts import (
-    TimeOut,
+    TunableOption,
     Values,
     find_option,
     format_settings,
@@ -151,7 +151,7 @@ class _DesignBuilder:
     check`.
     """
 
-    def __init__(self, design: Design, timeouts: Sequence[TimeOut]) -> None:
+    def __init__(self, design: Design, timeouts: Sequence[TunableOption]) -> None:
         self.design, self.timeouts = design, timeouts
         self.baseline_findings = self._list_findings(design)
 
@@ -180,7 +180,7 @@ class _DesignBuilder:
         return {finding.rule.name for finding in check_design(design)}
 
 
-def _is_editable(design_input: DesignInput, timeout: TimeOut) -> bool:
+def _is_editable(design_input: DesignInput, timeout: TunableOption) -> bool:
     """Return whether the timeout can be set in the user's configuration files."""
     if design_input.deployment is None or timeout.system == "patroni":
         return True
@@ -192,7 +192,7 @@ def _is_editable(design_input: DesignInput, timeout: TimeOut) -> bool:
 
 def _select_timeouts(
     design_input: DesignInput, vary: Sequence[str], keep: Sequence[str]
-) -> list[TimeOut]:
+) -> list[TunableOption]:
     """Return the timeouts to vary; raise ArgumentError for an unknown name."""
     available = [
         timeout
@@ -200,7 +200,7 @@ def _select_timeouts(
         if _is_editable(design_input, timeout)
     ]
     names = tuple(name for timeout in available for name in timeout.names)
-    selected: list[TimeOut] = []
+    selected: list[TunableOption] = []
     for text in vary:
         name, equals, _ = text.partition("=")
         tried = _parse_values(text) if equals else ()
@@ -245,10 +245,10 @@ class Tuning(Rows):
     def __init__(
         self,
         subject: DesignInput,
-        time_outs: Sequence[TimeOut],
+        time_outs: Sequence[TunableOption],
         choices: Mapping[str, Measured],
         tried: Sequence[Measured],
-        silences: Silences | None,
+        silences: UnreachableRate | None,
         *,
         keeps_bounds: bool,
         rates: Sequence[str] = (),

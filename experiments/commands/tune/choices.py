@@ -27,7 +27,7 @@ _FASTER_SHARE: Final = 0.9
 """Heuristic: the largest share of the best choice's outage that "fastest" may have."""
 
 
-class Silences(NamedTuple):
+class UnreachableRate(NamedTuple):
     """The rate at which a master is briefly unreachable, which determines the best timeouts.
 
     Attributes:
@@ -90,7 +90,7 @@ def select_choices(
 
 def estimate_unreachable_rate(
     design: DesignSpec, evaluator: CandidateEvaluator, choices: Mapping[str, Measured], goal: Goal
-) -> Silences | None:
+) -> UnreachableRate | None:
     """Estimate how often masters are briefly unreachable; return None if that is negligible."""
     best = choices.get(BEST, choices[CURRENT])
     short_s = min(*best.waits_s, to_seconds(SHORT_NS))
@@ -114,7 +114,7 @@ def estimate_unreachable_rate(
         factors = [_compute_break_even_factor(best, other) for other in choices.values()]
     factor = min((value for value in factors if value > 1), default=None)
     main_cause = max(by_cause, key=lambda cause: by_cause[cause])
-    return Silences(longer_s, per_year, factor and factor * per_year, main_cause)
+    return UnreachableRate(longer_s, per_year, factor and factor * per_year, main_cause)
 
 
 def _compute_break_even_factor(best: Measured, other: Measured) -> float:

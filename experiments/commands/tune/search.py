@@ -15,7 +15,7 @@ from statistics import fmean, stdev
 from typing import Final
 
 from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measured
-from sengu.experiments.commands.tune.timeouts import TimeOut, Values, compute_distance
+from sengu.experiments.commands.tune.timeouts import TunableOption, Values, compute_distance
 
 MIN_GAIN_S: Final = 2.0
 """Heuristic: the smallest gain, per outage or per year, that is worth a change."""
@@ -78,7 +78,7 @@ class Goal:
 
 
 def search_timeouts(
-    evaluator: CandidateEvaluator, timeouts: Sequence[TimeOut], goal: Goal
+    evaluator: CandidateEvaluator, timeouts: Sequence[TunableOption], goal: Goal
 ) -> tuple[Measured, list[Measured]]:
     """Return the best candidate and all screening results, starting with the current values."""
     evaluator.set_remaining_count(sum(len(timeout.tried) + 1 for timeout in timeouts))
@@ -132,13 +132,13 @@ def _revert_minor_changes(
     return best
 
 
-def _select_spread_values(timeout: TimeOut) -> Sequence[str]:
+def _select_spread_values(timeout: TunableOption) -> Sequence[str]:
     """Return every second candidate value, including both ends."""
     tried = timeout.tried
     return tried if len(tried) <= _MAX_EXHAUSTIVE else (*tried[:-1:2], tried[-1])
 
 
-def _find_neighbours(timeout: TimeOut, value: str) -> Sequence[str]:
+def _find_neighbours(timeout: TunableOption, value: str) -> Sequence[str]:
     """Return the two candidate values that are closest to ``value``."""
     others = (other for other in timeout.tried if other != value)
     return sorted(others, key=lambda other: compute_distance(other, value))[:2]
@@ -146,7 +146,7 @@ def _find_neighbours(timeout: TimeOut, value: str) -> Sequence[str]:
 
 def _list_valid_moves(
     evaluator: CandidateEvaluator,
-    timeouts: Sequence[TimeOut],
+    timeouts: Sequence[TunableOption],
     values: Values,
     index: int,
     wanted: Sequence[str],
@@ -162,7 +162,10 @@ def _list_valid_moves(
 
 
 def _find_nearest_valid(
-    evaluator: CandidateEvaluator, timeouts: Sequence[TimeOut], values: Values, fixed: int | None
+    evaluator: CandidateEvaluator,
+    timeouts: Sequence[TunableOption],
+    values: Values,
+    fixed: int | None,
 ) -> Values | None:
     """Return the nearest valid setting that leaves the timeout at index ``fixed`` unchanged."""
     system = None if fixed is None else timeouts[fixed].system
@@ -179,14 +182,14 @@ def _sum_distances(values: Values, other: Values) -> float:
 
 
 def find_extreme_settings(
-    evaluator: CandidateEvaluator, timeouts: Sequence[TimeOut]
+    evaluator: CandidateEvaluator, timeouts: Sequence[TunableOption]
 ) -> list[Values]:
     """Return the valid settings with the shortest and with the longest timeouts."""
     return [_find_extreme_setting(evaluator, timeouts, end) for end in (0, -1)]
 
 
 def _find_extreme_setting(
-    evaluator: CandidateEvaluator, timeouts: Sequence[TimeOut], end: int
+    evaluator: CandidateEvaluator, timeouts: Sequence[TunableOption], end: int
 ) -> Values:
     values = tuple(timeout.tried[end] for timeout in timeouts)
     for index in (*range(len(timeouts)), None):

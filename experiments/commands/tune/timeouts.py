@@ -1,6 +1,6 @@
 """The tunable timeouts of a design, and the candidate values of each.
 
-Each system's ``spec.py`` declares them (``tunable``, and ``worth_choosing_beside`` for those of
+Each system's ``spec.py`` declares them (``tunable``, and ``related_tunables`` for those of
 another block that it depends on), so this module names no system. An option that several blocks
 share is tuned as one, because operators give all HAProxy sections the same ``inter``.
 """
@@ -24,7 +24,7 @@ Values = tuple[str, ...]
 """One value per timeout, spelled as in a design file."""
 
 
-class TimeOut(NamedTuple):
+class TunableOption(NamedTuple):
     """A tunable option.
 
     Attributes:
@@ -47,15 +47,15 @@ class TimeOut(NamedTuple):
         return self.key, f"{self.system}.{self.key}"
 
 
-def list_timeouts(design: DesignSpec) -> list[TimeOut]:
+def list_timeouts(design: DesignSpec) -> list[TunableOption]:
     """Return the tunable timeouts of a design."""
     occurrences: dict[tuple[str, str], list[tuple[tuple[str, ...], str]]] = {}
     tried: dict[tuple[str, str], tuple[str, ...]] = {}
     for path, block in iter_blocks(design):
         tunable = type(block).tunable.items()
         choices = [((*path, file_key(name)), getattr(block, name), ends) for name, ends in tunable]
-        if hasattr(block, "worth_choosing_beside"):
-            choices += block.worth_choosing_beside(design, path[-1])
+        if hasattr(block, "related_tunables"):
+            choices += block.related_tunables(design, path[-1])
         for option_path, value, ends in choices:
             option_key = option_path[0], option_path[-1]
             occurrences.setdefault(option_key, []).append((option_path, _format_value(value, ends)))
@@ -63,7 +63,7 @@ def list_timeouts(design: DesignSpec) -> list[TimeOut]:
                 *ends
             )
     return [
-        TimeOut(
+        TunableOption(
             system,
             key,
             tuple(path for path, _ in entries),
@@ -83,7 +83,7 @@ def list_round_values(low: str, high: str) -> tuple[str, ...]:
     return tuple(format_duration(step) for step in steps if ends[0] <= step <= ends[1])
 
 
-def format_settings(timeouts: Sequence[TimeOut], values: Values) -> list[str]:
+def format_settings(timeouts: Sequence[TunableOption], values: Values) -> list[str]:
     """Format the changed values as ``--set`` arguments."""
     return [
         f"{'.'.join(path)}={value}"
@@ -97,13 +97,13 @@ def _format_value(value: int, ends: tuple[str, str]) -> str:
     return str(value) if ends[0].isdecimal() else format_duration(value)
 
 
-def find_option(design: DesignSpec, path: str, tried: tuple[str, ...]) -> TimeOut | None:
+def find_option(design: DesignSpec, path: str, tried: tuple[str, ...]) -> TunableOption | None:
     """Return the design value at a dotted path as a tunable option, or None if not found."""
     resolved = _resolve_path(design.model_dump(mode="json", by_alias=True), path.split("."))
     if resolved is None:
         return None
     keys, value = resolved
-    return TimeOut(keys[0], keys[-1], (keys,), value, tried)
+    return TunableOption(keys[0], keys[-1], (keys,), value, tried)
 
 
 def _resolve_path(node: object, parts: Sequence[str]) -> tuple[tuple[str, ...], str] | None:

@@ -10,7 +10,7 @@ from typing import Final
 from sengu.experiments.simulation.recording.driven_world import (
     DrivenWorld,
     Resettable,
-    RunOrder,
+    RunConfig,
     build_run,
 )
 from sengu.experiments.simulation.trials.fault_script import parse_fault
@@ -34,7 +34,7 @@ def find_master_hosts(design: DesignSpec) -> list[str]:
 def measure_wait_s(design: DesignSpec, profile: ProfileSpec, seed: int, trial: int) -> float:
     """Return the outage after a master's host fails, averaged over all masters."""
     hosts = find_master_hosts(design)
-    config = RunOrder("", design, "", profile, seed, trial)
+    config = RunConfig("", design, "", profile, seed, trial)
     start = Resettable(partial(build_run, config, driven=True), once=len(hosts) == 1)
     streams = Streams(seed, trial)
     return fmean(

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.commands.tune.choices import BEST, CURRENT, Silences
+from sengu.experiments.commands.tune.choices import BEST, CURRENT, UnreachableRate
 from sengu.experiments.commands.tune.measuring import Measured
-from sengu.experiments.commands.tune.timeouts import TimeOut
+from sengu.experiments.commands.tune.timeouts import TunableOption
 from sengu.experiments.commands.tune.waits import FAILURE_DURATION_S
 from sengu.experiments.fmea.annual.table import format_estimate, format_mean
 from sengu.experiments.fmea.clauses import hosts_of_masters
@@ -55,9 +55,9 @@ def describe_baseline(baseline: Measured, master_term: str = "master") -> str:
 
 
 def describe_result(
-    timeouts: Sequence[TimeOut],
+    timeouts: Sequence[TunableOption],
     choices: Mapping[str, Measured],
-    unreachable: Silences | None,
+    unreachable: UnreachableRate | None,
     master_term: str = "master",
 ) -> list[str]:
     """Describe the recommended values, their effect, and the fault rates for which they hold."""
@@ -96,7 +96,7 @@ def _format_yearly(result: Measured, *, has_split_brain: bool) -> list[str]:
 
 
 def _describe_values(
-    timeouts: Sequence[TimeOut], result: Measured, excluded: Measured | None = None
+    timeouts: Sequence[TunableOption], result: Measured, excluded: Measured | None = None
 ) -> str:
     """List the values, naming each program once; omit those that ``excluded`` has too."""
     before = excluded.values if excluded else [""] * len(result.values)
@@ -110,7 +110,7 @@ def _describe_values(
     return join_words(pairs)
 
 
-def _describe_validity(unreachable: Silences | None) -> Iterator[str]:
+def _describe_validity(unreachable: UnreachableRate | None) -> Iterator[str]:
     if unreachable is None:
         return
     yield (
@@ -123,7 +123,7 @@ def _describe_validity(unreachable: Silences | None) -> Iterator[str]:
         yield f"At {format_rate(unreachable.most_a_year)} or more, other values are better."
 
 
-def build_choice_table(timeouts: Sequence[TimeOut], choices: Mapping[str, Measured]) -> Table:
+def build_choice_table(timeouts: Sequence[TunableOption], choices: Mapping[str, Measured]) -> Table:
     """Build a table with one column per choice: its values, then its results."""
     table = number_table("", choices, _NOTE)
     for index, timeout in enumerate(timeouts):

@@ -119,7 +119,9 @@ def build_initial_scene(drawing: Drawing) -> Scene:
         processes={
             process_address(server): ProcessState(MASTER, "leading")
             if server is servers[0]
-            else ProcessState("synced" if server.system.all_write else "replica", "following")
+            else ProcessState(
+                "synced" if server.system.is_multi_primary else "replica", "following"
+            )
             for servers in topology.stores.values()
             for server in servers
         },

@@ -18,7 +18,7 @@ from sengu.sim.clock import NS_PER_S
 from sengu.sim.watch import Watch
 
 if TYPE_CHECKING:
-    from sengu.experiments.simulation.world.service_state import SecondClass
+    from sengu.experiments.simulation.world.service_state import AvailabilityClass
     from sengu.experiments.simulation.world.world import World
     from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.base.network.server import Server
@@ -61,7 +61,7 @@ class Scene(NamedTuple):
     """
 
     at_s: float = 0.0
-    service: SecondClass = "good"
+    service: AvailabilityClass = "good"
     hosts: Mapping[str, HostState] = MappingProxyType({})
     broken_links: frozenset[Pair] = frozenset()
     broken_routes: frozenset[Pair] = frozenset()
@@ -130,7 +130,7 @@ def find_initial_requests(design: DesignSpec) -> frozenset[Pair]:
 
 
 def pick_key_scenes(
-    scenes: Sequence[Scene], end_s: float, harm: SecondClass = "split-brain"
+    scenes: Sequence[Scene], end_s: float, harm: AvailabilityClass = "split-brain"
 ) -> tuple[Scene, Scene, Scene]:
     """Pick the scenes before, during and after a failure; ``end_s`` is the end of the trial.
 

@@ -114,7 +114,7 @@ def _group_hosts(
 
 def _replication_pairs(servers: list[PlacedProgram]) -> list[tuple[str, str]]:
     addresses = [process_address(server) for server in servers]
-    if servers[0].system.all_write:
+    if servers[0].system.is_multi_primary:
         return [pair for a, b in combinations(addresses, 2) for pair in ((a, b), (b, a))]
     return [(addresses[0], replica) for replica in addresses[1:]]
 

@@ -12,7 +12,7 @@ from sengu.experiments.simulation.recording.driven_world import (
     SERVICE_LIFE_YEARS,
     DrivenWorld,
     Resettable,
-    RunOrder,
+    RunConfig,
     build_run,
 )
 from sengu.experiments.simulation.recording.garbage import collect_after_trial
@@ -75,7 +75,7 @@ class IncidentRunner:
     def __init__(
         self, design: DesignSpec, profile: ProfileSpec, sources: list[IncidentSource], seed: int
     ) -> None:
-        self._order = partial(RunOrder, "", design, "", profile, seed)
+        self._order = partial(RunConfig, "", design, "", profile, seed)
         self._sources = sources
         self._worlds: dict[History, Resettable[DrivenWorld]] = {}
         self.cost = 0

@@ -19,7 +19,7 @@ from sengu.experiments.fmea.annual.harm import MEASURED, Floats, split_by_incide
 from sengu.experiments.fmea.annual.sources import IncidentSource
 from sengu.experiments.simulation.recording.driven_world import (
     SERVICE_LIFE_YEARS,
-    RunOrder,
+    RunConfig,
     build_run,
 )
 from sengu.experiments.simulation.recording.garbage import collect_after_run
@@ -92,7 +92,7 @@ def _simulate_years(
             return
         collect_after_run()
         first = life * SERVICE_LIFE_YEARS
-        world, recorder = build_run(RunOrder("", design, "", profile, seed, first))
+        world, recorder = build_run(RunConfig("", design, "", profile, seed, first))
         placements[read_rest_state(world).masters] += 0
         for _ in range(SERVICE_LIFE_YEARS):
             world.kernel.run_until(recorder.start_ns + YEAR_NS // 2)

@@ -42,7 +42,7 @@ from typing import Final
 
 from sengu.experiments.results.statistics.interval import MIN_RELIABLE_EVENTS, Interval
 
-FIRST_LOOK: Final = 100
+FIRST_CHECK_SIZE: Final = 100
 """The first sample size. Law uses 10; annual downtime is skewed and needs more."""
 
 GROWTH: Final = math.sqrt(2.0)

@@ -112,7 +112,7 @@ def write_logs(trial: Trial, listener: Listener, directory: Path, layout: LogLay
     return paths
 
 
-def write_drill(config: TrialConfig, directory: Path, log_format: Form) -> list[Path]:
+def write_drill_logs(config: TrialConfig, directory: Path, log_format: Form) -> list[Path]:
     """Run a trial, and write its logs as if it had happened last night."""
     listener = Listener()
     trial = run_trial(config, listener.attach)

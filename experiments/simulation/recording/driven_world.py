@@ -32,7 +32,7 @@ only accumulates, and some designs take a century to reach their steady state.
 
 
 @dataclass(frozen=True)
-class RunOrder:
+class RunConfig:
     """The parameters of a simulation run.
 
     Every ``life_runs`` consecutive replications form one *service life*: each run continues in the
@@ -90,7 +90,7 @@ class DrivenWorld(NamedTuple):
 
 
 def build_run(
-    config: RunOrder,
+    config: RunConfig,
     *,
     traced: bool = False,
     driven: bool = False,

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from sengu.experiments.simulation.recording.failovers import FailoverCounter
 from sengu.experiments.simulation.world.lookups import NameState
 from sengu.experiments.simulation.world.outage_stage import OutageStage
-from sengu.experiments.simulation.world.service_state import SecondClass
+from sengu.experiments.simulation.world.service_state import AvailabilityClass
 from sengu.experiments.simulation.world.world import World
 from sengu.models.application.application import Application
 from sengu.models.base.stores.stages import Stage
@@ -40,7 +40,7 @@ class Incident:
     writes_lost_of: dict[str, float] = field(default_factory=dict)
     failovers_true: int = 0
     failovers_false: int = 0
-    seconds_ns: dict[SecondClass, int] = field(default_factory=dict)
+    seconds_ns: dict[AvailabilityClass, int] = field(default_factory=dict)
     stages_ns: dict[Stage, int] = field(default_factory=dict)
     split_ns: dict[str, int] = field(default_factory=dict)
     split_unserved_ns: int = 0
@@ -69,7 +69,7 @@ class RecoveryDebt(Entity):
     def __init__(self, kernel: Kernel) -> None:
         super().__init__(kernel, "meter/recovery-debt")
 
-    def update(self, second: SecondClass) -> None:
+    def update(self, second: AvailabilityClass) -> None:
         """Update the meter for a new service class."""
         if second in ("down", "split-brain"):
             self.outage_seen, self.owed = True, False
@@ -128,7 +128,7 @@ class Recorder:
         self.split_brains = 0
         self.incidents: list[Incident] = []
         self.open: Incident | None = None
-        initial_class: SecondClass = "good"
+        initial_class: AvailabilityClass = "good"
         self.classes = StateMeter(
             kernel, "meter/class", lambda: service.availability_class, initial_class
         )
@@ -275,7 +275,7 @@ class Recorder:
         """
         return self._is_nominal(), self.counts.begun
 
-    def _on_class_change(self, second: SecondClass) -> None:
+    def _on_class_change(self, second: AvailabilityClass) -> None:
         self.recovery.update(second)
         self.split_brains += second == "split-brain"
 
@@ -360,7 +360,7 @@ class Recorder:
     def _lost_by_store(self) -> dict[str, float]:
         return {name: store.lost_writes for name, store in self.world.stores.items()}
 
-    def _add_class_time(self, second: SecondClass, start_ns: int, end_ns: int) -> None:
+    def _add_class_time(self, second: AvailabilityClass, start_ns: int, end_ns: int) -> None:
         if self.open is not None:
             totals_ns = self.open.seconds_ns
             totals_ns[second] = totals_ns.get(second, 0) + end_ns - start_ns
@@ -408,6 +408,6 @@ class Recorder:
         )
         return to_seconds(sum(durations_ns))
 
-    def class_seconds(self, second: SecondClass) -> float:
+    def class_seconds(self, second: AvailabilityClass) -> float:
         """Return the seconds spent in a class."""
         return to_seconds(self.classes.totals_ns.get(second, 0))

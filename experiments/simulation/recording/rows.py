@@ -7,13 +7,13 @@ from typing import Any, NamedTuple, cast
 
 from sengu.experiments.results.schema import CLASS_COLUMNS, RUNS, incident_id
 from sengu.experiments.simulation.recording.recorder import Incident, Recorder
-from sengu.experiments.simulation.world.service_state import SecondClass
+from sengu.experiments.simulation.world.service_state import AvailabilityClass
 from sengu.models.base.stores.stages import STAGES
 from sengu.sim.clock import to_seconds
 
 Row = dict[str, Any]
 
-_CLASS_COLUMNS = cast("dict[SecondClass, str]", CLASS_COLUMNS)
+_CLASS_COLUMNS = cast("dict[AvailabilityClass, str]", CLASS_COLUMNS)
 
 
 class Point(NamedTuple):

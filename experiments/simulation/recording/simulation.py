@@ -6,7 +6,7 @@ import traceback
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from sengu.experiments.simulation.recording.driven_world import DrivenWorld, RunOrder, build_run
+from sengu.experiments.simulation.recording.driven_world import DrivenWorld, RunConfig, build_run
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.recording.rows import (
     Point,
@@ -36,7 +36,7 @@ class RunRecord(NamedTuple):
 
 
 def simulate(
-    config: RunOrder, run: DrivenWorld | None = None, *, traced: bool = False
+    config: RunConfig, run: DrivenWorld | None = None, *, traced: bool = False
 ) -> RunRecord:
     """Simulate one run, in the existing world ``run`` if given. Model errors propagate."""
     world, recorder = run or build_run(config, traced=traced)
@@ -55,7 +55,7 @@ def simulate(
     return RunRecord(rows, world.trace.records)
 
 
-def simulate_all(configs: Iterable[RunOrder]) -> Iterator[RunRecord]:
+def simulate_all(configs: Iterable[RunConfig]) -> Iterator[RunRecord]:
     """Simulate runs of one design and profile; runs of the same service life share their world.
 
     A failure becomes a row with the status "failed" and its traceback. Raises CodeError for an

@@ -90,7 +90,7 @@ def _store_harm(trial: Trial, manager: Manager) -> Harm:
     survivors = masters or store.spares
     stranded = rivals or (store.stranded_writes(survivors) if survivors else {})
     surviving = (max(rivals.values()), min(rivals.values())) if rivals else (0.0, 0.0)
-    counted = store.lost_when_master_lacks or not (store.writable_masters or masters)
+    counted = store.master_is_authoritative or not (store.writable_masters or masters)
     min_lost, max_lost = (
         store.lost_writes + (0.0 if counted else sum(stranded.values()) - count)
         for count in surviving

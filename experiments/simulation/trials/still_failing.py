@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
-from sengu.experiments.simulation.world.service_state import SecondClass
+from sengu.experiments.simulation.world.service_state import AvailabilityClass
 from sengu.experiments.simulation.world.world import World
 from sengu.models.application.application import Application
 from sengu.models.application.pool import Pool
 
-FAILING: Final[frozenset[SecondClass]] = frozenset({"down", "degraded", "split-brain"})
+FAILING: Final[frozenset[AvailabilityClass]] = frozenset({"down", "degraded", "split-brain"})
 """The availability classes in which requests fail, or writes will be lost later."""
 
 

@@ -12,11 +12,11 @@ from dataclasses import dataclass, replace
 from functools import cache
 from typing import Final
 
-from sengu.experiments.simulation.recording.driven_world import RunOrder, build_run
+from sengu.experiments.simulation.recording.driven_world import RunConfig, build_run
 from sengu.experiments.simulation.recording.recorder import Recorder
 from sengu.experiments.simulation.trials.fault_script import FaultCommand, parse_fault
 from sengu.experiments.simulation.world.building import build_world
-from sengu.experiments.simulation.world.service_state import SecondClass
+from sengu.experiments.simulation.world.service_state import AvailabilityClass
 from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.catalogue import load_profile
 from sengu.experiments.spec.profile import PeopleSpec, ProfileSpec
@@ -119,7 +119,7 @@ class Trial:
     recorder: Recorder
     servers: dict[str, ServerMeter]
     start_ns: int
-    classes: list[tuple[SecondClass, int, int]]
+    classes: list[tuple[AvailabilityClass, int, int]]
 
     @property
     def fault_ns(self) -> int:
@@ -158,9 +158,9 @@ class Trial:
         """Return a kernel time as seconds since the start of the script."""
         return (at_ns - self.start_ns) / NS_PER_S
 
-    def class_seconds(self) -> dict[SecondClass, float]:
+    def class_seconds(self) -> dict[AvailabilityClass, float]:
         """Return the seconds that the script spent in each availability class."""
-        seconds: dict[SecondClass, float] = {}
+        seconds: dict[AvailabilityClass, float] = {}
         for second, start_ns, end_ns in self.classes:
             overlap_ns = min(end_ns, self.end_ns) - max(start_ns, self.start_ns)
             if overlap_ns > 0:
@@ -206,7 +206,7 @@ def build_idle_trial(config: TrialConfig, *attach: Attach) -> Trial:
     """Build a trial with its meters, without scheduling any fault."""
     profile = no_faults().model_copy(update={"people": config.people})
     numbers = config.seed, config.replication
-    run = RunOrder("", config.design, "", profile, *numbers, engine=config.engine)
+    run = RunConfig("", config.design, "", profile, *numbers, engine=config.engine)
     world, recorder = build_run(run, traced=True)
     kernel = world.kernel
     rest_ns = kernel.stream("inject", "rest").between(0, REST_NS)

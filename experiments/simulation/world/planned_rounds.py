@@ -46,7 +46,7 @@ SwitchoverMode = Literal["no", "plain", "safely"]
 stops writes first if the manager would otherwise lose some.
 """
 
-PATIENCE_S: Final = 600.0
+STEP_TIMEOUT_S: Final = 600.0
 """The time that operators wait for one step before they abandon the round (an assumption)."""
 
 _REPAIR_AFTER_S: Final = 60.0
@@ -303,7 +303,7 @@ class Round:
             yield self.env.timeout(2 * _POLL_S * draw)
         while not self._may_continue(target):
             waited_s = self.env.now - begun_s
-            if waited_s > PATIENCE_S:
+            if waited_s > STEP_TIMEOUT_S:
                 self.given_up = True
                 return
             if waited_s > _REPAIR_AFTER_S and not has_repaired and self.policy.waits != "answers":

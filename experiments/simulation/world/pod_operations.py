@@ -112,9 +112,9 @@ def _switch_over(runbook: Runbook, pod: str, *, fenced: bool) -> None:
     if _master_hosts(runbook) != [pod] or replica is None or manager.is_promoting:
         return
     if manager.request_switchover(replica) and fenced:
-        saved_commands = runbook.typed, runbook.typed_last
+        saved_commands = runbook.typed, runbook.final_commands
         runbook.stop_writes()
-        runbook.typed, runbook.typed_last = (
+        runbook.typed, runbook.final_commands = (
             saved_commands  # keep the hook's commands out of the runbook
         )
 

@@ -21,7 +21,7 @@ from sengu.sim.engine import Kernel
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, computed
 
-SecondClass = Literal["split-brain", "down", "degraded", "unprotected", "good"]
+AvailabilityClass = Literal["split-brain", "down", "degraded", "unprotected", "good"]
 
 
 class ServiceState(Entity):
@@ -130,14 +130,14 @@ class ServiceState(Entity):
         return any(instance.is_buffering for instance in self.instances)
 
     @computed
-    def availability_class(self) -> SecondClass:
+    def availability_class(self) -> AvailabilityClass:
         """The current availability class."""
         if any(len(store.writable_masters) >= 2 for store in self.stores.values()):
             return "split-brain"
         return self.user_class
 
     @property
-    def user_class(self) -> SecondClass:
+    def user_class(self) -> AvailabilityClass:
         """The availability class that users experience, whether or not there is a split brain."""
         if self.failing_applications:
             return "down"

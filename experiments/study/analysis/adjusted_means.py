@@ -81,7 +81,7 @@ def adjusted_means(directory: Path, metrics: Sequence[Metric] = ADJUSTED) -> lis
     """
     if not (directory / "controls.parquet").is_file():
         raise StudyRefused(
-            f"{directory}: has no control variates (there is no controls.parquet); run the "
+            f"{directory} has no control variates (there is no controls.parquet); run the "
             "study again"
         )
     runs = read_columns(directory, "runs", [*_RUN_COLUMNS, *(metric.column for metric in metrics)])

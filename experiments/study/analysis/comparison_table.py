@@ -89,7 +89,7 @@ def describe_decisions(rankings: Sequence[Ranking], stopping: Stopping) -> list[
     ]
     # Decided pairs come first.
     sentences = [
-        _describe_decided(*pair, goal.worth_share) if known else _describe_undecided(*pair)
+        _describe_decided(*pair, goal.margin_share) if known else _describe_undecided(*pair)
         for wanted in (True, False)
         for pair, known in zip(pairs, decided, strict=True)
         if known is wanted

@@ -181,7 +181,7 @@ def load_effects(directory: Path) -> list[Effect]:
 
     path = directory / SENSITIVITY
     if not path.is_file():
-        raise ResultsError(f"{directory}: is not a sensitivity study: there is no {SENSITIVITY}")
+        raise ResultsError(f"{directory} is not a sensitivity study: there is no {SENSITIVITY}")
     names_by_number = {measure.number: word for word, measure in MEASURES.items()}
     names_by_number[CLASS_DOWN.number] = CLASS_DOWN.word
     try:
@@ -193,5 +193,5 @@ def load_effects(directory: Path) -> list[Effect]:
         metric = names_by_number[str(table["metric"].iloc[0])] if ranges else "downtime"
     except (OSError, ValueError, KeyError) as error:
         reason = " ".join(str(error).split())[:200]
-        raise ResultsError(f"{path}: cannot be read: {reason}") from None
+        raise ResultsError(f"{path} cannot be read: {reason}") from None
     return effects(StudyResult(directory, 0), ranges, metric)

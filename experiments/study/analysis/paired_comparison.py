@@ -106,7 +106,7 @@ def rankings(
         for metric in RANKED:
             ranking = rank_by_metric(runs, profile_summaries, metric, confidences.get(metric, 0.95))
             if ranking is None:
-                raise ValueError(f"no replication under {profile} was finished by every design")
+                raise ValueError(f"no replication under {profile} completed for every design")
             results.append(ranking)
     return results
 

@@ -81,7 +81,7 @@ class StrictModel(BaseModel):
     In a list, the first key takes the first value and the last key takes the rest. Empty if a name
     alone is enough; None if the mapping is required.
     """
-    in_place_of: ClassVar[Mapping[str, tuple[str, ...]]] = {}
+    conflicting_keys: ClassVar[Mapping[str, tuple[str, ...]]] = {}
     """For each key, the alternative keys that are dropped when it is overridden."""
     tunable: ClassVar[Mapping[str, tuple[str, str]]] = {}
     """The timeouts that `sengu tune` optimises, each with the minimum and maximum to try.

@@ -29,7 +29,7 @@ class RunbookOf(Entity, Generic[D_co]):
     manager: Final[Manager]
     planned: bool = state(False)
     typed: tuple[str, ...] = hidden(())
-    typed_last: tuple[str, ...] = hidden(())
+    final_commands: tuple[str, ...] = hidden(())
     undoes: str = hidden("")
 
     def __init__(self, store: D_co, manager: Manager, clusters: Clusters) -> None:
@@ -52,11 +52,11 @@ class RunbookOf(Entity, Generic[D_co]):
     def take_commands(self) -> tuple[str, ...]:
         """Return and clear the recorded commands.
 
-        ``typed_last`` go at the end, because clients should not wait for them. Editing a unit file
-        is an example.
+        ``final_commands`` go at the end, because clients should not wait for them. Editing a unit
+        file is an example.
         """
-        typed = (*self.typed, *self.typed_last)
-        self.typed = self.typed_last = ()
+        typed = (*self.typed, *self.final_commands)
+        self.typed = self.final_commands = ()
         return typed
 
     def request_switchover(self, server: Server) -> bool:

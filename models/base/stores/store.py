@@ -43,7 +43,7 @@ class StoreOf(Entity, Generic[S_co]):
     """The class that advances a server's position with its clients' writes."""
     lane: ClassVar[str] = "process"
     """The kind of its servers' lanes in a timeline."""
-    lost_when_master_lacks: ClassVar[bool] = True
+    master_is_authoritative: ClassVar[bool] = True
     """Whether a write is lost as soon as the master lacks it, or only when every server does."""
     name: Final[str]
     # mypy rejects a type variable in Final, which could be a class attribute. Here it never is.

@@ -79,7 +79,7 @@ def test_python_is_guarded_too() -> None:
     """If this fails, a notebook would destroy what the command line protects."""
     before = _snapshot()
     for design in ("shop.yaml", sengu.design("shop.yaml")):
-        with pytest.raises(sengu.ArgumentError, match=r"out: shop\.yaml: is also an input"):
+        with pytest.raises(sengu.ArgumentError, match=r"out: shop\.yaml is also an input"):
             sengu.review(design, out="shop.yaml")
     with pytest.raises(sengu.ArgumentError, match="contains a/syslog"):
         sengu.inject("shop.yaml", FAULT).logs("logs")

@@ -12,7 +12,7 @@ from sengu.experiments.cli import main
 from sengu.experiments.commands.faults.search import preview
 from sengu.experiments.commands.review import review
 from sengu.experiments.fmea.annual import estimator
-from sengu.experiments.simulation.recording.driven_world import RunOrder
+from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.study import execution
 from sengu.experiments.study.chunk_files import PackedChunk
 from tests.support.few_trials import one_trial_each
@@ -60,7 +60,7 @@ def ctrl_c_after() -> Callable[[int], AbstractContextManager[None]]:
         remaining = [None] * chunks
         original = execution.run_and_pack
 
-        def pack_or_interrupt(orders: tuple[RunOrder, ...]) -> PackedChunk:
+        def pack_or_interrupt(orders: tuple[RunConfig, ...]) -> PackedChunk:
             if not remaining:
                 raise KeyboardInterrupt
             remaining.pop()

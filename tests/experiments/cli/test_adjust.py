@@ -77,7 +77,7 @@ def test_an_unusable_study_is_reported(
 ) -> None:
     """If this fails, a missing study or table would cause a traceback or an empty table."""
     assert main(["adjust", str(tmp_path)]) == 2
-    assert "there is no complete study" in capsys.readouterr().err
+    assert "contains no complete study" in capsys.readouterr().err
     old = tmp_path / "old"
     shutil.copytree(study, old)
     (old / "controls.parquet").unlink()

@@ -172,7 +172,10 @@ def test_a_huge_file_is_refused_at_once(capsys: pytest.CaptureFixture[str]) -> N
     with Path("redis.conf").open("wb") as file:
         file.truncate(MAX_BYTES + 1)
     code, _, err = run_check(capsys, "redis.conf")
-    assert (code, err) == (2, "redis.conf: has 10,000,001 bytes; the limit is 10,000,000\n")
+    assert (code, err) == (
+        2,
+        "redis.conf: the file has 10,000,001 bytes; the limit is 10,000,000\n",
+    )
 
 
 def test_an_invalid_file_hides_no_other_findings(capsys: pytest.CaptureFixture[str]) -> None:
@@ -291,7 +294,10 @@ def test_a_url_needs_no_file(capsys: pytest.CaptureFixture[str]) -> None:
             "patroni=3: none of these files belongs to patroni",
         ),
         (["a.conf", "--client", "jedis"], "--client: these files contain no data store URL"),
-        (["design", "a.conf", "--site", "mars=10.9.*"], "--site mars=10.9.*: matches no host"),
+        (
+            ["design", "a.conf", "--site", "mars=10.9.*"],
+            "--site mars=10.9.*: the pattern matches no host",
+        ),
         (["design", "--template", "mysql", "--site", "a=b"], "cannot be combined with other"),
         *(
             ([*command, "sentinel-3-hosts", *message], "applies to configuration files")

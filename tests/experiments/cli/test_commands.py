@@ -232,7 +232,7 @@ def test_a_failed_run_is_a_row(
     original = simulation.simulate
 
     def raise_in_run(
-        order: simulation.RunOrder, run: simulation.DrivenWorld
+        order: simulation.RunConfig, run: simulation.DrivenWorld
     ) -> simulation.RunRecord:
         if order.replication == 1:
             raise RuntimeError("the second run is broken")
@@ -348,7 +348,7 @@ def test_error_is_attributed_to_its_override(
         ("other.json", "there is no such design; did you mean the file './other.json'?"),
         ("outages.csv", "this is a CSV file; to build a profile from a list of outages"),
         ("my-design", "there is no such design; did you mean the file 'my-design.yaml'?"),
-        ("results", "this is a directory, not a design; name a YAML file"),
+        ("results", "this is a directory, not a design; pass one of its YAML files"),
         ("x" * 300, "there is no such design, and no file 'xxxxx"),
     ],
 )

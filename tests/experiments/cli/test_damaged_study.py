@@ -97,12 +97,12 @@ def test_mixed_files_of_two_studies_are_reported(
     (study / "complete.json").write_text(json.dumps(older))
     assert "runs.parquet has 2 runs, but complete.json lists 3" in read_error_output()
     (study / "complete.json").write_text("{}")
-    assert "complete.json: is damaged" in read_error_output()
+    assert "complete.json is damaged" in read_error_output()
     (study / "complete.json").write_text(json.dumps(completion))
     spec.write_text(original.replace('"seed": 0', '"seed": 1'))
-    assert "spec.json: was changed after the study was run" in read_error_output()
+    assert "spec.json was changed after the study was run" in read_error_output()
     spec.write_text(original[:100])
-    assert "spec.json: is damaged" in read_error_output()
+    assert "spec.json is damaged" in read_error_output()
 
 
 def test_a_damaged_sensitivity_table_is_reported(
@@ -121,4 +121,4 @@ def test_a_damaged_spec_is_not_overwritten(study: Path, capsys: pytest.CaptureFi
     (study / "spec.json").write_text('{"points": 3}')
     arguments = ["run", "deck-redis", "--profile", "no-faults", "--years", "1"]
     assert main([*arguments, "--out", str(study)]) == 2
-    assert "spec.json: is damaged" in capsys.readouterr().err
+    assert "spec.json is damaged" in capsys.readouterr().err

@@ -84,7 +84,9 @@ def test_python_functions_can_use_dask(monkeypatch: pytest.MonkeyPatch) -> None:
         lambda: sengu.incident_mode(design, "cloud-2015", dask=unreachable),
         lambda: sengu.splitting(design, profile, dask=unreachable),
     ):
-        with pytest.raises(sengu.StudyError, match=r"tcp://127\.0\.0\.1:1: cannot be reached"):
+        with pytest.raises(
+            sengu.StudyError, match=r"tcp://127\.0\.0\.1:1: cannot reach the scheduler"
+        ):
             simulate()
 
 

@@ -13,7 +13,7 @@ from sengu.experiments.commands.run import rare_events
 from sengu.experiments.results.formatting import format_range
 from sengu.experiments.study.estimators.importance_sampling import study
 from sengu.experiments.study.estimators.importance_sampling.study import (
-    IncidentOrder,
+    IncidentConfig,
     IncidentStudy,
     Map,
 )
@@ -28,7 +28,7 @@ def each_study_once() -> Iterator[None]:
     run_uncached, cache = rare_events.run_incident_study, dict[str, IncidentStudy]()
 
     def run_cached(
-        order: IncidentOrder, map_over: Map, progress: Callable[[int], object]
+        order: IncidentConfig, map_over: Map, progress: Callable[[int], object]
     ) -> IncidentStudy:
         key = repr(order)
         if key not in cache:
@@ -91,7 +91,7 @@ def test_invalid_options_are_reported(
 
 def test_python_and_the_command_have_the_same_default() -> None:
     """If this fails, Python and the command line would give different results by default."""
-    assert IncidentOrder.incidents == INCIDENTS
+    assert IncidentConfig.incidents == INCIDENTS
 
 
 def test_incidents_are_rejected_for_whole_years(capsys: pytest.CaptureFixture[str]) -> None:

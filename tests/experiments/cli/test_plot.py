@@ -156,7 +156,7 @@ def test_an_unfinished_study_is_not_drawn(
     (half / "complete.json").unlink()
     (half / "chunks").mkdir()
     assert main(["plot", "nines", str(half), "--out", str(tmp_path / "x.png")]) == 2
-    assert f"`sengu resume {half}` finishes it" in capsys.readouterr().err
+    assert f"to finish the study, run `sengu resume {half}`" in capsys.readouterr().err
 
 
 def test_the_help_lists_every_kind_and_metric(capsys: pytest.CaptureFixture[str]) -> None:

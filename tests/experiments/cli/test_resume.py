@@ -197,7 +197,7 @@ def test_the_first_failure_can_end_the_command(
     original = simulation.simulate
 
     def raise_in_run(
-        order: simulation.RunOrder, run: simulation.DrivenWorld
+        order: simulation.RunConfig, run: simulation.DrivenWorld
     ) -> simulation.RunRecord:
         if order.replication == 1:
             raise RuntimeError("the second run is broken")
@@ -284,7 +284,7 @@ def test_an_unfinished_study_is_not_overwritten(
     assert main(command) == 2
     errors = capsys.readouterr().err
     assert "contains another unfinished study" in errors and "years: was 24, now 3" in errors
-    assert f"`sengu resume {out}` continues it, `--force` starts over" in errors
+    assert f"run `sengu resume {out}` to continue, or use `--force` to start over" in errors
     assert errors.count("\n") == 1
     assert main([*command, "--force"]) == 0
     assert not (out / "chunks").exists()

@@ -59,7 +59,7 @@ def test_resuming_requires_the_same_code(
     Path("other.py").write_text(f"{CODE}    # another\n")
     for script_options in ([], ["--script", "other.py"]):
         assert main(["resume", "kept", *script_options]) == 2
-    assert "its code is missing" in (errors := capsys.readouterr().err)
+    assert "the script's code is missing" in (errors := capsys.readouterr().err)
     assert "ran with different code from that in other.py" in errors
     assert len([*Path("kept/chunks").iterdir()]) == 3
     _, *arguments = shlex.split(interruption_message.split("`")[1])
@@ -69,7 +69,7 @@ def test_resuming_requires_the_same_code(
 
 def test_python_can_resume_with_the_code(interruption_message: str) -> None:
     """If this fails, such a study could not be resumed from a notebook."""
-    with pytest.raises(StudyRefused, match="its code is missing"):
+    with pytest.raises(StudyRefused, match="the script's code is missing"):
         sengu.resume("kept")
     results = sengu.resume("kept", scripts="my own.py", workers=1)
     assert results.tables.runs["status"].tolist() == ["ok"] * YEARS

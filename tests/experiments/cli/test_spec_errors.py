@@ -136,11 +136,11 @@ def test_irregular_files_are_rejected(tmp_path: Path) -> None:
     """If this fails, a directory would cause a traceback; a pipe would block the command
     forever.
     """
-    assert catch_load_error(tmp_path).message == "is a directory; name one YAML file in it"
+    assert catch_load_error(tmp_path).message == "this is a directory; name one YAML file in it"
     pipe = tmp_path / "pipe.yaml"
     os.mkfifo(pipe)
-    assert catch_load_error(pipe).message == "is not a regular file"
-    assert catch_load_error(tmp_path / "a\0b").message.startswith("cannot be read: ")
+    assert catch_load_error(pipe).message == "not a regular file"
+    assert catch_load_error(tmp_path / "a\0b").message.startswith("cannot read the file: ")
 
 
 def test_oversized_file_is_refused_unread(tmp_path: Path) -> None:
@@ -149,7 +149,8 @@ def test_oversized_file_is_refused_unread(tmp_path: Path) -> None:
     with path.open("wb") as file:
         file.truncate(10**12)
     assert (
-        catch_load_error(path).message == f"has 1,000,000,000,000 bytes; the limit is {MAX_BYTES:,}"
+        catch_load_error(path).message
+        == f"the file has 1,000,000,000,000 bytes; the limit is {MAX_BYTES:,}"
     )
 
 

@@ -9,7 +9,7 @@ import pytest
 import sengu
 from sengu.experiments.cli import main
 from sengu.experiments.cli.advanced_options import SPLITS
-from sengu.experiments.study.estimators.splitting.study import SplittingOrder
+from sengu.experiments.study.estimators.splitting.study import SplittingConfig
 
 COMMAND = ("run", "deck-redis", "--profile", "clean-lab", "--estimator", "splitting")
 SMALL = ("--years", "4", "--horizon", "300d", "--splits", "2,3", "--workers", "1")
@@ -84,4 +84,4 @@ def test_splits_are_rejected_for_whole_years(capsys: pytest.CaptureFixture[str])
 
 def test_python_and_the_command_have_the_same_default_splits() -> None:
     """If this fails, Python and the command line would give different results by default."""
-    assert ",".join(map(str, SplittingOrder.splits)) == SPLITS
+    assert ",".join(map(str, SplittingConfig.splits)) == SPLITS

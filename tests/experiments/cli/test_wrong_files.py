@@ -71,7 +71,9 @@ def test_a_large_file_is_refused(
     with Path("x.yaml").open("wb") as file:
         file.truncate(size)
     assert main(["check", "x.yaml"]) == 2
-    assert capsys.readouterr().err == f"x.yaml: has {size:,} bytes; the limit is {limit:,}\n"
+    assert (
+        capsys.readouterr().err == f"x.yaml: the file has {size:,} bytes; the limit is {limit:,}\n"
+    )
 
 
 def test_all_files_are_checked(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

@@ -118,12 +118,12 @@ WRONG_DOCUMENTS = [
     (
         "escape beyond Unicode",
         'name: "\\UFFFFFFFF"\n',
-        "1:1: not valid YAML after this: \\U is not followed by a valid code point",
+        "1:1: invalid YAML after this position: \\U is not followed by a valid code point",
     ),
     (
         "escape just beyond Unicode",
         'name: "\\U00110000"\n',
-        "1:1: not valid YAML after this: \\U is not followed by a valid code point",
+        "1:1: invalid YAML after this position: \\U is not followed by a valid code point",
     ),
     ("undefined alias", "name: *two\n", "1:7: alias '*two' has no anchor '&two' before it"),
     ("NUL", "name: t\x00wo\n", "1:8: character U+0000 is not allowed in a file"),

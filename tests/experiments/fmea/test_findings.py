@@ -109,15 +109,15 @@ def ranked(design, outcomes, profile="two-regions"):
     [
         (REDIS, "cut east-west", "Sentinel promotes b while a is partitioned, and nothing stops"),
         (REDIS, "hang redis@a", "Sentinel promotes b while a hangs, a resumes as a master"),
-        (REDIS, "kill redis@a", "the master restarts with older data"),
+        (REDIS, "kill redis@a", "the master restarts with stale or no data"),
         (REDIS, "hang b", "the model's load balancer has no health check"),
         (MASTER_WITH_MAJORITY, "down west", "1 of 3 Sentinels is left; a failover needs 2"),
         ("patroni-2-sites", "down east", "1 of 3 etcd members is left; a majority is 2"),
         ("patroni-2-sites", "down db1", "clients wait for Patroni to detect the failure"),
-        (NO_FAILOVER_TAG, "down pg1", "bar each remaining replica from promotion"),
+        (NO_FAILOVER_TAG, "down pg1", "exclude all remaining replicas from promotion"),
         (NEEDS_A_REPLICA, "isolate a", "waits for a (min-replicas-to-write)"),
         (TWO_ROOMS, "hang patroni@pg1", "(there is no watchdog)"),
-        ("galera-haproxy", "stop-all db", "an operator must bootstrap it"),
+        ("galera-haproxy", "stop-all db", "an operator must bootstrap the cluster"),
         (TWO_SENTINELS, "hang a", "no failover takes place while Sentinel hangs on a"),
         (ONE_ETCD, "isolate w", "Patroni on pg1 cannot reach a majority of the etcd members"),
         (PROXY_IN_MINORITY, "isolate lb", "cannot reach haproxy on lb"),
@@ -277,7 +277,7 @@ applications: {web: {instances: [app1], stores: [db]}}
 """)
     outcomes = survey(design, "down dc", "down lb1")
     (proxy,) = add_remedies(ranked(design, outcomes), design, outcomes, map)
-    assert proxy.cause == "haproxy on lb1 is down, and there is no second one."
+    assert proxy.cause == "haproxy on lb1 is down, and has no redundant instance."
     assert proxy.advice.startswith("Run HAProxy on each host of the application.")
     verdict = design_verdict(design.spec, outcomes, [proxy])
     assert verdict.survives.endswith("any host except lb1. All hosts are at one site.")

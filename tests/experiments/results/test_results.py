@@ -401,8 +401,8 @@ def test_the_headline_omits_uninformative_rows() -> None:
     """
     weak = summarise(study())[0]
     full = render_text([*headline([weak], stores=["db"])])
-    assert "most of it from" in full and "split brain" in full and "writes lost" in full
+    assert "main cause" in full and "split brain" in full and "writes lost" in full
     only_power = {"power": weak.unserved_minutes_by_cause["power"]}
     short = render_text([*headline([replace(weak, unserved_minutes_by_cause=only_power)], (), [])])
     assert "downtime" in short
-    assert not any(row in short for row in ("most of it from", "split brain", "writes lost"))
+    assert not any(row in short for row in ("main cause", "split brain", "writes lost"))

@@ -7,7 +7,7 @@ import math
 import numpy as np
 import pytest
 
-from sengu.experiments.simulation.recording.driven_world import RunOrder
+from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.experiments.spec.catalogue import load_design, load_profile
 from sengu.sim.clock import NS_PER_S
@@ -81,7 +81,7 @@ def test_all_variates_have_mean_zero_in_a_full_design() -> None:
         {
             str(row["control"]): float(row["value"])
             for row in simulate(
-                RunOrder("d", design, "p", profile, 11, number, 14 * 24 * HOUR_NS)
+                RunConfig("d", design, "p", profile, 11, number, 14 * 24 * HOUR_NS)
             ).rows["controls"]
         }
         for number in range(80)

@@ -88,7 +88,7 @@ BAD = [
     ),
     (
         "partition east,west at 60s",
-        "'east,west' leaves no host on the other side; name one side only",
+        "'east,west' leaves no host on the other side; name only one side",
     ),
     (
         "flap a01 at 60s for 1y every 1s",

@@ -155,7 +155,9 @@ def test_a_fault_on_a_dead_process_gets_a_hint(tmp_path: Path) -> None:
     design = f"hosts: [a, b, c, web]\n{STORES['redis']}{CLIENT}"
     faults = "down redis@a at 60s", "restart redis@a at 8min after 1s"
     trial, _ = _simulate(design, tmp_path, *faults, until="10min")
-    assert "To end it at this time: down redis@a at 60s for 7min" in " ".join(list_remarks(trial))
+    assert "To end that fault at this time: down redis@a at 60s for 7min" in " ".join(
+        list_remarks(trial)
+    )
 
 
 def test_a_partial_outage_reports_the_share_of_users(tmp_path: Path) -> None:

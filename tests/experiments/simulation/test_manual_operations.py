@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from sengu.experiments.simulation.recording.recorder import RecoveryDebt
-from sengu.experiments.simulation.world.service_state import SecondClass
+from sengu.experiments.simulation.world.service_state import AvailabilityClass
 from sengu.models.mysql.runbook import MySqlRunbook
 from sengu.sim.engine import Kernel
 from tests.support.people_worlds import ACKNOWLEDGE_S, FAILOVER_S, OperatorWorld
@@ -339,7 +339,7 @@ def test_sentinels_that_are_down_count_for_their_host() -> None:
 def test_debt_runs_from_the_end_of_an_outage_to_full_redundancy() -> None:
     """If this fails, recovery debt accrues without an outage, or during one."""
     debt = RecoveryDebt(Kernel())
-    steps: list[tuple[SecondClass, bool]] = [
+    steps: list[tuple[AvailabilityClass, bool]] = [
         ("unprotected", False),
         ("good", False),
         ("down", False),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.simulation.recording.driven_world import RunOrder
+from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.experiments.simulation.trials.trial import (
     Trial,
@@ -99,7 +99,7 @@ def test_a_planned_swap_has_its_own_stage() -> None:
     """If this fails, the cost of a planned swap is counted among the failures."""
     swaps = "operator.swaps={every: 10min, stores: [foo-db], takes: 30s}"
     _, design = load_design("deck-mysql", [swaps])
-    config = RunOrder("swaps", design, "calm", no_faults(), horizon_ns=1500 * NS_PER_S)
+    config = RunConfig("swaps", design, "calm", no_faults(), horizon_ns=1500 * NS_PER_S)
     rows = simulate(config).rows["stages"]
     planned = [row["downtime_s"] for row in rows if row["stage"] == "planned-swap"]
     assert len(planned) == 2

@@ -46,7 +46,7 @@ def test_a_caller_is_never_simulated_without_its_backends() -> None:
 def test_a_cut_that_no_traffic_crosses_is_reported() -> None:
     """If this fails, a cut between unrelated hosts is reported as one that the design survives."""
     (remark,) = list_remarks(run_faults(BALANCED, "cut spare-lb1 at 10s for 10s", until_s=30))
-    assert remark.endswith("no programs of the design communicate across it")
+    assert remark.endswith("no programs of the design communicate across this link")
 
 
 def test_a_hung_backend_costs_nothing_once_consul_has_removed_it() -> None:

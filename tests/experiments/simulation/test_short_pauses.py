@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import sengu
-from sengu.experiments.simulation.recording.driven_world import RunOrder
+from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.sim.clock import YEAR_NS
 
@@ -32,7 +32,7 @@ def test_a_short_pause_is_simulated_only_if_it_can_matter(
     path = "sentinel.foo.down-after-milliseconds"
     design = sengu.design("sentinel-3-hosts").set(path, down_after)
     profile = sengu.parse_profile(PROFILE.format(felt_from=felt_from)).spec
-    config = RunOrder("design", design.spec, "profile", profile, horizon_ns=YEAR_NS // 8)
+    config = RunConfig("design", design.spec, "profile", profile, horizon_ns=YEAR_NS // 8)
     run = simulate(config, traced=True)
     paused = [record for record in run.trace if record.event == "paused"]
     faults = [record for record in run.trace if record.event == "fault-begin"]

@@ -10,7 +10,7 @@ import pytest
 from sengu.experiments.figures.picture import PlotTarget, to_picture
 from sengu.experiments.figures.style import STATE_STYLES
 from sengu.experiments.figures.timeline import draw_timeline
-from sengu.experiments.simulation.recording.driven_world import RunOrder, build_run
+from sengu.experiments.simulation.recording.driven_world import RunConfig, build_run
 from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE, SPLIT_BRAIN_LANE
 from sengu.experiments.simulation.timeline.marks import LaneMap, collect_marks
@@ -133,7 +133,7 @@ def test_a_hang_freezes_the_process_but_not_its_host() -> None:
     assert states(shown, "host a") == ["up"]
 
 
-def record_window(config: RunOrder, start_s: float, end_s: float) -> Timeline:
+def record_window(config: RunConfig, start_s: float, end_s: float) -> Timeline:
     start_ns, end_ns = round(start_s * NS_PER_S), round(end_s * NS_PER_S)
     run = build_run(config, traced=True)
     collector = Collector(run.world)
@@ -145,7 +145,7 @@ def record_window(config: RunOrder, start_s: float, end_s: float) -> Timeline:
 def test_a_window_of_a_year_is_clipped_to_its_bounds() -> None:
     """If this fails, an incident's timeline starts or ends at the wrong time."""
     design, profile = load_design("deck-redis"), load_profile("cloud-2015")
-    run = RunOrder(*design, *profile, horizon_ns=int(9 * DAY_S) * NS_PER_S)
+    run = RunConfig(*design, *profile, horizon_ns=int(9 * DAY_S) * NS_PER_S)
     shown = record_window(run, 8 * DAY_S, 8.5 * DAY_S)
     assert_gapless(shown.intervals)
     assert shown.intervals["start_s"].min() == 8 * DAY_S
@@ -235,7 +235,7 @@ def test_a_planned_switchover_is_marked_on_its_server() -> None:
     _, profile = load_profile("cloud-2015")
     sets = ("operator.swaps={every: 1h, stores: [foo], takes: 5s, p-goes-wrong: 0}",)
     _, spec = load_design("deck-redis", sets)
-    run = RunOrder("swapped", spec, "cloud-2015", profile, horizon_ns=2 * 3600 * NS_PER_S)
+    run = RunConfig("swapped", spec, "cloud-2015", profile, horizon_ns=2 * 3600 * NS_PER_S)
     shown = record_window(run, 3500.0, 3700.0)
     assert {"swap-begins", "swap-done"} <= select_lane(shown, "redis@a01")
 

@@ -17,7 +17,7 @@ from sengu.experiments.results.statistics.decision import decision_distance
 from sengu.experiments.study.analysis.comparison_table import describe_decisions
 from sengu.experiments.study.analysis.paired_comparison import rankings
 from sengu.experiments.study.decision import Decision
-from sengu.experiments.study.precision import Reach
+from sengu.experiments.study.precision import GoalDistance
 from sengu.experiments.study.stopping import Look, Stopping
 from tests.support.run_rows import run_row, tables
 from tests.validation.coverage.decisions import RISK, measure
@@ -63,7 +63,7 @@ def test_the_decision_is_stated_in_a_sentence() -> None:
     down = [("worse", 600.0 + 60 * (k % 3)) for k in range(40)]
     rows = [run_row(name, "lab", k, s) for k, (name, s) in enumerate(down)]
     rows += [run_row("better", "lab", k, 60.0 * (k % 3)) for k in range(40)]
-    reach = Reach("worse", "lab", "downtime", 0.5, 40)
+    reach = GoalDistance("worse", "lab", "downtime", 0.5, 40)
     stopping = Stopping(Decision("downtime"), (Look(40, (reach,)),))
     assert describe_decisions(rankings(tables(*rows)), stopping) == [
         "better has less downtime than worse under lab, by 10 min a year (95 % CI 8 to 12 min).",
@@ -74,7 +74,7 @@ def test_the_decision_is_stated_in_a_sentence() -> None:
 def test_an_undecided_comparison_reports_its_bounds() -> None:
     """If this fails, after an hour, users would not know how large the difference could be."""
     down = [(name, k, 60.0 * ((3 * k + 2 * (name == "b")) % 5)) for k in range(40) for name in "ab"]
-    reach = Reach("b", "lab", "downtime", 3.0, 40)
+    reach = GoalDistance("b", "lab", "downtime", 3.0, 40)
     open_ = Stopping(Decision("downtime"), (Look(40, (reach,)),), "years")
     ranked = rankings(tables(*(run_row(name, "lab", k, s) for name, k, s in down)))
     (sentence,) = describe_decisions(ranked, open_)
@@ -123,7 +123,7 @@ def test_an_unobserved_metric_is_not_decided(capsys: pytest.CaptureFixture[str])
     ("words", "message"),
     [
         (["--decide", "luck"], "--decide: expected one of downtime, split-brain, writes-lost"),
-        (["--worth", "5%"], "--worth: requires --decide"),
+        (["--worth", "5%"], "--worth requires --decide"),
         (["--decide", "downtime", "--worth", "0"], "between 0 % and 100 %"),
     ],
 )
@@ -158,8 +158,8 @@ def test_run_prints_the_decision_first(tmp_path: Path, capsys: pytest.CaptureFix
     [
         (["sentinel-2-hosts", "--decide", "downtime"], "--decide: needs at least two designs"),
         (["a", "b", "--decide", "downtime", "--precision", "5%"], "cannot be combined"),
-        (["a", "b", "--max-years", "9"], "--max-years: requires --decide or --precision"),
-        (["a", "b", "--decide", "downtime", "--metric", "pages"], "--metric: requires --precision"),
+        (["a", "b", "--max-years", "9"], "--max-years requires --decide or --precision"),
+        (["a", "b", "--decide", "downtime", "--metric", "pages"], "--metric requires --precision"),
     ],
 )
 def test_run_rejects_conflicting_options(

@@ -19,9 +19,9 @@ from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.estimators.importance_sampling.yearly_mean import Estimate
 from sengu.experiments.study.execution import run_study
-from sengu.experiments.study.incident_looks import IncidentLooks
+from sengu.experiments.study.incident_looks import IncidentChecks
 from sengu.experiments.study.plan import Study, StudyPoint
-from sengu.experiments.study.precision import PointMetric, Precision, Reach
+from sengu.experiments.study.precision import GoalDistance, PointMetric, Precision
 from sengu.experiments.study.stopping import Costs, Look, Stopping
 from sengu.models.assembly.design.design import DesignSpec
 from tests.support.lone_design import LONE
@@ -66,7 +66,10 @@ def test_two_means_are_decided_as_different_or_equivalent() -> None:
 def test_incidents_decide_between_the_designs_of_an_undecided_profile() -> None:
     """If this fails, the ranking would ignore incidents that contradict the years."""
     goal = Decision("downtime", incidents=True)
-    open_, closed = Reach("b", LAB, "downtime", 7.0, 3), Reach("b", "cloud", "downtime", 0.5, 90)
+    open_, closed = (
+        GoalDistance("b", LAB, "downtime", 7.0, 3),
+        GoalDistance("b", "cloud", "downtime", 0.5, 90),
+    )
     names = [("a", LAB), ("b", LAB), ("a", "cloud"), ("b", "cloud")]
     assert goal.pending_means([open_, closed], names) == [A, B]
     reaches = list(
@@ -93,13 +96,13 @@ def test_years_continue_if_they_are_cheaper() -> None:
     """If this fails, a thousand incidents would be simulated where ten more years suffice."""
     point = StudyPoint("a", design_of("deck-redis"), LAB, profile_of(LAB))
     goal = Precision(0.05, incidents=True)
-    looks = IncidentLooks(Study((point,), 1000, precision=goal), map, lambda incidents: None)
-    near = Look(100, (Reach("a", LAB, "downtime", 1.05 * goal.bound, 50),))
+    looks = IncidentChecks(Study((point,), 1000, precision=goal), map, lambda incidents: None)
+    near = Look(100, (GoalDistance("a", LAB, "downtime", 1.05 * goal.bound, 50),))
     assert (
         looks.run_check(near, Costs(1000.0, 100.0), lambda times: True) is None
         and not looks.studies
     )
-    unsupported = Look(100, (Reach("a", LAB, "recovery-debt", 9.0, 50),))
+    unsupported = Look(100, (GoalDistance("a", LAB, "recovery-debt", 9.0, 50),))
     assert (
         looks.run_check(unsupported, Costs(1000.0, 100.0), lambda times: True) is None
         and not looks.studies
@@ -110,7 +113,7 @@ def test_incident_mode_pauses_when_over_budget() -> None:
     """Incident mode pauses when long double faults make it slower than simulating years."""
     goal = Precision(0.3, incidents=True)
     study = Study((POINT,), 10_000, precision=goal)
-    open_ = (Reach("toy", "toy", "downtime", math.inf, 0),)
+    open_ = (GoalDistance("toy", "toy", "downtime", math.inf, 0),)
     at_once, halted = (ToyIncidents(study, 0, {"toy": 1.0}) for _ in range(2))
     direct = at_once.run_check(Look(100, open_), Costs(1e6, 1.0), lambda times: True)
     assert halted.run_check(Look(100, open_), Costs(100.0, 1.0), lambda times: True) is None

@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 from sengu.experiments.results.metrics import ESTIMATED
-from sengu.experiments.simulation.recording.driven_world import RunOrder
+from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.estimators.importance_sampling import study
@@ -24,7 +24,7 @@ from sengu.experiments.study.estimators.importance_sampling.control_variates imp
 from sengu.experiments.study.estimators.importance_sampling.cycles import (
     STREAM_SIZE,
     Cycle,
-    NotExact,
+    IncidentModeError,
     StreamConfig,
     simulate_stream,
 )
@@ -36,7 +36,7 @@ from sengu.experiments.study.estimators.importance_sampling.proposal import (
     Starts,
 )
 from sengu.experiments.study.estimators.importance_sampling.study import (
-    IncidentOrder,
+    IncidentConfig,
     IncidentStudy,
     run_incident_study,
 )
@@ -242,7 +242,7 @@ def run_deck_redis(word: str, incidents: int, workers: int = 1) -> IncidentStudy
     """Run an incident study of deck-redis under clean-lab."""
     metric = next(metric for metric in ESTIMATED if metric.word == word)
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
-    config = IncidentOrder("deck-redis", design, "clean-lab", profile, incidents, metric)
+    config = IncidentConfig("deck-redis", design, "clean-lab", profile, incidents, metric)
     with worker_map(workers) as map_over:
         return run_incident_study(config, map_over)
 
@@ -261,7 +261,7 @@ def test_incident_mode_matches_whole_years_at_a_lower_cost(split_brain: Incident
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
     years = np.array(
         [
-            simulate(RunOrder("deck-redis", design, "clean-lab", profile, replication=number)).run[
+            simulate(RunConfig("deck-redis", design, "clean-lab", profile, replication=number)).run[
                 "split_brain_s"
             ]
             for number in range(150)
@@ -299,12 +299,12 @@ def test_a_study_uses_its_seed(monkeypatch: pytest.MonkeyPatch) -> None:
 
     monkeypatch.setattr(study, "simulate_stream", asked)
     with pytest.raises(StopStudy, match=r"^9$"):
-        run_incident_study(IncidentOrder("deck-redis", design, "clean-lab", profile, 1, seed=9))
+        run_incident_study(IncidentConfig("deck-redis", design, "clean-lab", profile, 1, seed=9))
 
 
 def refusal_message(design: str, profile: ProfileSpec, sets: tuple[str, ...] = ()) -> str:
-    config = IncidentOrder(design, design_of(design, sets), "profile", profile, 1)
-    with pytest.raises(NotExact) as caught:
+    config = IncidentConfig(design, design_of(design, sets), "profile", profile, 1)
+    with pytest.raises(IncidentModeError) as caught:
         run_incident_study(config)
     return str(caught.value)
 

@@ -13,7 +13,7 @@ import pytest
 from scipy.stats import kstest
 
 from sengu.experiments.results.metrics import parse_metric
-from sengu.experiments.simulation.recording.driven_world import RunOrder
+from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.experiments.study.estimators.splitting.restart import (
     Splits,
@@ -22,7 +22,7 @@ from sengu.experiments.study.estimators.splitting.restart import (
     simulate_tree,
 )
 from sengu.experiments.study.estimators.splitting.study import (
-    SplittingOrder,
+    SplittingConfig,
     _z_score,
     run_splitting_study,
 )
@@ -147,11 +147,11 @@ def test_the_result_does_not_depend_on_the_workers() -> None:
     """If this fails, studies from different machines could not be compared."""
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
     names = ("deck-redis", design, "clean-lab", profile)
-    study = run_splitting_study(config := SplittingOrder(*names, roots=4, splits=(3, 2), seed=3))
+    study = run_splitting_study(config := SplittingConfig(*names, roots=4, splits=(3, 2), seed=3))
     with worker_map(2) as map_over:
         assert study == run_splitting_study(config, map_over)
     assert study.branches > 2 * study.order.roots and study.reached[0] > study.reached[1] >= 0
-    rows = [simulate(RunOrder(*names, seed=3, replication=number)).run for number in range(4)]
+    rows = [simulate(RunConfig(*names, seed=3, replication=number)).run for number in range(4)]
     own_s = np.mean([row["unserved_s"] for row in rows])
     assert study.own_mean_s == pytest.approx(own_s, rel=1e-12)
 
@@ -159,7 +159,7 @@ def test_the_result_does_not_depend_on_the_workers() -> None:
 def test_the_level_follows_the_active_faults() -> None:
     """If this fails, a level that never falls would split years at harmless faults."""
     names = ("deck-full", design_of("deck-full"), "cloud-2015", profile_of("cloud-2015"))
-    run = WorldTrajectory(RunOrder(*names), "down")
+    run = WorldTrajectory(RunConfig(*names), "down")
     levels = [run.level()]
     while run.kernel.now < YEAR_NS // 6:
         run.kernel.step()
@@ -176,7 +176,7 @@ def test_the_level_follows_the_active_faults() -> None:
 
 def test_a_mean_of_few_trees_is_rough() -> None:
     """If this fails, two lucky branches would look like a reliable result."""
-    config = SplittingOrder(
+    config = SplittingConfig(
         "deck-redis",
         design_of("deck-redis"),
         "no-faults",
@@ -188,7 +188,7 @@ def test_a_mean_of_few_trees_is_rough() -> None:
     uneventful = run_splitting_study(config)
     assert uneventful.interval.estimate == uneventful.effective == uneventful.z == 0
     assert uneventful.interval.p_any_high is not None and uneventful.branches == 40
-    few = SplittingOrder(
+    few = SplittingConfig(
         "deck-redis",
         design_of("deck-redis"),
         "clean-lab",

@@ -147,7 +147,7 @@ def test_a_study_without_checksums_opens(stored: Path) -> None:
 @pytest.mark.slow
 def test_an_extended_study_has_the_checks_of_a_fresh_one(tmp_path: Path) -> None:
     """If this fails, the interim checks would depend on how often a study was extended."""
-    short = replace(study(years=12), precision=Decision("writes-lost", worth_share=0.01))
+    short = replace(study(years=12), precision=Decision("writes-lost", margin_share=0.01))
     longer = replace(short, replications=20)
     for item, name in ((short, "grown"), (longer, "grown"), (longer, "fresh")):
         finish_study(item, Execution(), tmp_path / name)
@@ -160,7 +160,7 @@ def test_an_extended_study_has_the_checks_of_a_fresh_one(tmp_path: Path) -> None
 @pytest.mark.slow
 def test_a_time_limit_never_drops_saved_years(tmp_path: Path) -> None:
     """If this fails, extending a study with a short time limit would lose years."""
-    short = replace(study(years=12), precision=Decision("writes-lost", worth_share=0.01))
+    short = replace(study(years=12), precision=Decision("writes-lost", margin_share=0.01))
     finish_study(short, Execution(), tmp_path)
     longer = replace(short, replications=20)
     assert len(finish_study(longer, Execution(max_time_s=0.0), tmp_path).tables.runs) == 2 * 10

@@ -38,7 +38,7 @@ def test_an_extended_study_equals_a_fresh_one(tmp_path: Path) -> None:
 @pytest.mark.slow
 def test_an_undecided_study_can_be_extended(tmp_path: Path) -> None:
     """If this fails, the advice to raise --max-years would mean starting over."""
-    goal = Decision("writes-lost", worth_share=0.01)
+    goal = Decision("writes-lost", margin_share=0.01)
     short = replace(study(years=10), precision=goal)
     run_study(short, directory=tmp_path / "grown")
     longer = replace(short, replications=20)

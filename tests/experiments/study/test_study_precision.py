@@ -29,7 +29,7 @@ from sengu.experiments.study import precision
 from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.execution import Execution, resume_study, run_study
 from sengu.experiments.study.plan import Study, StudyPoint
-from sengu.experiments.study.precision import Precision, Reach
+from sengu.experiments.study.precision import GoalDistance, Precision
 from sengu.experiments.study.spec_json import (
     encode_document,
     study_from_document,
@@ -135,7 +135,7 @@ def test_a_mean_of_few_events_is_not_precise() -> None:
 def test_the_years_needed_grow_with_the_square() -> None:
     """If this fails, the progress bar would underestimate the remaining work."""
     precise_from_142, unknown = (
-        Look(100, (Reach(*POINT, "downtime", reach, 50),)) for reach in (0.5, math.inf)
+        Look(100, (GoalDistance(*POINT, "downtime", reach, 50),)) for reach in (0.5, math.inf)
     )
     assert precise_from_142.required_sample_size(Precision(0.25)) == 625
     assert unknown.required_sample_size(Precision(0.25)) is None
@@ -151,7 +151,7 @@ def test_a_study_stops_at_the_first_sufficient_check(tmp_path: Path) -> None:
     stopping = result.stopping
     assert stopping is not None and stopping.is_goal_reached
     assert [look.years for look in stopping.looks] == [100, 142]
-    assert stopping.looks[-1].worst() == Reach(*POINT, "downtime", pytest.approx(0.04), 100)
+    assert stopping.looks[-1].worst() == GoalDistance(*POINT, "downtime", pytest.approx(0.04), 100)
     assert expected == [100, 400]
     assert not (tmp_path / "chunks").exists()
 
@@ -287,7 +287,10 @@ def test_an_invalid_target_is_rejected(change: dict[str, object], message: str) 
 
 def test_the_least_precise_metric_decides() -> None:
     """If this fails, a study would stop as soon as one metric is precise."""
-    look = Look(100, (Reach(*POINT, "downtime", 0.1, 50), Reach(*POINT, "split-brain", 0.3, 40)))
+    look = Look(
+        100,
+        (GoalDistance(*POINT, "downtime", 0.1, 50), GoalDistance(*POINT, "split-brain", 0.3, 40)),
+    )
     assert look.worst().metric == "split-brain"
     assert look.reaches_goal(Precision(0.5)) and not look.reaches_goal(Precision(0.2))
     assert look.required_sample_size(Precision(0.5)) == 81

@@ -79,7 +79,7 @@ def test_finished_runs_are_not_run_again(tmp_path: Path, monkeypatch: pytest.Mon
     requested: list[int] = []
     original = execution.run_and_pack
 
-    def counted(configs: tuple[simulation.RunOrder, ...]) -> PackedChunk:
+    def counted(configs: tuple[simulation.RunConfig, ...]) -> PackedChunk:
         requested.extend(config.replication for config in configs)
         return original(configs)
 
@@ -202,7 +202,7 @@ def test_the_first_failed_run_can_end_a_study(
     """If this fails, debugging a failure would mean waiting for all other runs."""
     original = simulation.simulate
 
-    def broken(config: simulation.RunOrder, run: simulation.DrivenWorld) -> simulation.RunRecord:
+    def broken(config: simulation.RunConfig, run: simulation.DrivenWorld) -> simulation.RunRecord:
         if config.replication == 2:
             raise RuntimeError("the third run is broken")
         return original(config, run)

@@ -111,7 +111,7 @@ def run_as_other_version(
     original = simulation.simulate
     done = 0
 
-    def other(config: simulation.RunOrder, run: simulation.DrivenWorld) -> simulation.RunRecord:
+    def other(config: simulation.RunConfig, run: simulation.DrivenWorld) -> simulation.RunRecord:
         record = original(config, run)
         for column, number in offsets.items():
             record.run[column] += number

@@ -10,7 +10,7 @@ import pytest
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.estimators.importance_sampling.study import (
-    IncidentOrder,
+    IncidentConfig,
     IncidentStudy,
 )
 from sengu.experiments.study.estimators.importance_sampling.yearly_mean import Estimate
@@ -27,7 +27,7 @@ MEAN = float(VALUES @ A_YEAR)
 def study(mean: float = MEAN) -> IncidentStudy:
     """Return ten one-minute incidents a year, and one of 25 hours in 500 years."""
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
-    config = IncidentOrder("deck-redis", design, "clean-lab", profile, metric=DOWNTIME)
+    config = IncidentConfig("deck-redis", design, "clean-lab", profile, metric=DOWNTIME)
     interval = Interval(mean, mean - 1, mean + 1, "as told", 2, 2)
     return IncidentStudy(config, Estimate(interval, 0.5, 100.0, 0.0, 0.0, 1.0), 1, VALUES, A_YEAR)
 

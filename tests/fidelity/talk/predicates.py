@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from sengu.experiments.simulation.trials.event_log import EventLog
 from sengu.experiments.simulation.trials.trial import Trial
-from sengu.experiments.simulation.world.service_state import SecondClass
+from sengu.experiments.simulation.world.service_state import AvailabilityClass
 
 Predicate = Callable[[Trial, EventLog], bool]
 
@@ -21,7 +21,7 @@ def logs_event(event: str, after_s: float = 0.0, **words: str) -> Predicate:
     return predicate
 
 
-def stays_in_class(second: SecondClass, longer_than_s: float) -> Predicate:
+def stays_in_class(second: AvailabilityClass, longer_than_s: float) -> Predicate:
     """Return a predicate: the service is in this class for longer than ``longer_than_s``."""
     return lambda finished, log: finished.class_seconds().get(second, 0.0) > longer_than_s
 

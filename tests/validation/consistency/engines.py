@@ -13,7 +13,7 @@ from dataclasses import dataclass, replace
 from itertools import product, zip_longest
 from typing import Final
 
-from sengu.experiments.simulation.recording.driven_world import RunOrder
+from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.rows import Row
 from sengu.experiments.simulation.recording.simulation import RunRecord, simulate
 from sengu.experiments.spec.profile import ProfileSpec
@@ -85,9 +85,9 @@ def stress(profile: ProfileSpec, factor: float) -> ProfileSpec:
 
 def make_stressed_run(
     design: str, profile: str, replication: int, *, factor: float, horizon_s: float, seed: int = 0
-) -> RunOrder:
+) -> RunConfig:
     """Return a run of a built-in design under a built-in profile with multiplied fault rates."""
-    return RunOrder(
+    return RunConfig(
         design,
         design_of(design),
         f"{profile} x{factor:g}",
@@ -102,13 +102,13 @@ def make_stressed_run(
 class Comparison:
     """The result of one run under several engines; ``difference`` is None if they agree."""
 
-    order: RunOrder
+    order: RunConfig
     lines: int
     faults: int
     difference: str | None
 
 
-def compare_engines(order: RunOrder, engines: Sequence[Engine] = ("fast", "audit")) -> Comparison:
+def compare_engines(order: RunConfig, engines: Sequence[Engine] = ("fast", "audit")) -> Comparison:
     """Run ``order`` under the naive engine and under ``engines``; stop at the first difference.
 
     Compares the traces line by line and then the result rows. Model exceptions propagate;
@@ -163,7 +163,7 @@ def _list_result_rows(record: RunRecord) -> list[Row]:
     return [row for rows in record.rows.values() for row in rows]
 
 
-def describe_run(order: RunOrder) -> str:
+def describe_run(order: RunConfig) -> str:
     """Describe a run in one line, with all that is needed to repeat it."""
     return (
         f"{order.design_name} under {order.profile_name}, seed {order.seed}, "
@@ -201,7 +201,7 @@ def validate_engines(*, workers: int) -> list[Report]:
     ]
 
 
-def _make_orders() -> Iterator[RunOrder]:
+def _make_orders() -> Iterator[RunConfig]:
     for design, replication in product(shipped("design"), range(RUNS_PER_DESIGN)):
         factor, horizon_s = _STRESS_LEVELS[replication % len(_STRESS_LEVELS)]
         yield make_stressed_run(design, PROFILE, replication, factor=factor, horizon_s=horizon_s)

@@ -32,7 +32,7 @@ from sengu.experiments.results.metrics import ESTIMATED, Metric
 from sengu.experiments.results.parquet import read_columns
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.study.estimators.importance_sampling.study import (
-    IncidentOrder,
+    IncidentConfig,
     IncidentStudy,
     run_incident_study,
 )
@@ -178,7 +178,7 @@ def _make_report(case: Case, share: float, workers: int) -> Report:
     facts = []
     incidents = round(share * case.incidents)
     for metric, metric_years in zip(metrics, years_by_metric, strict=True):
-        order = IncidentOrder(case.design, design, case.profile, profile, incidents, metric)
+        order = IncidentConfig(case.design, design, case.profile, profile, incidents, metric)
         started_s = _read_cpu_s()
         with worker_map(workers) as map_over:
             studies = [

@@ -13,7 +13,7 @@ from itertools import product
 from statistics import median
 from typing import Final, NamedTuple
 
-from sengu.experiments.simulation.recording.driven_world import RunOrder
+from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.experiments.spec.shipped import shipped
@@ -41,7 +41,7 @@ def count_events(years: Years, seed: int) -> list[int]:
     design, profile = design_of(years.design), profile_of(years.profile)
     events = []
     for number in years.replications:
-        order = RunOrder(years.design, design, years.profile, profile, seed, number)
+        order = RunConfig(years.design, design, years.profile, profile, seed, number)
         events.append(int(simulate(order).run["kernel_events"]))
         collect_after_run()
     return events

@@ -24,7 +24,7 @@ from typing import Any, Final, NamedTuple
 from sengu.experiments.api.configs import check_design
 from sengu.experiments.api.designs import parse_design, parse_profile
 from sengu.experiments.results.tables import table_from_rows
-from sengu.experiments.simulation.recording.driven_world import RunOrder
+from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.simulation import RunRecord, simulate
 from sengu.experiments.spec.resolved import resolved_yaml
 from sengu.experiments.study.workers import map_in_order, process_pool
@@ -99,7 +99,7 @@ def _find_violation(design: Block, profile_block: Block, horizon_ns: int) -> tup
     except SpecError as error:
         raise Refused(str(error)) from None
     check_design(loaded)
-    order = RunOrder("random", loaded.spec, "storms", storms, horizon_ns=horizon_ns)
+    order = RunConfig("random", loaded.spec, "storms", storms, horizon_ns=horizon_ns)
 
     unplanned = {**design, "operator": {**design.get("operator", {}), "swaps": None}}
     fault_free = storms.model_copy(update={"faults": {}})

@@ -14,7 +14,7 @@ from typing import Final, NamedTuple, TypeVar
 
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.metrics import parse_metric
-from sengu.experiments.study.estimators.splitting.study import SplittingOrder, run_splitting_study
+from sengu.experiments.study.estimators.splitting.study import SplittingConfig, run_splitting_study
 from sengu.experiments.study.worker_map import worker_map
 from sengu.experiments.study.workers import process_pool
 from sengu.sim.clock import YEAR_NS
@@ -97,7 +97,7 @@ def _compare_design(case: DesignCase, share: float, workers: int) -> Fact:
     metric = parse_metric(case.word)
 
     def mean(splits: tuple[int, ...], roots: int, seed: int) -> _Mean:
-        order = SplittingOrder(
+        order = SplittingConfig(
             case.design,
             design,
             case.profile,

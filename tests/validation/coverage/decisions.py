@@ -28,7 +28,7 @@ PAIRS: Final = (
 )
 """Outages per year of each design, and shared ones. Equal rates test for false positives."""
 DISTRIBUTIONS: Final = ("exponential", "s = 0.9", "s = 1.4", "s = 1.94")
-GOAL: Final = Decision("downtime", worth_share=0.2)
+GOAL: Final = Decision("downtime", margin_share=0.2)
 MAX_YEARS: Final = 3_200
 STUDIES: Final = 500
 
@@ -53,10 +53,10 @@ def measure(row: tuple[tuple[float, float, float], str], studies: int = STUDIES)
             both = [*zip(pair.years(study, years), pair.means(study, years), strict=True)]
             worse, better = reversed(sorted(both, key=lambda design: float(design[0].sum())))
             means, better_mean = (worse[1], better[1]), float(better[0].mean())
-            if decision_distance(worse[0], better[0], GOAL.worth_share, means) <= GOAL.bound:
+            if decision_distance(worse[0], better[0], GOAL.margin_share, means) <= GOAL.bound:
                 interval = difference_of_designs(worse[0], better[0], means, CONFIDENCE)
                 equal = (
-                    interval.high is not None and interval.high <= GOAL.worth_share * better_mean
+                    interval.high is not None and interval.high <= GOAL.margin_share * better_mean
                 )
                 is_right = equal if high_rate == low_rate else worse is both[0] and not equal
                 right, wrong = right + is_right, wrong + (not is_right)
@@ -78,7 +78,7 @@ def main() -> int:
         results = list(map_in_order(pool, measure, list_scenarios()))
     print(
         f"Decisions between two designs, within {MAX_YEARS:,} years; a difference below "
-        f"{100 * GOAL.worth_share:g} % does not matter.\n{STUDIES:,} studies per row. "
+        f"{100 * GOAL.margin_share:g} % does not matter.\n{STUDIES:,} studies per row. "
         "first, second, shared: outages per year; lengths: their distribution;\n"
         "right, wrong: fraction of decisions; years: median at the stop.\n"
     )

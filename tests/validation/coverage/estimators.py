@@ -38,13 +38,13 @@ from sengu.experiments.study.estimators.importance_sampling.proposal import (
     sample_index,
 )
 from sengu.experiments.study.estimators.importance_sampling.study import (
-    IncidentOrder,
+    IncidentConfig,
     IncidentStudy,
     IncidentWork,
     Parts,
 )
 from sengu.experiments.study.estimators.importance_sampling.yearly_mean import yearly_mean
-from sengu.experiments.study.incident_looks import IncidentLooks
+from sengu.experiments.study.incident_looks import IncidentChecks
 from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.precision import PointMetric, Precision
 from sengu.experiments.study.stopping import Costs, Look
@@ -105,13 +105,13 @@ class ToyWork(IncidentWork):
     def result(self) -> IncidentStudy:
         sample = self.parts.sample()
         sample.values = sample.values * self.times
-        order = IncidentOrder("toy", POINT.design, "toy", POINT.profile)
+        order = IncidentConfig("toy", POINT.design, "toy", POINT.profile)
         return IncidentStudy(
             order, yearly_mean(sample), 2, sample.values, sample.weights, self.events
         )
 
 
-class ToyIncidents(IncidentLooks):
+class ToyIncidents(IncidentChecks):
     """Incidents of several toys; ``times`` maps each name to its factor on harm."""
 
     def __init__(self, study: Study, number: int, times: dict[str, float]) -> None:

@@ -19,7 +19,7 @@ from scipy.stats import poisson
 
 from sengu.experiments.results.statistics.compound_poisson import compound_bounds, unseen_factor
 from sengu.experiments.results.statistics.stopping import (
-    FIRST_LOOK,
+    FIRST_CHECK_SIZE,
     MIN_EVENTS,
     allowed_half_width,
     interim_sample_sizes,
@@ -137,7 +137,7 @@ def measure(scenario: Scenario, studies: int = STUDIES) -> StoppingResult:
     state, active = _Studies(studies), np.arange(studies)
     results = np.full((4, studies), math.nan)
     before = 0
-    for years in interim_sample_sizes(FIRST_LOOK, MAX_YEARS):
+    for years in interim_sample_sizes(FIRST_CHECK_SIZE, MAX_YEARS):
         size = (years - before) * max(1.0, 2 * scenario.per_year)
         pieces = np.array_split(active, math.ceil(active.size * size / BATCH_DRAWS))
         for number, piece in enumerate(pieces):
@@ -205,7 +205,7 @@ def main() -> int:
     print(
         "Studies that run until mean yearly downtime is known to a relative error: nominal "
         f"{100 * CONFIDENCE:g} % intervals at the stop.\nFirst interim analysis at "
-        f"{FIRST_LOOK} years, then at "
+        f"{FIRST_CHECK_SIZE} years, then at "
         f"sqrt(2) times as many;\nat least {MIN_EVENTS} outages. Seed {SEED}.\n"
         "covers: fraction of intervals that contain the true mean; above, below: fraction entirely "
         "above or below it;\nwithin: fraction of estimates within the target error; bias: mean "

@@ -227,10 +227,10 @@ def back_s(
     ``open_for_s`` is the age of the connections at the fault, if known.
     """
     world = PoolWorld(options=options, seed=seed)
-    lifetime_ns, ageing = world.pool.spec.max_lifetime, world.pool.ageing
-    if open_for_s is not None and ageing is not None and lifetime_ns is not None:
+    lifetime_ns, expiry_ticker = world.pool.spec.max_lifetime, world.pool.expiry_ticker
+    if open_for_s is not None and expiry_ticker is not None and lifetime_ns is not None:
         opened_ns = from_seconds(_FAULT_S) - from_seconds(open_for_s)
-        ageing.regrid(Regular(opened_ns + lifetime_ns, lifetime_ns))
+        expiry_ticker.regrid(Regular(opened_ns + lifetime_ns, lifetime_ns))
     reached: list[float] = []
 
     def on_change(is_connected: bool) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final, NamedTuple
 
 from sengu.experiments.simulation.trials.trial import Trial
-from sengu.experiments.simulation.world.service_state import SecondClass
+from sengu.experiments.simulation.world.service_state import AvailabilityClass
 from sengu.experiments.simulation.world.world import World
 from sengu.models.base.stores.store import Store
 from sengu.sim.watch import Watch
@@ -47,7 +47,7 @@ class State(NamedTuple):
 
     servers: tuple[ServerState, ...]
     control: tuple[str, ...]
-    service: SecondClass
+    service: AvailabilityClass
     active_faults: int
 
     @property

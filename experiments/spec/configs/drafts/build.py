@@ -34,7 +34,7 @@ def require_draft(deployment: Deployment) -> None:
     _format(_build(deployment, outline=True))
 
 
-def require_places(deployment: Deployment) -> None:
+def validate_placements(deployment: Deployment) -> None:
     """Raise SpecError if ``--place`` does not match the files, even if no design can be drafted."""
     errors = _build(deployment, outline=True).errors if deployment.places else []
     for error in errors:

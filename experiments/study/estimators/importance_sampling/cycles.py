@@ -15,7 +15,7 @@ from functools import cache, lru_cache, reduce
 from operator import xor
 from typing import Final, NamedTuple
 
-from sengu.experiments.simulation.recording.driven_world import DrivenWorld, RunOrder, build_run
+from sengu.experiments.simulation.recording.driven_world import DrivenWorld, RunConfig, build_run
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.recording.rest_state import read_rest_state
 from sengu.experiments.simulation.recording.rows import Point, run_row
@@ -64,7 +64,7 @@ _LONGEST_NS: Final = YEAR_NS // 12
 """The duration after which an incident is assumed never to end."""
 
 
-class NotExact(ValueError):
+class IncidentModeError(ValueError):
     """Raised if incident mode does not apply to a design and profile; the message says why."""
 
 
@@ -105,36 +105,38 @@ class Cycle(NamedTuple):
 
 
 def driven_world(design: DesignSpec, profile: ProfileSpec, seed: int, number: int) -> DrivenWorld:
-    """Build a world whose faults occur only on demand; raises NotExact if unsupported."""
+    """Build a world whose faults occur only on demand; raises IncidentModeError if unsupported."""
     if profile.planned:
-        raise NotExact(
+        raise IncidentModeError(
             f"planned work ({', '.join(sorted(profile.planned))}) runs on a fixed schedule"
         )
-    run = build_run(RunOrder("", design, "", profile, seed, number), driven=True)
+    run = build_run(RunConfig("", design, "", profile, seed, number), driven=True)
     _check_regenerative(run.world)
     return run
 
 
 def _check_regenerative(world: World) -> None:
-    """Raise NotExact unless the future of the quiescent world depends only on its state.
+    """Raise IncidentModeError unless the future of the quiescent world depends only on its state.
 
     Only simulation can show whether it becomes quiescent at all.
     """
     if not world.sources:
-        raise NotExact("no fault of the profile affects anything in the design")
+        raise IncidentModeError("no fault of the profile affects anything in the design")
     for source in world.sources:
         if not isinstance(source.every, Exponential):
             name = type(source.every).__name__.lower()
-            raise NotExact(
+            raise IncidentModeError(
                 f"{source.path.removeprefix('fault/')}: the {name} distribution is not "
                 "memoryless; incident mode needs exponential times between faults"
             )
     if world.swaps:
-        raise NotExact(f"planned swaps of {', '.join(sorted(world.swaps))} run on a fixed schedule")
+        raise IncidentModeError(
+            f"planned swaps of {', '.join(sorted(world.swaps))} run on a fixed schedule"
+        )
 
 
 def simulate_stream(config: StreamConfig) -> list[Cycle]:
-    """Simulate the incidents of one stream; raises NotExact if one never ends."""
+    """Simulate the incidents of one stream; raises IncidentModeError if one never ends."""
     incidents = list(_Stream(config).incidents())
     collect_after_run()
     return incidents
@@ -248,7 +250,7 @@ class _Stream:
         latest_ns, overlapped = self.kernel.now + round(repair_s * 1e9) + _LONGEST_NS, False
         while (due_ns := self.kernel.next_due_ns()) is not None:
             if self.kernel.now > latest_ns:
-                raise NotExact(
+                raise IncidentModeError(
                     "an incident did not end within a month: either a program retries forever "
                     "(such as monitors without a majority), or faults always overlap"
                 )

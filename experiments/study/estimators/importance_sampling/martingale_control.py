@@ -15,12 +15,12 @@ from __future__ import annotations
 from typing import Final, NamedTuple
 
 from sengu.experiments.simulation.recording.recorder import Recorder
-from sengu.experiments.simulation.world.service_state import SecondClass
+from sengu.experiments.simulation.world.service_state import AvailabilityClass
 from sengu.models.base.stores.stages import Stage
 from sengu.sim.clock import to_seconds
 from sengu.sim.distributions import Distribution
 
-State = Stage | SecondClass
+State = Stage | AvailabilityClass
 
 _UNTIL_REPAIRED: Final = frozenset[State](
     {"no-spare", "repair", "backend", "elect", "publish", "false-alarm"}
@@ -113,7 +113,7 @@ class AwaitedDurations:
         if stage is not None:
             self._add_excess("unserved_s", stage, from_ns, to_ns)
 
-    def _on_class(self, second: SecondClass, from_ns: int, to_ns: int) -> None:
+    def _on_class(self, second: AvailabilityClass, from_ns: int, to_ns: int) -> None:
         if second == "split-brain":
             self._add_excess("split_brain_s", second, from_ns, to_ns)
 

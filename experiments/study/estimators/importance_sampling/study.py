@@ -48,7 +48,7 @@ Map = Callable[
 
 
 @dataclass(frozen=True)
-class IncidentOrder:
+class IncidentConfig:
     """The configuration of an incident-mode study: a design, a profile and a metric.
 
     ``incidents`` is the minimum number to simulate. The default is enough for the fifty states of
@@ -88,7 +88,7 @@ class IncidentStudy:
         events: the simulation cost, in events.
     """
 
-    order: IncidentOrder
+    order: IncidentConfig
     estimate: Estimate
     states: int
     values: Floats = field(compare=False, repr=False)
@@ -106,14 +106,14 @@ class IncidentStudy:
 
 
 def run_incident_study(
-    config: IncidentOrder,
+    config: IncidentConfig,
     map_over: Map = map,
     progress: Callable[[int], object] = lambda incidents: None,
 ) -> IncidentStudy:
     """Run a study, calling ``progress`` with the size of each finished stream.
 
-    The result depends only on ``config``, so ``map_over`` may be parallel. Raises NotExact if
-    incident mode does not apply.
+    The result depends only on ``config``, so ``map_over`` may be parallel. Raises
+    IncidentModeError if incident mode does not apply.
     """
     work = IncidentWork(config, map_over, progress)
     work.begin(config.streams)
@@ -128,7 +128,7 @@ class IncidentWork:
 
     def __init__(
         self,
-        config: IncidentOrder,
+        config: IncidentConfig,
         map_over: Map = map,
         progress: Callable[[int], object] = lambda incidents: None,
     ) -> None:

@@ -17,7 +17,7 @@ from dataclasses import dataclass, field
 from itertools import accumulate
 from typing import Literal, NamedTuple, Protocol
 
-from sengu.experiments.simulation.recording.driven_world import RunOrder, build_run
+from sengu.experiments.simulation.recording.driven_world import RunConfig, build_run
 from sengu.sim.engine import Kernel
 
 
@@ -159,7 +159,7 @@ class Trajectory(Protocol):
 class WorldTrajectory:
     """A simulation of a design under a profile; ``harm`` selects downtime or split brain."""
 
-    def __init__(self, config: RunOrder, harm: Harm) -> None:
+    def __init__(self, config: RunConfig, harm: Harm) -> None:
         self._world, self._recorder = build_run(config)
         self.kernel = self._world.kernel
         self._harm = harm

@@ -19,7 +19,7 @@ from numpy.typing import NDArray
 from sengu.experiments.results.metrics import DOWNTIME, Metric
 from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
 from sengu.experiments.results.statistics.interval import MIN_RELIABLE_EVENTS, Interval
-from sengu.experiments.simulation.recording.driven_world import RunOrder
+from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.estimators.splitting.restart import (
@@ -49,7 +49,7 @@ Map = Callable[[Callable[[int], Tree], Iterable[int]], Iterable[Tree]]
 
 
 @dataclass(frozen=True)
-class SplittingOrder:
+class SplittingConfig:
     """The configuration of a splitting study: a design, a profile and a metric.
 
     ``splits`` are the splitting factors for one, two, ... active faults.
@@ -88,7 +88,7 @@ class SplittingStudy:
         branches: the number of runs and branches simulated.
     """
 
-    order: SplittingOrder
+    order: SplittingConfig
     interval: Interval
     standard_error: float
     effective: float
@@ -99,7 +99,7 @@ class SplittingStudy:
 
 
 def run_splitting_study(
-    config: SplittingOrder,
+    config: SplittingConfig,
     map_over: Map = map,
     progress: Callable[[int], object] = lambda roots: None,
 ) -> SplittingStudy:
@@ -123,8 +123,8 @@ def check_splits(splits: Sequence[int]) -> None:
         )
 
 
-def _simulate_tree(config: SplittingOrder, root: int) -> Tree:
-    run = RunOrder(
+def _simulate_tree(config: SplittingConfig, root: int) -> Tree:
+    run = RunConfig(
         config.design_name,
         config.design,
         config.profile_name,
@@ -138,7 +138,7 @@ def _simulate_tree(config: SplittingOrder, root: int) -> Tree:
     return tree
 
 
-def _summarise_trees(config: SplittingOrder, trees: Sequence[Tree]) -> SplittingStudy:
+def _summarise_trees(config: SplittingConfig, trees: Sequence[Tree]) -> SplittingStudy:
     harms_s = np.array([tree.harm_s for tree in trees])
     own_s = np.array([tree.own_s for tree in trees])
     squares = float((harms_s**2).sum())

@@ -39,7 +39,7 @@ from sengu.experiments.commands.learn.significance import (
 from sengu.experiments.commands.learn.yearly_counts import FaultCount
 from sengu.experiments.fmea.consequences import Consequences
 from sengu.experiments.results.statistics.rates import poisson_rate
-from sengu.experiments.simulation.recording.driven_world import RunOrder
+from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.experiments.spec.catalogue import load_profile
 from sengu.experiments.spec.profile import FaultSpec
@@ -190,7 +190,7 @@ def test_learned_profile_reproduces_the_outage_rate(outages: Path) -> None:
     years = 150
     count = 0
     for number in range(years):
-        order = RunOrder("", design.spec, "", learned.spec, seed=1, replication=number)
+        order = RunConfig("", design.spec, "", learned.spec, seed=1, replication=number)
         incidents = simulate(order).rows["incidents"]
         count += sum(incident["unserved_s"] >= 20 for incident in incidents)
     # Both the profile's rate and this estimate have a standard error of 4 %.

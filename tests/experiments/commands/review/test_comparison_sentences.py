@@ -29,7 +29,7 @@ from sengu.experiments.study.analysis.paired_comparison import (
 )
 from sengu.experiments.study.analysis.verdict import verdicts
 from sengu.experiments.study.decision import Decision
-from sengu.experiments.study.precision import Reach
+from sengu.experiments.study.precision import GoalDistance
 from sengu.experiments.study.stopping import Look, Stopping
 
 STUDIES = 20
@@ -111,8 +111,8 @@ def test_a_decision_is_marked_as_significant_in_the_table() -> None:
         best, other = ranking.standings
         goal = Decision("downtime")
         pair = minutes[other.design], minutes[best.design]
-        share = decision_distance(*pair, goal.worth_share, (other.value, best.value))
-        look = Look(len(pair[0]), (Reach(other.design, "p", "downtime", share, None),))
+        share = decision_distance(*pair, goal.margin_share, (other.value, best.value))
+        look = Look(len(pair[0]), (GoalDistance(other.design, "p", "downtime", share, None),))
         stopping = Stopping(goal, (look,), "" if share <= 1 else "years")
         sentence, *_ = describe_decisions([ranking], stopping)
         marked = "(!)" in render_text([render_rankings([ranking], "p")]).partition("In brackets")[0]
@@ -128,7 +128,7 @@ def test_uncertain_rates_prevent_a_decision() -> None:
     minutes = {"a": np.arange(30.0), "b": np.arange(30.0) + 9}
     ranking = make_ranking(make_runs(minutes))
     best, other = ranking.standings
-    look = Look(30, (Reach(other.design, "p", "downtime", 0.1, None),))
+    look = Look(30, (GoalDistance(other.design, "p", "downtime", 0.1, None),))
     stopping = Stopping(Decision("downtime"), (look,), "")
     assert other.difference is not None
     for low, decided in ((-9.0, False), (3.0, True)):

@@ -11,7 +11,7 @@ from sengu.experiments.commands.faults.search.chain import Candidate, Chain, Ste
 from sengu.experiments.commands.faults.search.experiment import Experiment
 from sengu.experiments.commands.faults.search.goals import GOALS
 from sengu.experiments.commands.faults.search.rate import yearly_rate
-from sengu.experiments.simulation.recording.driven_world import RunOrder, build_run
+from sengu.experiments.simulation.recording.driven_world import RunConfig, build_run
 from sengu.sim.clock import NS_PER_S, YEAR_NS
 
 DESIGN = """
@@ -73,7 +73,7 @@ def test_the_rate_has_the_order_of_magnitude_of_whole_years() -> None:
             second._replace(fault=Candidate(kind, second_host, hosts=(second_host,))),
         )
         per_year += yearly_rate(experiment, raised, Chain(steps, 0)).per_year
-    world, recorder = build_run(RunOrder("", design, "", raised))
+    world, recorder = build_run(RunConfig("", design, "", raised))
     world.kernel.run_until(YEAR_NS // PARTS)
     recorder.close()
     seen = sum(
