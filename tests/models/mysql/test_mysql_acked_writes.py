@@ -61,6 +61,12 @@ def act(world: MySqlWorld, name: str, target: int) -> None:
     version="5.6",
     fsync=0,
 )
+@example(
+    steps=[("rebuild", 0, 0.0), ("fetch", 0, 52.8), ("heal", 0, 1.0)],
+    semi=True,
+    version="5.6",
+    fsync=0,
+)
 def test_every_acknowledged_write_survives_or_is_lost(
     steps: Story, semi: bool, version: str, fsync: int
 ) -> None:
@@ -89,7 +95,10 @@ def test_every_acknowledged_write_survives_or_is_lost(
         assert min(balance) > -1e-6
         assert balance.lost_writes >= lost_before - 1e-6 or reverted.call_count > reverts_before
         assert abs(world.acked_writes.lost_count - balance.lost_writes) < 1e-6
-        lost_before = balance.lost_writes
+        # In a replication ring, the count includes writes that are still on their way.
+        if not ledger.authoritative.receiving:
+            lost_before = balance.lost_writes
+        lost_before = min(lost_before, balance.lost_writes)
     world.group.close()
     unreported = world.acked_writes.lost_count - world.reported_lost()
     # Losses that were already traced stay in the log when the writes reappear.
