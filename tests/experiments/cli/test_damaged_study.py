@@ -111,7 +111,7 @@ def test_a_damaged_sensitivity_table_is_reported(
     """If this fails, ``sengu plot tornado`` would end in a pandas traceback."""
     (study / "sensitivity.csv").write_bytes(b"\xff\x00")
     assert main(["plot", "tornado", str(study)]) == 2
-    assert "sensitivity.csv: cannot be read" in capsys.readouterr().err
+    assert "sensitivity.csv cannot be read" in capsys.readouterr().err
 
 
 def test_a_damaged_spec_is_not_overwritten(study: Path, capsys: pytest.CaptureFixture[str]) -> None:

@@ -59,7 +59,7 @@ def test_directory_is_rejected_as_an_output_file(
     monkeypatch.chdir(tmp_path)
     Path("d.html").mkdir()
     assert main(["review", *STUDY, "--out", "d.html"]) == 2
-    assert "--out: d.html: is a directory" in capsys.readouterr().err
+    assert "--out: d.html is a directory" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(
