@@ -321,7 +321,11 @@ class PostgresqlServer(ReplicatedData):
         self.head = self.head._replace(padding=self.head.padding + skipped)
 
     def rewind(self, primary: PostgresqlServer) -> int:
-        """Run ``pg_rewind``, which discards what ``primary`` lacks; return its duration in ns."""
+        """Run ``pg_rewind``, which discards what ``primary`` lacks; return its duration in ns.
+
+        It sets the control file's state to "in archive recovery" (``perform_rewind`` in
+        ``pg_rewind.c``), so the server is a standby from then on.
+        """
         self._copy_data_from(primary)
         return self.draw_duration_ns(self.spec.rewind_time)
 
@@ -342,7 +346,7 @@ class PostgresqlServer(ReplicatedData):
             return
         old_head = self.current_head()
         self.head, self.head_since_ns = primary.current_head(), self.kernel.now
-        self.clean, self.own_timeline = False, primary.timeline
+        self.clean, self.in_recovery, self.own_timeline = False, True, primary.timeline
         self.receiver.refused_by = None
         self._discard(old_head)
 

@@ -40,6 +40,13 @@ def test_a_crashed_primary_follows_without_a_rewind() -> None:
     assert follows(result, "a")
 
 
+def test_a_primary_that_shut_down_cleanly_follows_after_a_rewind() -> None:
+    """If this fails, crash recovery after pg_rewind would make the server diverge again."""
+    result = PatroniTrial(ISOLATE_PRIMARY, "shutdown a at 1s for 3min", until_s=600)
+    assert result.at("running pg_rewind", "patroni@a") < 600
+    assert follows(result, "a")
+
+
 def test_two_servers_do_not_survive_a_second_failure_without_a_rewind() -> None:
     """If this fails, a design would count as protected by a copy that no longer receives writes."""
     result = PatroniTrial(
