@@ -105,6 +105,15 @@ class SemiSync(Entity):
         return self.enabled and self.on and not self.has_enough_acks
 
     @property
+    def withholds_acks(self) -> bool:
+        """Whether writes go unacknowledged.
+
+        An idle master with a finite timeout does acknowledge its next write, after that timeout.
+        """
+        waits_forever = self.server.spec.rpl_semi_sync_master_timeout == "infinite"
+        return self.blocks_commits and (waits_forever or self._is_waiting)
+
+    @property
     def _is_waiting(self) -> bool:
         """Whether a commit is waiting, even if its client has since disconnected."""
         server = self.server

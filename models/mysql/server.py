@@ -115,7 +115,7 @@ class MySqlServer(Transactions):
     @property
     def acknowledges_writes(self) -> bool:
         """Whether a write to it would be acknowledged, whatever its role."""
-        refuses = self.recovery.running or self.read_only or self.semisync.blocks_commits
+        refuses = self.recovery.running or self.read_only or self.semisync.withholds_acks
         return self.process.running and not (refuses or self.process.latent_noticed)
 
     @property
@@ -128,7 +128,9 @@ class MySqlServer(Transactions):
         return super().refusal
 
     def answer(self, question: str) -> bool | None:
-        """Answer a health check. A check for the master also requires ``read_only`` to be off."""
+        """Answer a health check, which logs in. A master must also have ``read_only`` off."""
+        if self.refuses_logins:
+            return False
         if question.endswith(("master", "primary", "source")):
             return self.is_master and not self.read_only
         return super().answer(question)
