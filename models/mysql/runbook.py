@@ -188,7 +188,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
     # After a failover ------------------------------------------------------------------------
 
     def _detached_servers(self, master: MySqlServer) -> list[MySqlServer]:
-        """Return the other running servers that do not replicate from ``master``."""
+        """Return the other running servers that accept writes, or do not follow ``master``."""
         return [
             server
             for server in self.store.servers.values()
@@ -196,6 +196,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
             and _is_up(server)
             and (
                 server.master is not master
+                or server.accepts_writes
                 or server.io_thread.running == "No"
                 or not server.sql_running
             )

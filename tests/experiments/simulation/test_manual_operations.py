@@ -528,3 +528,18 @@ def test_operators_restart_a_stale_vip_manager() -> None:
     world.run_until(3600.0)
     assert [fields["program"] for _, fields in world.log("restarts")] == ["vip-manager@a"]
     assert world.world.service.availability_class == "good"
+
+
+def test_operators_end_writes_to_a_replica() -> None:
+    """If this fails, a name that points to a writable replica would split a store for good."""
+    world = OperatorWorld("deck-mysql")
+    ((name, store),) = world.world.stores.items()
+    consul, published = world.world.runbooks[name].consul, store.spec.published
+    world.run_until(60)
+    consul.http("db02").register_node(published.master_name, "db02", lambda status: None)
+    world.run_until(120)
+    world.world.instances[0].pools[0].disconnect("operator")
+    world.run_until(180)
+    assert len(store.writable_masters) == 2
+    world.run_until(7200)
+    assert store.writable_masters == (store.first_master,)
