@@ -69,9 +69,7 @@ class GaleraNode(ConsensusData):
     def _may_write(self) -> bool:
         process = self.process
         return (
-            process.running
-            and self.is_master
-            and not (self.refuses_logins or process.latent_noticed or process.disk_full)
+            process.running and self.is_master and not (process.latent_noticed or process.disk_full)
         )
 
     @property
@@ -99,8 +97,8 @@ class GaleraNode(ConsensusData):
         return self.listening
 
     def answer(self, question: str) -> bool | None:
-        """Answer a health check: ``clustercheck`` requires state Synced, a plain login does not."""
-        return not question or (self.synced and not self.desynced)
+        """Answer a health check. All checks log in; ``clustercheck`` also requires state Synced."""
+        return not self.refuses_logins and (not question or (self.synced and not self.desynced))
 
     @property
     def display_state(self) -> str:

@@ -48,7 +48,7 @@ class GroupMember(ConsensusData):
 
     spec: Final[GroupReplicationSpec]
     weight: Final[int]
-    uuid: Final[float]
+    uuid: float = hidden(0.0)
     group: Group | None = state(None)
     member_state: MemberState = state("OFFLINE")
     view: View | None = state(None)
@@ -63,8 +63,12 @@ class GroupMember(ConsensusData):
         super().__init__(process, branches, network)
         self.spec = spec
         self.weight = spec.member_weights.get(process.host.name, _DEFAULT_WEIGHT)
-        self.uuid = process.kernel.stream(self.path, "server-uuid").uniform()
+        self.draw_uuid()
         process.program = self
+
+    def draw_uuid(self) -> None:
+        """Draw the server's UUID, which breaks ties in elections."""
+        self.uuid = self.kernel.stream(self.path, "server-uuid").uniform()
 
     # State seen by clients ---------------------------------------------------------------------
 
@@ -117,7 +121,7 @@ class GroupMember(ConsensusData):
         return (
             process.running
             and self.phase == "open"
-            and not (self.super_read_only or self.refuses_logins)
+            and not (self.super_read_only or self.offline_mode)
             and not (process.latent_noticed or process.disk_full)
             and self.has_consensus
         )
@@ -145,6 +149,8 @@ class GroupMember(ConsensusData):
 
     def answer(self, question: str) -> bool | None:
         """Answer a health check, like a local script that queries ``replication_group_members``."""
+        if self.process.logins_refused:
+            return False
         if question.endswith(("master", "primary")) or question == "/":
             return self.is_writable_primary
         is_secondary = self.view is not None and not self.is_master

@@ -34,6 +34,11 @@ class GroupStore(BranchingStore[GroupMember]):
         self.group = Group(infra.kernel, name, servers)
         self.group.settle(f"mysql@{host}" for host in spec.members)
 
+    def redraw_tiebreakers(self) -> None:
+        """Give each member a new UUID."""
+        for member in self.servers.values():
+            member.draw_uuid()
+
     def in_sync_replicas(self, master: Server) -> list[GroupMember]:
         """Return the members that receive this primary's writes."""
         primary = self.servers[master.address]

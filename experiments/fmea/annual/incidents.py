@@ -137,8 +137,13 @@ class IncidentRunner:
 
 
 def _wait(run: DrivenWorld, injection: Injection) -> None:
-    """Switch to the random numbers of an incident, and let the time before it pass."""
+    """Switch to the random numbers of an incident, and let the time before it pass.
+
+    Tiebreakers are redrawn too. Otherwise the few worlds of a state would decide every election.
+    """
     run.kernel.branch(injection.nonce)
+    for store in run.world.stores.values():
+        store.redraw_tiebreakers()
     run.kernel.run_until(run.kernel.now + run.kernel.stream("annual", "gap").between(*_GAP_NS))
 
 

@@ -76,6 +76,9 @@ class StoreOf(Entity, Generic[S_co]):
         """Return ``master`` and, in a multi-primary store, the other writers."""
         return (master,)
 
+    def redraw_tiebreakers(self) -> None:
+        """Redraw the random constants of an installation that decide its elections, if any."""
+
     def write_block_ns(self, every_ns: int) -> int:
         """Return how long a demoted master blocks a client that writes once per ``every_ns``."""
         return 0

@@ -141,6 +141,15 @@ def test_a_pair_without_recovery_counts_for_a_week() -> None:
     assert runner.run(History(0), blip, (1, crash)).harm[0] == pytest.approx(7 * 86_400, rel=0.001)
 
 
+def test_elections_do_not_depend_on_the_uuids_of_one_world() -> None:
+    """If this fails, the seed would decide which member of a group is usually the primary."""
+    design = sengu.Design.of("innodb-cluster").spec
+    rates = sengu.Profile.of(profile(crash=fault("down", ["a"], "1y", "5min"))).spec
+    runner = IncidentRunner(design, rates, list_sources(design, rates), seed=0)
+    outcomes = (runner.run(History(0), Injection(0, None, (), nonce)) for nonce in range(12))
+    assert {outcome.state.masters for outcome in outcomes} == {("mysql@b",), ("mysql@c",)}
+
+
 def test_the_full_estimate_does_not_depend_on_an_earlier_rough_one() -> None:
     """`sengu FILE`, which needs both, would print another figure than other commands."""
     rates = profile(crash=fault("down", ["a", "b"], "2y", {"law": "exponential", "mean": "1h"}))
