@@ -66,8 +66,14 @@ class ServiceState(Entity):
 
     @computed
     def has_split_writes(self) -> bool:
-        """Whether clients are writing to two masters of one store."""
-        return any(len(_find_write_targets(pools)) >= 2 for pools in self.pools.values())
+        """Whether clients are writing to two masters of one store.
+
+        The writers of one multi-primary component count as one master.
+        """
+        return any(
+            len({self.stores[name].co_writers(server) for server in _find_write_targets(pools)}) > 1
+            for name, pools in self.pools.items()
+        )
 
     @computed
     def success_shares(self) -> Mapping[str, float]:

@@ -95,6 +95,15 @@ def test_both_masters_get_writes_after_a_false_mysql_failover() -> None:
     assert world.world.stores["foo-db"].lost_writes > 1000.0
 
 
+def test_writes_to_several_galera_nodes_are_no_split_brain() -> None:
+    """If this fails, a healthy cluster would be reported as split for the whole year."""
+    world = OperatorWorld("galera-haproxy", "haproxy.proxy.listen.db.backup=[]")
+    world.run_until(60.0)
+    pools = world.world.service.pools["db"]
+    assert len({server for pool in pools for server, _ in pool.write_shares}) > 1
+    assert world.close().split_written_s == 0
+
+
 def test_any_of_several_names_can_set_the_state() -> None:
     """If this fails, only the name of one store is considered."""
     world = OperatorWorld("deck-full", faults=("hang mysql@db01 at 10s",))
