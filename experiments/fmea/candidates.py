@@ -21,6 +21,9 @@ if TYPE_CHECKING:
 
 _YES_NO: Final = {True: "yes", False: "no"}
 
+_FACTS: Final = ("version", "traffic")
+"""The keys that describe a system, and are not options that an operator could reset."""
+
 
 def proposed_changes(design: DesignSpec) -> list[ProposedChange]:
     """Return the changes that the systems of a design propose, without duplicates."""
@@ -144,7 +147,7 @@ def _list_defaults(block: StrictModel) -> Iterator[Mapping[str, object]]:
     for name, field in type(block).model_fields.items():
         value, default = written.get(name), field.default
         is_plain = isinstance(value, int) or get_origin(field.annotation) is Literal
-        if is_plain and name != "version" and isinstance(default, int | str) and value != default:
+        if is_plain and name not in _FACTS and isinstance(default, int | str) and value != default:
             yield {file_key(name): _YES_NO[default] if isinstance(default, bool) else default}
 
 

@@ -28,8 +28,11 @@ Path = tuple[str, ...]
 
 _QUANTITY: Final = re.compile(r"[0-9.]+([a-z]+|/s)")
 
-_SAFEGUARDS: Final = ("track-script", "on-marked-down")
-"""The assumed keys that would hide a weakness if the real system lacks them."""
+_SAFEGUARDS: Final = {
+    "track-script": "a track-script for HAProxy",
+    "on-marked-down": "on-marked-down shutdown-sessions",
+}
+"""The assumed keys that would hide a weakness if the real system lacks them, in words."""
 
 _TITLE_PATH: Final = ("title",)
 """The path of the title. It affects no result, so a design that omits it is still complete."""
@@ -137,7 +140,7 @@ def format_assumptions(assumptions: Iterable[Assumption]) -> str:
         pair for assumption in assumptions for pair in leaves(assumption.path, assumption.value)
     ]
     numbers = (f"{path[-1]} {value}" for path, value in values if _QUANTITY.fullmatch(str(value)))
-    safeguards = (key for path, _ in values for key in _SAFEGUARDS if key in path)
+    safeguards = (text for path, _ in values for key, text in _SAFEGUARDS.items() if key in path)
     return ", ".join(dict.fromkeys([*numbers, *safeguards]))
 
 

@@ -66,6 +66,21 @@ def propose_reconnect(design: DesignSpec, system: System) -> Iterator[ProposedCh
         yield ProposedChange("Make the clients reconnect after a read-only error", tuple(paths))
 
 
+def propose_next_address(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose that callers try each address of a name, not only the first."""
+    resolver = design.names.resolver if design.names else design.hosts_file
+    multi = "names.resolver.multi=yes" if design.names else "hosts-file.multi=yes"
+    for name, application in design.applications.items():
+        for callee, call in application.calls.items():
+            if call.resolver in ("consul", "system") and not call.tries_next_address:
+                text = f"Make {name} try the next address of {callee} if one does not respond"
+                settings = [f"applications.{name}.calls.{callee}.tries-next-address=yes"]
+                if call.resolver == "system" and resolver and not resolver.multi:
+                    text += ", with multi on in /etc/host.conf"
+                    settings.append(multi)
+                yield ProposedChange(text, tuple(settings))
+
+
 def propose_second_instance(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose a second instance of an application that serves users from a single host."""
     for name, application in design.applications.items():
@@ -141,6 +156,7 @@ APPLICATION: Final = System(
         propose_host_move,
         propose_client_timeout,
         propose_reconnect,
+        propose_next_address,
         propose_supervisor,
         propose_second_instance,
     ),

@@ -162,7 +162,18 @@ def propose_more_voters(design: DesignSpec, system: System) -> Iterator[Proposed
             else:
                 joined = [_format_list_setting(f"{path}.{key}", (*hosts, *added))]
             article = "" if missing > 1 else "an " if name[0] in "aeiou" else "a "
-            yield ProposedChange(f"Add {article}{name} on {location}", (*host_settings, *joined))
+            backups = _add_as_backups(design, group, added) if system.stores_data else ()
+            settings = (*host_settings, *joined, *backups)
+            yield ProposedChange(f"Add {article}{name} on {location}", settings)
+
+
+def _add_as_backups(design: DesignSpec, store: str, hosts: Sequence[str]) -> Iterator[str]:
+    """Yield the settings that keep new servers passive where HAProxy has backup servers."""
+    for name, proxy in design.haproxy.items():
+        for listen, section in proxy.listen.items():
+            if section.of == store and section.backup:
+                path = f"haproxy.{name}.listen.{listen}.backup"
+                yield _format_list_setting(path, (*section.backup, *hosts))
 
 
 def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChange]:

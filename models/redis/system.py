@@ -19,7 +19,7 @@ def propose_min_replicas(design: DesignSpec, system: System) -> Iterator[Propose
     for name, group in design.redis.items():
         if group.replicas and not group.min_replicas_to_write:
             path = f"redis.{name}.min-replicas-to-write=1"
-            text = f"Set min-replicas-to-write 1 in Redis {name}"
+            text = f"Set min-replicas-to-write to 1 in Redis {name}"
             yield ProposedChange(text, (path,), "writes_lost")
 
 
@@ -29,7 +29,7 @@ def propose_append_only(design: DesignSpec, system: System) -> Iterator[Proposed
         if not group.appendonly:
             path = f"redis.{name}.appendonly=yes"
             note = "on a running server, use CONFIG SET first, or the server restarts without data"
-            text = f"Set appendonly yes in Redis {name}"
+            text = f"Set appendonly to yes in Redis {name}"
             yield ProposedChange(text, (path,), "writes_lost", note=note)
 
 

@@ -263,6 +263,11 @@ class CauseRecorder:
                 return self._describe_partition(name, needs)
             needs = needs.resolution.proxy
         if isinstance(needs, Process):
+            if callee := self._find_callee_in_hosts_file(needs):
+                return (
+                    f"the first line for {callee} in the hosts file points to an unavailable "
+                    "instance, and callers try no other"
+                )
             if stage == "backend":
                 return self._describe_halted(needs)
             return f"{name} cannot reach {_process_name(needs)}"
@@ -275,6 +280,19 @@ class CauseRecorder:
         if instance.process.alive:
             return f"{name} hangs, and no other instance is running"
         return f"no instance of {instance.name} is running"
+
+    def _find_callee_in_hosts_file(self, backend: Process) -> str:
+        """Return the backend's application if a static hosts file pins callers to it, or ""."""
+        hosts_file = self._trial.config.design.hosts_file
+        for call in (call for caller in self._world.instances for call in caller.calls):
+            lines = (
+                hosts_file.entries.get(call.spec.lookup or call.callee, ()) if hosts_file else ()
+            )
+            targets = [target.backend.process for target in call.shares if target.share]
+            is_first = len(lines) > 1 and lines[0] == backend.host.name
+            if call.spec.resolver == "system" and is_first and targets == [backend]:
+                return call.callee
+        return ""
 
     def _describe_partition(self, client: str, pool: Pool) -> str:
         """Describe the broken link to the master, from the pool's proxy or else from its client."""

@@ -92,6 +92,11 @@ hosts: {east: [a, b], west: [c, d], north: [e, f], apps: [app]}
 redis-cluster: {db: {shards: [[a, b], [c, f], [e, d]]}}
 applications: {web: {instances: [app], stores: {db: {keeps-slots: yes}}}}
 """)
+HOSTS_FILE = parse_design("""
+hosts: [web, api1, api2]
+hosts-file: {entries: {api: [api1, api2]}}
+applications: {web: {instances: [web], calls: {api: system}}, api: [api1, api2]}
+""")
 
 
 def survey(design, *faults):
@@ -238,6 +243,26 @@ def test_a_partial_fix_joins_the_fix_of_an_earlier_finding():
     assert "until" not in second.remedy.result
 
 
+def test_callers_of_a_hosts_file_are_advised_to_try_the_next_address():
+    """If this fails, the failure from the talk's hosts file would have no cause and no fix."""
+    outcomes = survey(HOSTS_FILE, "down api1", "isolate api1")
+    (finding,) = add_remedies(ranked(HOSTS_FILE, outcomes), HOSTS_FILE, outcomes, map)
+    assert finding.cause.endswith("an unavailable instance, and callers try no other.")
+    assert "hosts-file.multi=yes" in finding.remedy.change.settings
+    assert finding.remedy.result == "users notice nothing"
+
+
+def test_a_new_member_is_a_backup_if_haproxy_has_one_writer():
+    """If this fails, a fix would silently turn a cluster with one writer into one with two."""
+    design = Design.of(
+        PROXY_IN_MINORITY,
+        ["galera.orders.members=[db1, db3]", "haproxy.front.listen.orders.backup=[db3]"],
+    )
+    (change,) = (fix for fix in candidate_fixes(design.spec, ()) if "a member" in fix.text)
+    changed = Design.of(design, change.settings).spec
+    assert changed.haproxy["front"].listen["orders"].backup == changed.galera["orders"].members[1:]
+
+
 def test_a_fix_is_simulated():
     """Users would be told to move a host without knowing the result."""
     outcomes = survey(TWO_ROOMS, "down room-b", "down room-a")
@@ -350,4 +375,4 @@ def test_a_cause_does_not_deny_a_second_backend():
         "hosts: [a, b, c]\napplications: {web: {instances: [c], calls: [api]}, api: [a, b]}"
     )
     (outcome,) = survey(design, "down a")
-    assert "api1 on a is down, and still gets requests" in build_finding(outcome, design.spec).cause
+    assert "callers try no other" in build_finding(outcome, design.spec).cause
