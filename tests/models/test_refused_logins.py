@@ -29,6 +29,7 @@ def marked_down(trial):
 
 @pytest.mark.parametrize("system", STORES)
 def test_open_sessions_keep_writing(system):
+    """If this fails, refused logins would be the worst case of a sound design."""
     trial = sengu.inject(behind_haproxy(system, check="connect"), REFUSAL).json()
     assert (trial["unserved_s"], marked_down(trial)) == (0, [])
 
@@ -36,5 +37,6 @@ def test_open_sessions_keep_writing(system):
 @pytest.mark.parametrize("system", STORES)
 @pytest.mark.parametrize("check", [{"check": "mysql-check"}, {"check": "httpchk", "uri": "/"}])
 def test_checks_that_log_in_fail(system, check):
+    """If this fails, HAProxy would keep routing to a server that no client can log in to."""
     trial = sengu.inject(behind_haproxy(system, **check), REFUSAL).json()
     assert marked_down(trial) == ["db/mysql@a"]
