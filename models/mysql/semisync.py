@@ -108,10 +108,15 @@ class SemiSync(Entity):
     def withholds_acks(self) -> bool:
         """Whether writes go unacknowledged.
 
-        An idle master with a finite timeout does acknowledge its next write, after that timeout.
+        An idle master with a finite timeout would acknowledge its next write after that timeout.
+        It therefore counts as a second master, but not as the end of an outage.
         """
-        waits_forever = self.server.spec.rpl_semi_sync_master_timeout == "infinite"
-        return self.blocks_commits and (waits_forever or self._is_waiting)
+        if not self.blocks_commits:
+            return False
+        if self._is_waiting or self.server.spec.rpl_semi_sync_master_timeout == "infinite":
+            return True
+        others = (server for server in self.server.group if server is not self.server)
+        return not any(other.is_master and other.process.running for other in others)
 
     @property
     def _is_waiting(self) -> bool:

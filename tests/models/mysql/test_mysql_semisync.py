@@ -133,7 +133,7 @@ def test_without_gtids_a_promoted_server_blocks_its_first_writes() -> None:
     world.do(world["db01"].process.stop)
     world.promote("db02")
     world.run(100.0)
-    assert world["db02"].semisync.blocks_commits
+    assert not world["db02"].accepts_writes
     world.write("db02", RATE_PER_S)
     world.run(9.9)
     assert not world["db02"].accepts_writes
@@ -144,12 +144,15 @@ def test_without_gtids_a_promoted_server_blocks_its_first_writes() -> None:
 @pytest.mark.parametrize(("timeout", "is_writable"), [("10s", True), ("infinite", False)])
 def test_only_an_infinite_timeout_fences_an_idle_master(timeout: str, is_writable: bool) -> None:
     """If this fails, semi-sync would seem to prevent a split brain that it only delays."""
-    world = MySqlWorld(2, semi_sync(gtid_mode=False, rpl_semi_sync_master_timeout=timeout))
+    world = MySqlWorld(2, semi_sync(rpl_semi_sync_master_timeout=timeout))
     world.run(50.0)
-    world.do(world["db01"].process.stop)
+    world.do(world["db01"].process.kill)
+    world.write("db01", 0.0)
     world.promote("db02")
+    world.do(world["db01"].process.start)
     world.run(100.0)
-    assert world["db02"].accepts_writes == is_writable
+    assert world["db01"].semisync.blocks_commits
+    assert world["db01"].accepts_writes == is_writable
 
 
 def test_one_of_two_replicas_has_every_write() -> None:
