@@ -35,7 +35,7 @@ from sengu.experiments.fmea.findings import (
     weaknesses_of,
 )
 from sengu.experiments.fmea.placements import INITIAL, host_signature, reached_placements
-from sengu.experiments.fmea.wording import PERSON, fault_row
+from sengu.experiments.fmea.wording import LONG, PERSON, fault_row
 from sengu.experiments.spec.phrases import join_words
 
 if TYPE_CHECKING:
@@ -77,6 +77,7 @@ class _Demerits(NamedTuple):
     """The drawbacks of a remedy, the most important first; remedies are ranked by them."""
 
     has_serious_cost: bool
+    outage_still_lasts: bool
     is_partial: bool
     misses_faults: bool
     opens_split_brain: bool
@@ -165,11 +166,11 @@ def verify_cause(finding: Finding, evaluator: FixEvaluator) -> Finding:
 def find_remedy(
     finding: Finding, evaluator: FixEvaluator, preferred: Sequence[ProposedChange] = ()
 ) -> Remedy | None:
-    """Return the best change that helps: without a serious cost, and complete, if possible.
+    """Return the best remedy, preferring one that is complete and has no serious cost.
 
-    Two changes are combined if no single one helps, if the best one opens a split brain, or if it
-    leaves an outage that the fix of an earlier finding ends. A serious cost is not worth paying
-    against a minor harm, or for an outage that still lasts.
+    Two changes are combined if no single change helps, or if the best one causes a split brain or
+    leaves a long outage. A change with a serious cost is rejected if the harm is minor, or if the
+    outage still lasts until the repair.
     """
     is_minor = not finding.is_lasting and finding.outcome.writes_lost < MANY_WRITES
     demerits: dict[Remedy, _Demerits] = {}
@@ -179,11 +180,18 @@ def find_remedy(
             remedy, after = _evaluate(finding, change, evaluator)
             serious = sum(regression.is_serious for regression in remedy.regressions)
             serious += is_serious(finding.outcome.with_ideal_balancer, after)
-            is_partial = finding.harm == "outage" and not fault_row(after).worst.is_brief
-            if serious and (is_minor or is_partial):
+            outage = fault_row(after).worst
+            is_partial = finding.harm == "outage" and outage >= LONG
+            still_lasts = is_partial and not outage.is_brief
+            if serious and (is_minor or still_lasts):
                 continue
             demerits[remedy] = _Demerits(
-                bool(serious), is_partial, bool(remedy.remains), bool(_new_splits(remedy)), serious
+                has_serious_cost=bool(serious),
+                outage_still_lasts=still_lasts,
+                is_partial=is_partial,
+                misses_faults=bool(remedy.remains),
+                opens_split_brain=bool(_new_splits(remedy)),
+                serious_costs=serious,
             )
             if not (serious or remedy.remains):
                 break
@@ -192,8 +200,7 @@ def find_remedy(
     singles = [*dict.fromkeys((*preferred, *_list_candidates(finding, evaluator.design.spec)))]
     best = evaluate(singles) or evaluate(_propose_pairs(finding, evaluator, singles, preferred))
     if best and demerits[best].is_partial:
-        change = best.change
-        best = evaluate(combine(earlier, change) for earlier in preferred if earlier != change)
+        best = evaluate(_propose_completions(finding, evaluator, best.change, singles))
     fenced = best and evaluate(_propose_fencing(best, evaluator))
     return best if fenced and _new_splits(fenced) else fenced
 
@@ -263,6 +270,29 @@ def _propose_pairs(
         yield from (combine(change, second) for second in seconds)
 
 
+def _propose_completions(
+    finding: Finding,
+    evaluator: FixEvaluator,
+    change: ProposedChange,
+    singles: Sequence[ProposedChange],
+) -> Iterator[ProposedChange]:
+    """Yield ``change`` together with each other change that shortens the remaining outage."""
+    before = _replay_worst(finding, evaluator, change.settings)
+    changed_keys = {setting.partition("=")[0] for setting in change.settings}
+    for second in singles[:MAX_SECOND_CHANGES]:
+        if changed_keys.isdisjoint(setting.partition("=")[0] for setting in second.settings):
+            both = combine(change, second)
+            after = _replay_worst(finding, evaluator, both.settings)
+            if before and after and _shortens_outage(before, after):
+                yield both
+
+
+def _shortens_outage(before: FaultOutcome, after: FaultOutcome) -> bool:
+    """Return whether an outage is much shorter, or no longer lasts until the repair."""
+    ends_by_itself = fault_row(after).worst.is_brief and not fault_row(before).worst.is_brief
+    return ends_by_itself or _is_reduced(before, after, "outage")
+
+
 def _new_splits(remedy: Remedy) -> list[str]:
     """Return the faults that cause a lasting split brain only with a remedy."""
     return [
@@ -329,11 +359,11 @@ def _is_reduced(before: FaultOutcome, after: FaultOutcome, harm: HarmKind) -> bo
             return True  # Each data store needs its own change.
         if old.writes_lost > FEW_WRITES and new.writes_lost > ENOUGH * old.writes_lost:
             return False
-    earlier, now = map(partial(_amounts, harm), (before, after))
+    earlier, now = map(partial(_harm_per_trial, harm), (before, after))
     return fmean(now) <= ENOUGH * fmean(earlier) and max(now) <= ENOUGH * max(earlier)
 
 
-def _amounts(harm: HarmKind, outcome: FaultOutcome) -> list[float]:
+def _harm_per_trial(harm: HarmKind, outcome: FaultOutcome) -> list[float]:
     """Return a harm in each trial; an outage is weighted by the share of users affected."""
     return [
         trial.amount_of(harm) * (trial.unserved.share if harm == "outage" else 1.0)

@@ -82,7 +82,7 @@ def _simulate_years(
     placements: Counter[tuple[str, ...]],
     on_progress: Callable[[float], object],
 ) -> Iterator[Recorder]:
-    """Yield the closed recorder after each year, and count the masters in the middle of each.
+    """Yield the closed recorder after each year, and tally the master placement at mid-year.
 
     It stops at the number of lives whose kernel events come nearest to ``max_events``.
     """

@@ -12,6 +12,7 @@ from functools import partial
 from itertools import groupby
 from typing import Final, Literal, NamedTuple
 
+from sengu.experiments.simulation.trials.stale_names import describe_stale_name
 from sengu.experiments.simulation.trials.trial import Trial
 from sengu.experiments.simulation.world.outage_stage import Blocker
 from sengu.experiments.spec.phrases import join_words
@@ -165,6 +166,9 @@ class CauseRecorder:
         blocker = next((item for item in blockers if not service.is_hung(item.instance)), None)
         if blocker is None:
             return None
+        backend = blocker.needs if isinstance(blocker.needs, Process) else blocker.instance.process
+        if cause := describe_stale_name(self._world, backend):
+            return _OutageCause(cause, cause)
         if not isinstance(blocker.needs, Pool) or blocker.stage == "backend":
             cause = self._describe_unreachable(blocker)
             return _OutageCause(cause, cause)
@@ -183,6 +187,8 @@ class CauseRecorder:
             return cause, _describe_delay("detect", manager)
         if stage in ("publish", "false-alarm") and (cause := self._describe_misrouting(blocker)):
             return cause, cause
+        if cause := self._describe_rejection(blocker, manager):
+            return cause, cause
         stalled = "" if manager.store.writable_masters else self._describe_stalled_master(manager)
         if stage in ("detect", "agree", "elect", "promote"):
             is_gone = stage == "detect" and not (first.is_master and first.process.running)
@@ -194,6 +200,21 @@ class CauseRecorder:
             cause = _describe_obstacle(manager, stage, stalled) or stalled
         cause = cause or f"{manager.title} considers the master healthy"
         return cause, cause
+
+    def _describe_rejection(self, blocker: Blocker, manager: Manager) -> str:
+        """Return why a running server rejects a pool although the store has a master, or ""."""
+        pool, masters = blocker.needs, manager.store.writable_masters
+        assert isinstance(pool, Pool)
+        if masters and all(master.refuses_logins for master in masters):
+            if len(manager.store.co_writers(masters[0])) > 1:
+                return self._describe_misrouting(blocker)
+            return (
+                f"the master on {_host(masters[0])} refuses logins, "
+                f"and {manager.title} considers it healthy"
+            )
+        if blocker.stage == "stuck" and pool.reached_server is not manager.store.first_master:
+            return "clients connect to a read-only replica, and keep those connections"
+        return ""
 
     def _describe_misrouting(self, blocker: Blocker) -> str:
         """Return why a pool cannot reach a writable master, or "" if the pool is only waiting."""
@@ -263,11 +284,6 @@ class CauseRecorder:
                 return self._describe_partition(name, needs)
             needs = needs.resolution.proxy
         if isinstance(needs, Process):
-            if callee := self._find_callee_in_hosts_file(needs):
-                return (
-                    f"the first line for {callee} in the hosts file points to an unavailable "
-                    "instance, and callers try no other"
-                )
             if stage == "backend":
                 return self._describe_halted(needs)
             return f"{name} cannot reach {_process_name(needs)}"
@@ -277,22 +293,11 @@ class CauseRecorder:
             return f"users cannot reach any instance of {instance.name}"
         if instance.process.running:
             return f"the remaining instances of {instance.name} are overloaded"
+        if any(other.process.running for other in self._world.service.applications[instance.name]):
+            return self._describe_halted(instance.process)
         if instance.process.alive:
             return f"{name} hangs, and no other instance is running"
         return f"no instance of {instance.name} is running"
-
-    def _find_callee_in_hosts_file(self, backend: Process) -> str:
-        """Return the backend's application if a static hosts file pins callers to it, or ""."""
-        hosts_file = self._trial.config.design.hosts_file
-        for call in (call for caller in self._world.instances for call in caller.calls):
-            lines = (
-                hosts_file.entries.get(call.spec.lookup or call.callee, ()) if hosts_file else ()
-            )
-            targets = [target.backend.process for target in call.shares if target.share]
-            is_first = len(lines) > 1 and lines[0] == backend.host.name
-            if call.spec.resolver == "system" and is_first and targets == [backend]:
-                return call.callee
-        return ""
 
     def _describe_partition(self, client: str, pool: Pool) -> str:
         """Describe the broken link to the master, from the pool's proxy or else from its client."""

@@ -97,6 +97,21 @@ hosts: [web, api1, api2]
 hosts-file: {entries: {api: [api1, api2]}}
 applications: {web: {instances: [web], calls: {api: system}}, api: [api1, api2]}
 """)
+SHORT_SESSIONS = Design.of("innodb-cluster", ["applications.web.stores.db.max-lifetime=3min"])
+NO_SESSION_SHUTDOWN = parse_design("""
+hosts: [a, b, c, web1, web2]
+postgresql: {db: [a, b, c]}
+patroni: [db]
+etcd: [a, b, c]
+haproxy: {front: {hosts: [web1, web2], restart: 100ms, listen: {db: {on-marked-down: null}}}}
+applications: {web: {instances: [web1, web2], stores: {db: {client: activerecord, workers: 5}}}}
+""")
+ONE_CONSUL_SERVER = parse_design("""
+hosts: [web, api1, api2]
+consul: {servers: [api1], services: {api: {}}}
+names: {hosts: [web], consul-template: {order: by-name}}
+applications: {web: {instances: [web], calls: {api: system}}, api: [api1, api2]}
+""")
 
 
 def survey(design, *faults):
@@ -132,7 +147,10 @@ def ranked(design, outcomes, profile="two-regions"):
         (PROXY_IN_MINORITY, "cut east-west", "haproxy on lb cannot reach the master on db1"),
         (SHARD_AT_ONE_SITE, "down north", "all hosts of db-3 are down"),
         (ORCHESTRATED, "hang a", "to detect the failure (slave-net-timeout"),
-        ("patroni-haproxy", "logins postgresql@a", "Patroni considers the master healthy"),
+        ("patroni-haproxy", "logins postgresql@a", "refuses logins, and Patroni considers it"),
+        (SHORT_SESSIONS, "logins mysql@a", "the master on a refuses logins"),
+        (ONE_CONSUL_SERVER, "hang api1", "its callers cannot reach a Consul leader"),
+        (ONE_CONSUL_SERVER, "isolate api1", "its callers cannot reach a Consul leader"),
     ],
 )
 def test_the_cause_comes_from_the_trial(design, fault, cause):
@@ -143,6 +161,14 @@ def test_the_cause_comes_from_the_trial(design, fault, cause):
     finding = build_finding(outcome, design.spec, harm)
     assert "(" not in finding.cause
     assert cause in verify_cause(finding, FixEvaluator(design, map, [outcome])).cause
+
+
+def test_a_replica_is_not_called_the_old_master():
+    """If this fails, a cause would mention a failover that never took place."""
+    design = NO_SESSION_SHUTDOWN.spec
+    modes = [mode for mode in possible_faults(design, REPAIRED_NS) if "kill haproxy" in mode.name]
+    outcome, _ = survey_faults(design, modes, trials=10, seed=0, workers=1)
+    assert "clients connect to a read-only replica" in build_finding(outcome, design).cause
 
 
 def test_findings_are_ranked_by_annual_harm():
@@ -233,8 +259,8 @@ def test_the_worst_case_is_the_largest_loss_whatever_its_rate():
     assert verdict.worst.endswith("(a) is partitioned from all other hosts.")
 
 
-def test_a_partial_fix_joins_the_fix_of_an_earlier_finding():
-    """If this fails, a fix would leave an outage that the advice above it ends."""
+def test_a_partial_fix_is_completed_by_a_second_change():
+    """If this fails, a fix would leave an outage that one more change would end."""
     outcomes = survey(STALE_SLOTS, "down west", "down east")
     findings = [build_finding(outcome, STALE_SLOTS.spec, "outage") for outcome in outcomes]
     findings.sort(key=lambda finding: "slot map" not in finding.cause)
