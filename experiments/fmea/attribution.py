@@ -1,4 +1,4 @@
-"""Name a setting in a cause only if changing it changes the harm in a simulation."""
+"""Attribute a harm to a setting, but only if a simulation with another value changes the harm."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ Counterfactual = Callable[[tuple[str, ...]], float | None]
 
 
 def verify_hints(cause: str, design: DesignSpec, harm: float, harm_with: Counterfactual) -> str:
-    """Return a cause without the hints whose settings make no difference to ``harm``."""
+    """Remove from ``cause`` each hint whose setting has no effect on ``harm``."""
 
     def verify(hint: re.Match[str]) -> str:
         words = {*re.findall(r"[\w-]+", hint[0].replace("_", "-"))}
@@ -42,7 +42,7 @@ def verify_hints(cause: str, design: DesignSpec, harm: float, harm_with: Counter
 
 
 def find_decisive_timer(design: DesignSpec, outage_s: float, harm_with: Counterfactual) -> str:
-    """Return the timer whose shortening reduces an outage most, with its value; or empty."""
+    """Return the name and value of the timer that affects an outage most, or "" if none does."""
     shortest_s, decisive = (1 - MIN_EFFECT) * outage_s, ""
     for label, setting in islice(_shortened_timers(design, from_seconds(outage_s)), MAX_TIMERS):
         changed_s = harm_with((setting,))

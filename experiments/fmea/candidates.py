@@ -63,7 +63,7 @@ def candidate_fixes(design: DesignSpec, harms: Sequence[Harm]) -> list[ProposedC
 
 
 def guessed_fixes(design: DesignSpec) -> list[ProposedChange]:
-    """Return the last resorts: any yes-or-no option switched, then any safeguard turned off."""
+    """Return last-resort changes that toggle a boolean option. Those that add risk come last."""
     changes = [
         change._replace(price="it turns off a safeguard" * _weakens(change, block))
         for path, block in _program_blocks(design)

@@ -36,7 +36,7 @@ LOST: Final = f"{MANY_WRITES:,} more acknowledged writes are lost"
 
 
 class Change(NamedTuple):
-    """The outcomes of a fault before and after a change; None if a design lacks its target."""
+    """The outcomes of a fault before and after a change; None if a design lacks the target."""
 
     fault: str
     before: FaultOutcome | None
@@ -90,7 +90,7 @@ class Change(NamedTuple):
 
     @property
     def only_after(self) -> bool:
-        """Whether the only regression is that the design stays unprotected afterwards."""
+        """Whether the only regression is that redundancy is not restored after the fault."""
         *during, after = self.columns
         return after > 0 and not any(during)
 
@@ -117,7 +117,7 @@ def find_changes(before: SurveyedDesign, now: SurveyedDesign) -> list[Change]:
 
 
 def change_headline(changed: Sequence[Change], now: str, before: str) -> str:
-    """Summarise a change in one sentence, without its full stop."""
+    """Summarise a change in one sentence, without a final full stop."""
     names = f"{now} against {before}"
     better = sum(change.direction < 0 for change in changed)
     if better == len(changed):

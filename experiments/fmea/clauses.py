@@ -140,7 +140,7 @@ def hosts_of_masters(design: DesignSpec) -> dict[str, str]:
 
 
 def affected_hosts(outcome: FaultOutcome, design: DesignSpec) -> set[str]:
-    """Return the hosts that a fault affects, or the name of its link or system."""
+    """Return the hosts that a fault affects, or else the name of the affected link or system."""
     targets = {part.rpartition(" ")[2].rpartition("@")[2] for part in outcome.parts}
     groups = {program.host for program in design.programs() if program.group in targets}
     sites = {name for name, host in design.hosts.items() if host.site in targets}

@@ -127,13 +127,13 @@ class Consequences:
 
 
 def simulate_consequences(config: TrialConfig, *, passes: bool) -> Consequences:
-    """Run a trial and return its consequences; ``passes``: its faults need no repair."""
+    """Run a trial and return its consequences. Set ``passes`` if no fault needs a repair."""
     recorder = ConsequenceRecorder()
     return recorder.consequences(run_trial(config, recorder.attach), passes=passes)
 
 
 class ConsequenceRecorder:
-    """Records the `Consequences` of a trial."""
+    """A recorder of the `Consequences` of a trial."""
 
     def attach(self, trial: Trial) -> None:
         """Start recording."""
@@ -150,7 +150,7 @@ class ConsequenceRecorder:
         self._unserved_history = self._unserved.record_intervals()
 
     def consequences(self, trial: Trial, *, passes: bool) -> Consequences:
-        """Return the consequences of a finished trial; ``passes``: its faults need no repair."""
+        """Return a finished trial's consequences. Set ``passes`` if no fault needs a repair."""
         recovery, stores = _Recovery(trial, passes=passes), harm_of(trial)
         split = self._split.intervals(trial)
         self._unserved.close()
@@ -291,7 +291,7 @@ def _find_unserved_users(service: ServiceState, *, skip_hung: bool) -> UnservedU
 
 
 def _operator_actions_ns(trial: Trial) -> list[int]:
-    """Return the times at which operators acted, ns. Planned swaps do not count."""
+    """Return the times at which operators acted, in ns, excluding planned switchovers."""
     world = trial.world
     operators = {operator.path for operator in world.operators}
     operators -= {swap.operator.path for swap in world.swaps.values()}
@@ -306,7 +306,7 @@ class _ConditionMeter:
         self._intervals = self._meter.record_intervals()
 
     def intervals(self, trial: Trial) -> list[Interval]:
-        """Return the intervals since the first fault, ns."""
+        """Return the intervals since the first fault, in ns."""
         self._meter.close()
         return [
             (max(start, trial.fault_ns), end)

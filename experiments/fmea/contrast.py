@@ -72,7 +72,7 @@ class Difference(NamedTuple):
 def contrast_designs(
     designs: Mapping[str, DesignSpec], outcomes: Mapping[str, Sequence[FaultOutcome]]
 ) -> list[ContrastSummary]:
-    """Contrast two designs or more by their single faults, in a few sentences."""
+    """Contrast two or more designs by their single faults, in a few sentences."""
     rows = match_faults([(design, outcomes[name]) for name, design in designs.items()])
     minor = [row for row in rows if all(map(_affects_only_own_users, filter(None, row.found)))]
     caveat = _threshold_caveat(minor, designs)
@@ -122,9 +122,9 @@ def _threshold_caveat(
             )
             others = join_words([QUOTED.format(name) for name in sides if name not in down])
             text = (
-                f"An application server that hangs fails its own users: {shares}, which counts as "
-                f"down. With {others} they are too few to count (down-below). Fewer minutes "
-                "of downtime for this reason do not mean a better service."
+                f"A hung application server affects only its own users: {shares}, which counts as "
+                f"downtime. With {others}, their share is too small to count (down-below). Less "
+                "downtime for this reason does not mean a better service."
             )
             return [ContrastSummary(text, differ=True)]
     return []
@@ -173,7 +173,7 @@ def _join_differences(differences: Sequence[Difference]) -> ContrastSummary:
 
 
 def _select_differences(differences: Sequence[Difference]) -> list[list[Difference]]:
-    """Select the differences to print, each grouped with those that have the same effect."""
+    """Group the differences by their effect, and select the groups to print."""
     together: dict[tuple[str, FaultContrast], list[Difference]] = {}
     known = set[tuple[str, frozenset[str]]]()
     for difference in differences:
@@ -226,7 +226,7 @@ def _find_difference(row: MatchedFault, designs: Mapping[str, DesignSpec]) -> Di
 
 
 def _contrast_outages(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
-    """Contrast designs in which service continues with those in which it stops."""
+    """Contrast the designs by whether they recover from a fault by themselves."""
     rows = {name: fault_row(outcome) for name, outcome in sides.items()}
     surviving = [name for name, row in rows.items() if row.down.ends <= SOME_TIME]
     groups: dict[tuple[int, str], list[str]] = {}
@@ -255,7 +255,7 @@ def _contrast_outages(sides: Sides, until: str, absent: Sequence[str]) -> FaultC
 
 
 def _contrast_split_brains(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
-    """Contrast designs with a lasting split brain with those without."""
+    """Contrast the designs by whether a fault causes a lasting split brain."""
     lasting = ("after repair", "by a person")
     split = [
         name
@@ -271,7 +271,7 @@ def _contrast_split_brains(sides: Sides, until: str, absent: Sequence[str]) -> F
 
 
 def _contrast_lost_writes(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
-    """Contrast designs that lose many acknowledged writes with those that lose few."""
+    """Contrast the designs by the number of acknowledged writes that they lose."""
     lost = {
         name: round(median(trial.writes_lost for trial in outcome.trials))
         for name, outcome in sides.items()
@@ -298,7 +298,7 @@ def _contrast_durations(sides: Sides, until: str, absent: Sequence[str]) -> Faul
 
 
 def _contrast_redundancy(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
-    """Contrast designs that stay unprotected until an operator acts with the others."""
+    """Contrast the designs by whether an operator must restore their redundancy."""
     exposed = [
         name
         for name, outcome in sides.items()

@@ -21,7 +21,7 @@ SurveyedDesign = tuple[DesignSpec, Iterable[FaultOutcome]]
 
 
 class MatchedFault(NamedTuple):
-    """The outcomes of a fault in several designs; None where a design lacks its target.
+    """The outcomes of a fault in several designs; None where a design lacks the target.
 
     ``name`` is the fault's name in the first design that has it.
     """
@@ -47,7 +47,7 @@ def match_faults(designs: Sequence[SurveyedDesign]) -> list[MatchedFault]:
     }
 
     def is_duplicate(row: MatchedFault) -> bool:
-        """Return whether a fault only repeats, on an extra host, that of an equivalent host."""
+        """Return whether a fault of an extra host duplicates a fault of an equivalent host."""
         return None in row.found and any(
             fault_row(rows[twin].found[number]) == fault_row(outcome)
             for number, outcome in enumerate(row.found)
@@ -60,7 +60,7 @@ def match_faults(designs: Sequence[SurveyedDesign]) -> list[MatchedFault]:
 
 
 class Counterparts:
-    """A mapping from the hosts, sites, stores and processes of a design to those of the first."""
+    """A mapping from the host, site, store and process names of ``design`` to ``first``."""
 
     def __init__(self, design: DesignSpec, first: DesignSpec) -> None:
         self._design = design
@@ -155,7 +155,7 @@ def _roles(design: DesignSpec) -> dict[str, frozenset[tuple[str, ...]]]:
 
 
 def _sites(design: DesignSpec) -> list[str]:
-    """Return the sites in file order, which usually begins with the first master's."""
+    """Return the sites in file order. The initial master's site usually comes first."""
     return [*dict.fromkeys(host.site for host in design.hosts.values())]
 
 

@@ -120,7 +120,7 @@ class FixEvaluator:
         self._outcomes = {(BASELINE, outcome.fault, self.seeds): outcome for outcome in outcomes}
 
     def build(self, scenario: Scenario) -> DesignSpec | None:
-        """Return the design of a scenario; None if it is invalid or cannot have the placement."""
+        """Return the design of a scenario, or None if the settings or placement are invalid."""
         if scenario not in self._designs:
             self._designs[scenario] = self._load(scenario)
         return self._designs[scenario]
@@ -148,7 +148,7 @@ class FixEvaluator:
         return self._modes[scenario]
 
     def _site_faults(self, scenario: Scenario) -> dict[str, FailureMode]:
-        """Return the baseline's faults of sites; a table omits them once a site has one host."""
+        """Return the baseline's site faults, which a scenario omits for a site with one host."""
         design = self.build(scenario)
         return {
             name: mode
@@ -161,7 +161,7 @@ class FixEvaluator:
     ) -> dict[str, FaultOutcome]:
         """Simulate the faults that a scenario has, by default with all seeds.
 
-        The outcomes are `FaultOutcome.balanced`: a hung application instance does not count.
+        The outcomes are `FaultOutcome.with_ideal_balancer`, so hung instances do not count.
         """
         seeds, cache = seeds or self.seeds, self._outcomes
         modes = self._site_faults(scenario) | self.faults(scenario)
@@ -209,10 +209,10 @@ class FixEvaluator:
     def preserve_redundancy(
         self, change: ProposedChange, helps: Callable[[ProposedChange], bool] = lambda change: True
     ) -> ProposedChange | None:
-        """Return a form of the change that survives the loss of any host that the design survives.
+        """Extend a change, if necessary, so that it adds no single point of failure.
 
-        That is the change itself, or the change together with one that restores redundancy and
-        still ``helps``. Returns None if there is neither.
+        The result is the change itself, or the change combined with one that restores redundancy
+        and still ``helps``. Returns None if there is neither.
         """
         changed = self.build(Scenario(change.settings))
         if changed is None:
@@ -235,7 +235,7 @@ class FixEvaluator:
         return min(restored, key=restored.__getitem__, default=None)
 
     def _find_new_fatal_losses(self, change: ProposedChange, targets: Iterable[str]) -> list[str]:
-        """Return the hosts or sites whose loss is a lasting outage only with a change."""
+        """Return the hosts or sites that a change turns into single points of failure."""
         faults = [f"down {target}" for target in targets]
         screened = self.replay(Scenario(change.settings), faults, self.seeds[:1])
         fatal = [fault for fault, after in screened.items() if not fault_row(after).worst.is_brief]
@@ -247,7 +247,7 @@ class FixEvaluator:
 
 
 def _propose_restorers(design: DesignSpec, hosts: Sequence[str]) -> Iterator[ProposedChange]:
-    """Yield the proposals against the loss of these hosts, and then those against any outage."""
+    """Yield the changes that may mitigate the loss of ``hosts``, the most specific first."""
     changes = [change for change in proposed_changes(design) if change.against == "down_s"]
     if len(design.sites) == 1:  # A second site is a last resort.
         changes.sort(key=lambda change: unused_site_name(design) in "".join(change.settings))

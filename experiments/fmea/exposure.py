@@ -1,4 +1,4 @@
-"""Exposure: the rate of each fault of the FMEA table under a profile, and its annual harm.
+"""Exposure: the rate and the annual harm of each fault in the FMEA table, under a profile.
 
 The annual harm is rough arithmetic on the table's trials, and is used only to rank findings. The
 annual figures that sengu prints are simulated.
@@ -36,14 +36,14 @@ _ALWAYS_COUNTED: Final = ("down", "kill", "restart")
 
 
 class Frequency(NamedTuple):
-    """The annual rate of a fault; ``excludes_blips``: those under a minute are omitted."""
+    """The annual rate of a fault. With ``excludes_blips``, faults under a minute are omitted."""
 
     per_year: float
     excludes_blips: bool
 
 
 class _Source(NamedTuple):
-    """A fault of the profile: its kind, its rate on one target, and quantiles of its duration."""
+    """A fault in the profile, with its rate per target and the quantiles of its duration."""
 
     kind: str
     per_year: float
@@ -80,7 +80,7 @@ class FaultRates:
         return Frequency(long, excludes_blips=long < total)
 
     def annual_harm_s(self, outcome: FaultOutcome, harm: HarmKind) -> float:
-        """Estimate a fault's harm a year, in seconds of a full outage; 0 if it has no rate."""
+        """Estimate a fault's annual harm, in seconds of a full outage; 0 if it has no rate."""
         return sum(
             source.per_year
             * fmean(
@@ -112,7 +112,7 @@ class FaultRates:
         return amount * (trial.unserved.share if harm == "outage" else 1.0)
 
     def _response_s(self, trial: Consequences, harm: HarmKind) -> float:
-        """Return an operator's time to end a harm: by restart, promotion or reconciliation."""
+        """Return the mean time that an operator needs to restart, promote or reconcile."""
         if (people := self._people) is None:
             return to_seconds(REPAIRED_NS)
         work = people.fix
@@ -127,7 +127,7 @@ class FaultRates:
         return spec.lasts
 
     def _faults_of(self, spec: FaultSpec) -> Iterator[tuple[str, float]]:
-        """Yield the table's equivalents of a profile's fault, each with its probability."""
+        """Yield each table row that a fault of the profile can cause, with its probability."""
         kind, share = _IN_TABLE.get(spec.fault, spec.fault), spec.options.share or 1.0
         for target in resolve_targets(spec, self._design):
             hosts = [name for name, host in self._design.hosts.items() if host.site == target]
@@ -141,7 +141,7 @@ class FaultRates:
 
 
 def _quantiles(duration: Distribution | None) -> list[float]:
-    """Return the quantiles of a duration in s; without a distribution, the table's MTTR."""
+    """Return the quantiles of a duration in seconds, or the table's MTTR if it is None."""
     if duration is None:
         return [to_seconds(REPAIRED_NS)]
     return [duration.quantile((stratum + 0.5) / STRATA) for stratum in range(STRATA)]

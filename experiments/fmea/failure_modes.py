@@ -75,8 +75,8 @@ THEN: Final = ", then "
 class FailureMode(NamedTuple):
     """A failure mode or a pair of them: its name (``down a01``) and its fault commands.
 
-    ``passes``: it ends without a repair. ``runs_on_ns``: how long it may continue after its last
-    command has ended.
+    ``passes`` is true if the fault ends without a repair. ``runs_on_ns`` is how long it may
+    continue after its last command has ended.
     """
 
     name: str
@@ -87,13 +87,13 @@ class FailureMode(NamedTuple):
 
     @property
     def end_ns(self) -> int:
-        """The end of the fault, ns since the start of the script."""
+        """The time at which the fault ends, in ns from the start of the script."""
         ends_ns = (fault.at_ns + (fault.lasts_ns or 0) for fault in self.script)
         return max(ends_ns) + self.runs_on_ns
 
 
 def possible_faults(design: DesignSpec, lasts_ns: int) -> tuple[FailureMode, ...]:
-    """Return the single faults of a design; those that must be repaired last ``lasts_ns``."""
+    """Return the single faults of a design. ``lasts_ns`` is the time to repair each."""
     names = list_targets(design)
     single = (
         _build_mode(kind, target, words, names, BEGINS_NS, lasts_ns)

@@ -77,7 +77,7 @@ class Remedy(NamedTuple):
 
 
 class Finding(NamedTuple):
-    """A harm, the faults that cause it by one mechanism, and that mechanism.
+    """A weakness of a design: one harm, its mechanism, and the faults that trigger it.
 
     Attributes:
         harm: split brain, lost writes or outage.

@@ -128,7 +128,7 @@ def add_remedies(
     outcomes: Sequence[FaultOutcome],
     map_over: MapInOrder,
 ) -> list[Finding]:
-    """Apply `complete_findings`; ``outcomes``: the design's table."""
+    """Apply `complete_findings`. ``outcomes`` is the design's table of single faults."""
     return [*complete_findings(findings, FixEvaluator(design, map_over, outcomes))]
 
 

@@ -164,7 +164,7 @@ class FaultOutcome:
         return any(recovery(trial) == "by a person" for trial in self.trials)
 
     def ends_by_hand(self, what: Callable[[Consequences], Return]) -> bool:
-        """Call `needs_operator`, of which this is the released name."""
+        """Call `needs_operator`; this is a backward-compatible alias."""
         return self.needs_operator(what)
 
     @property
@@ -361,7 +361,7 @@ def run_batch(batch: TrialBatch) -> tuple[FailureMode, dict[int, Consequences]]:
 
 
 class _RunnerCache:
-    """The trial runners that this process used last, up to `MAX_WORLDS` of them."""
+    """A per-process LRU cache of up to `MAX_WORLDS` trial runners."""
 
     def __init__(self) -> None:
         self._entries: list[tuple[DesignSpec, int, TrialRunner, ConsequenceRecorder]] = []

@@ -63,7 +63,7 @@ class HostSymmetry:
     """
 
     def __init__(self, design: DesignSpec, *, shards: bool = False) -> None:
-        """With ``shards``, also reduce cluster nodes; `renaming` maps the names of their shards."""
+        """With ``shards``, also reduce cluster nodes; `name_mapping` renames their shards."""
         self._first: dict[str, str] = {}
         self._names: dict[str, list[str]] = {}
         if design.scripts:
@@ -95,11 +95,11 @@ class HostSymmetry:
             self._first |= zip(own, firsts.setdefault(kind, own), strict=True)
 
     def representative(self, target: str) -> str:
-        """Return the target that represents this one: the first of its equivalents."""
+        """Return the first target that is interchangeable with ``target``."""
         return self._first.get(target, target)
 
     def name_mapping(self, simulated: str, host: str) -> dict[str, str]:
-        """Map the names in the consequences of one host's fault to those for its twin."""
+        """Map the host and store names of the ``simulated`` host to those of its twin ``host``."""
         return {host: simulated} | dict(zip(self._names[simulated], self._names[host], strict=True))
 
     def equivalence_key(self, fault: FailureMode) -> object:
@@ -137,7 +137,7 @@ class DesignParts:
 
 
 def _peer_groups(design: DesignSpec) -> dict[str, frozenset[str]]:
-    """Return the hosts that each host communicates with; none if the design cannot be split."""
+    """Return each host's peers, or an empty dict if the design cannot be split."""
     world = build_world(design, no_faults(), Kernel(), traced=False)
     # A weakness that exists at rest is part of the consequences of every fault.
     if design.operator is not None or world.service.availability_class != "good":

@@ -39,7 +39,7 @@ ABSENT: Final = " (not there)"
 
 
 def format_finding(number: int, finding: Finding) -> list[str]:
-    """Return a finding for a terminal: its title with the rate of its fault, and its cause."""
+    """Format the title, the fault rate and the cause of a finding for a terminal."""
     notes = [
         finding.frequency and f"this fault: {finding.frequency}",
         "an assumed host" * finding.assumed,
@@ -60,7 +60,7 @@ def format_fix(finding: Finding, earlier: Sequence[Finding] = ()) -> list[str]:
 
 
 def format_other_findings(findings: Sequence[Finding]) -> Iterator[str]:
-    """Yield a line that counts the findings after the first, and names each split brain."""
+    """Yield a line that counts the findings that are not shown, and names their split brains."""
     if others := findings[SHOWN:]:
         splits = [
             f"{finding.when[:1].lower()}{finding.when[1:]}"
@@ -79,10 +79,10 @@ def _wrap_item(text: str) -> str:
     )
 
 
-def design_arguments(word: str, settings: Iterable[str] = ()) -> list[str]:
+def design_arguments(design: str, settings: Iterable[str] = ()) -> list[str]:
     """Return the command-line arguments that select a design, its overrides and its scripts."""
     sets = (part for setting in settings for part in ("--set", setting))
-    return [word, *sets, *format_script_args(available_files())]
+    return [design, *sets, *format_script_args(available_files())]
 
 
 def command(outcome: FaultOutcome, design: Iterable[str], seed: int | None = None) -> str:
@@ -103,7 +103,7 @@ def finding_command(finding: Finding, design: Iterable[str]) -> str:
 
 
 def row_of(outcome: FaultOutcome) -> dict[str, object]:
-    """Return a fault as a row of plain values, times in s."""
+    """Return a fault's outcome as a row of plain values. Times are in seconds."""
     return {
         "fault": outcome.fault,
         "trials": len(outcome.trials),
@@ -138,7 +138,7 @@ def describe_uncounted(outcomes: Iterable[FaultOutcome]) -> str:
 
 
 def fault_table(outcomes: Iterable[FaultOutcome], title: str) -> Table:
-    """Return the table for a terminal, with one row for each group of equal faults."""
+    """Return the table for a terminal. Faults with the same outcome share a row."""
     return _table(
         title,
         [
@@ -149,7 +149,7 @@ def fault_table(outcomes: Iterable[FaultOutcome], title: str) -> Table:
 
 
 def short_table(groups: Iterable[Sequence[FaultOutcome]], title: str) -> Table:
-    """Return a table with one line for each group of equal faults: the harm of the worst trial."""
+    """Return a compact table that shows the worst trial of each group of faults."""
     table = number_table(title, HEADS[:-1])
     for group in groups:
         row, name = fault_row(group[0]), group_name(group)
@@ -179,7 +179,7 @@ def _kind(outcome: FaultOutcome) -> str:
 
 
 def change_table(changes: Iterable[Change], title: str) -> Table:
-    """Return a table with two rows for each fault: its outcome now, and the old values."""
+    """Return a table with two rows for each fault: the new outcome and the previous one."""
     rows = []
     for change in changes:
         usual, worst, *columns, returns, protection = change.columns

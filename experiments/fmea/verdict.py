@@ -1,4 +1,4 @@
-"""The verdict on a design: what it survives, and the worst thing that it does not."""
+"""The verdict on a design: the losses that it survives, and its worst single fault."""
 
 from __future__ import annotations
 

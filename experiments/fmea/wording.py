@@ -20,7 +20,7 @@ NO_TIME, SOME_TIME, REPAIR, PERSON = range(4)
 
 
 class OutageDuration(NamedTuple):
-    """The duration of an outage or a split brain; the greater of two is worse.
+    """The duration of an outage or a split brain. Instances sort from best to worst.
 
     If it lasts until the repair, ``seconds`` is the time after the repair. The repair time and the
     operator's response time depend on the trial, not on the design.
@@ -160,7 +160,7 @@ NO_HARM: Final = FaultRow(_NO_DURATION, _NO_DURATION, _NO_DURATION, 0, "never go
 
 
 def fault_row(outcome: FaultOutcome | None) -> FaultRow:
-    """Return the row of a fault; ``outcome`` is None for one that a design does not have."""
+    """Return the table row of a fault. Pass None if the design does not have the fault."""
     if outcome is None:
         return NO_HARM
     down = sorted(
@@ -214,7 +214,7 @@ def _median(durations: Sequence[OutageDuration]) -> OutageDuration:
 
 
 def headline(outcomes: Sequence[FaultOutcome], design: str) -> str:
-    """Summarise the harmful faults in one sentence, without its full stop."""
+    """Summarise the harmful faults in one sentence, without a final full stop."""
     if not outcomes:
         return f"{design}: no single fault does harm"
     rows = [fault_row(outcome) for outcome in outcomes]

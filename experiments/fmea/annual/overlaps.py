@@ -1,4 +1,4 @@
-"""The correction for overlapping faults: what two faults cost together, less what each costs alone.
+"""The correction for overlapping faults: their joint harm minus the harm of each alone.
 
 This is the second term of an expansion in the fault rates. Three faults at once are left out; their
 share is smaller again by the fraction of time in which a fault is active.
@@ -31,7 +31,7 @@ class Overlaps:
     A pair is drawn in proportion to its *exposure*: the seconds a year in which both are active.
 
     Attributes:
-        exposure_s: that of all pairs; roughly the downtime if every overlap were an outage.
+        exposure_s: the exposure of all pairs; roughly the downtime if every overlap were an outage.
         first_sources: the index of the source that began each sampled pair.
         contributions: the annual harm vector that each pair adds; ordered by position.
         refinement_cost: the expected cost of doubling the sample, in kernel events.
@@ -44,7 +44,7 @@ class Overlaps:
         sources: Sequence[IncidentSource],
         seed: int,
     ) -> None:
-        """``cells``: for each state, the cell of each source."""
+        """Create an empty sample. ``cells`` maps each state to the cell of each source."""
         self._cells, self._sources = [*cells.values()], sources
         self._sequence = PointSequence(seed, "overlaps")
         rates = np.array([source.per_year * source.p_effective for source in sources])

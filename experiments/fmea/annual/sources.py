@@ -1,4 +1,4 @@
-"""The recurring faults that a profile gives a design."""
+"""The recurring faults of a design under a profile."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ class IncidentSource(NamedTuple):
 
     @property
     def p_effective(self) -> float:
-        """The probability that it affects at least one host."""
+        """The probability that the fault affects at least one host."""
         return 1.0 - (1.0 - self.p_affected) ** max(1, len(self.exposed_hosts))
 
     @property
@@ -70,12 +70,12 @@ class IncidentSource(NamedTuple):
 
     @property
     def stands_s(self) -> float:
-        """The seconds a year in which it is active; 0 if its duration is constant."""
+        """The seconds a year in which the fault is active; 0 if its duration is constant."""
         return 0.0 if self.duration is None else self.per_year * self.duration.mean_s
 
 
 def list_sources(design: DesignSpec, profile: ProfileSpec) -> list[IncidentSource]:
-    """Return the recurring faults that a profile gives a design."""
+    """Return the recurring faults of a design under a profile."""
     world = build_world(design, profile, Kernel(), traced=False, driven=True)
     sources = []
     for number, source in enumerate(world.sources):

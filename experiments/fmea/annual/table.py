@@ -48,7 +48,7 @@ _ROW_KEYS: Final = {
 
 
 def formatter_for(harm: str) -> Formatter:
-    """Return the format of an annual harm, in which a trace of it is 0."""
+    """Return the formatter for an annual harm. It prints negligible values as 0."""
     number = format_seconds if harm.endswith("_s") else short_number
     return lambda value: number(value if value >= 0.005 else 0.0)
 
@@ -86,7 +86,7 @@ def describe_method(year: YearlyTotal) -> str:
 
 
 def describe_first_year(year: YearlyTotal) -> str:
-    """Return a sentence if the first year differs materially from the mean, else empty text."""
+    """Describe the first year if it differs materially from the mean; otherwise return ""."""
     first_s, mean_s = year.first_year_down_s, year.mean_of("down_s")
     if first_s is None or not differs_materially(first_s, mean_s):
         return ""
@@ -101,7 +101,7 @@ def describe_first_year(year: YearlyTotal) -> str:
 
 
 def describe_year(year: YearlyTotal, profile_name: str) -> Iterator[str]:
-    """Yield the headline: each harm with its sampling error, and apart from it the rates' range."""
+    """Yield a line for each harm: the mean, its CI, and its range under uncertain rates."""
     yield f"An average year under {profile_name} (95 % CI in brackets):"
     cells = {harm: format_estimate(year, harm) for harm in HEADLINE}
     width = max(map(len, cells.values()))
