@@ -1,7 +1,7 @@
 """Simulated time: integer nanoseconds in the kernel, text with a unit in files.
 
-Integers make the engines agree exactly: ten steps of 0.1 s reach the same instant as one step of 1
-s. Text needs a unit because "30" could mean seconds or milliseconds.
+Integers make the engines agree exactly: ten steps of 0.1 s reach the same instant as a single
+step of 1 s. Text needs a unit because "30" could mean seconds or milliseconds.
 """
 
 import difflib

@@ -1,13 +1,13 @@
 """Control variates: how far the random draws of a run deviate from their means.
 
-A bad year may be caused by the design or by chance. The deviation of the draws from their known
-means measures the chance, so it can be regressed out of the result
+A bad year may be caused by the design or by bad luck. The deviation of the draws from their known
+means measures that luck, which can then be regressed out of the result
 (``statistics/control_variates.py``).
 
 Each kind of draw has one variate, summed over the run:
 
-- For a duration, such as a fault or the response to a page: the draw minus the mean, in seconds. It
-  counts when it is drawn, even if the run ends first.
+- For a duration, such as a fault or the response to a page: the draw minus the mean, in seconds. A
+  duration counts as soon as it is drawn, even if the run ends before it has elapsed.
 - For exponential arrivals: the number of faults minus the exposure divided by the MTBF.
 
 The number of draws depends on the run, but each sum is a martingale, so its mean is exactly 0 by

@@ -1,6 +1,7 @@
 """The kernel: a SimPy environment with totally ordered events and observable state.
 
-A model runs under any of three engines:
+A *ticker* is a periodic loop, and its *guard* returns whether a tick would change any state
+(``ticker.py``). A model runs under any of three engines:
 
 - ``naive``: every tick of every ticker is an event. This is the slow reference implementation.
 - ``fast``: a ticker sleeps while its guard is false, and wakes at its next tick once the guard
@@ -38,7 +39,10 @@ Engine = Literal["fast", "naive", "audit"]
 
 
 class AuditError(AssertionError):
-    """Raised if a ticker missed a tick at which it had to act; a bug in the kernel or a guard."""
+    """Raised if a ticker missed a tick at which it had to act.
+
+    This indicates a bug in the kernel or in a guard.
+    """
 
 
 class Sleeper(Rechecked, Protocol):
@@ -133,7 +137,7 @@ class Kernel(simpy.Environment):
         self._claimed: dict[int, str] = {}
         # Models use plain calls, because SimPy processes are 1.2 to 1.4 times slower and need an
         # interrupt to be cancelled. SimPy events stay in SimPy's queue, which orders them; a call
-        # in this queue steps it.
+        # in the kernel's queue then steps SimPy's.
         self._calls: list[tuple[int, int, int, ScheduledCall]] = []
         self._sequence = count()
 

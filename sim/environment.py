@@ -18,7 +18,10 @@ from sengu.sim.engine import Kernel, validate_until
 
 
 class Environment(simpy.Environment):
-    """A SimPy environment for one program; ``path`` ranks it among simultaneous events."""
+    """A SimPy environment for one program.
+
+    ``path`` determines the order of its events relative to other simultaneous events.
+    """
 
     def __init__(self, kernel: Kernel, path: str) -> None:
         super().__init__()

@@ -29,8 +29,9 @@ from sengu.sim.repair import Crew
 from sengu.sim.streams import Stream
 
 _MAX_REDRAWS: Final = 100
-"""The number of attempts to redraw an uptime that exceeds the elapsed time. If all fail, the
-original draw is used.
+"""The number of attempts to draw a new uptime that exceeds the elapsed time.
+
+If all attempts fail, the original draw is used.
 """
 
 
@@ -91,7 +92,7 @@ class _Lifecycle:
     def begin(self, on_end: Callable[[], object]) -> None:
         """Start a fault now, and call ``on_end`` when it has ended.
 
-        The crew is paged when the fault is noticed, which may never happen if it is dormant.
+        The crew is paged when the fault is noticed, which may never happen for a dormant fault.
         """
         lasts_ns = self._duration_ns()
         page = None if self.crew is None else partial(self._page, self.crew, on_end)
@@ -146,7 +147,7 @@ class FaultSource:
 
     ``path`` (:func:`source_path`) keys the draws of ``every``. The draws of ``lasts`` are keyed by
     the cause and each member's target, so the members of a common-cause group recover
-    independently. The next uptime begins when the last one has recovered.
+    independently. The next uptime begins when the last member has recovered.
 
     A fault ends after ``lasts``, or when the ``crew`` has repaired it. With neither, it ends
     immediately, like a kill. The crew is paged when the fault begins or, if it is dormant, when it

@@ -29,8 +29,8 @@ SCRIPT: Final = "script"
 class Fault(NamedTuple):
     """An occurrence of a fault.
 
-    ``number`` counts from 1 in order of occurrence. ``cause`` is its name in the profile, or
-    ``script``. ``target`` names the affected component, such as ``a01`` or ``redis@a01``.
+    ``number`` counts from 1 in order of occurrence. ``cause`` is the fault's name in the profile,
+    or ``script``. ``target`` names the affected component, such as ``a01`` or ``redis@a01``.
     """
 
     number: int
@@ -49,8 +49,8 @@ class Effect:
     ``on_duration`` is for effects that depend on the fault's duration, such as a stalled disk. It
     is called just before ``begin`` with the duration in ns, or None if that is unknown.
 
-    ``await_notice`` makes the fault dormant. It is called just after ``begin`` with a callback,
-    which it must call once when the fault is noticed, possibly immediately.
+    ``await_notice`` makes the fault dormant. It is called just after ``begin`` with a callback, and
+    must call that callback once, when the fault is noticed (which may be immediately).
     """
 
     begin: Callable[[], object]
@@ -75,7 +75,7 @@ A dormant fault is reported when it is noticed, and not at all if it never is.
 class ScriptedFault(NamedTuple):
     """A scripted fault that begins at ``at_ns`` and lasts ``lasts_ns``.
 
-    A duration of 0 is instantaneous, like a kill. None means that it never ends.
+    A duration of 0 is instantaneous, like a kill. None means that the fault never ends.
     """
 
     kind: str

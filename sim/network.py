@@ -48,7 +48,7 @@ class Route(Entity):
 
     After a partition heals, TCP resumes only at the next retransmission. ``tcp`` turns true after a
     delay drawn from ``reconnect_delay``. The delay never exceeds the length of the partition,
-    because TCP's backoff grows with it.
+    because TCP's backoff grows with that length.
 
     Attributes:
         syns_ns: the SYN times of one connection attempt, for models that retry explicitly.
@@ -128,7 +128,7 @@ class Network:
     ``reconnect_delay(site, site)`` the distribution for :class:`Route`. A host reaches itself over
     loopback, which no fault affects.
 
-    ``paths`` and ``routes`` hold those created so far.
+    ``paths`` and ``routes`` hold the objects created so far.
     """
 
     def __init__(
@@ -181,8 +181,8 @@ class Network:
         """Exclude paths between unrelated hosts from faults.
 
         Call this once all programs are connected. Two hosts are peers if a chain of routes links
-        them. ``shared_hosts`` are peers of every connected host, but do not link others. Any two
-        peers may communicate later, so faults affect the paths between them.
+        them. ``shared_hosts`` are peers of every connected host, but do not link other hosts to
+        each other. Any two peers may communicate later, so faults affect the paths between them.
         """
         neighbours: dict[str, set[str]] = {host: set() for host in self.site_of}
         for source, target in self.routes:

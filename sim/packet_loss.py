@@ -43,17 +43,19 @@ _P_MEASURED: Final = (0.0, 0.1, 0.15, 0.2, 0.3, 0.4, 0.5)
 _WAIT_MEASURED_S: Final = (FIRST_WAIT_S, 0.25, 0.53, 0.50, 0.94, 3.0, 5.5)
 
 
-def interpolate_wait_s(p_loss: float, measured: Sequence[float], waits_s: Sequence[float]) -> float:
+def interpolate_wait_s(
+    p_loss: float, loss_rates: Sequence[float], waits_s: Sequence[float]
+) -> float:
     """Interpolate linearly between the waits, in seconds, measured at the given loss rates.
 
     The rates start at 0 and increase. Beyond the last rate, return the last wait.
     """
-    above = bisect_right(measured, p_loss)
-    if above == len(measured):
+    above = bisect_right(loss_rates, p_loss)
+    if above == len(loss_rates):
         return waits_s[-1]
     low, high = above - 1, above
-    slope = (waits_s[high] - waits_s[low]) / (measured[high] - measured[low])
-    return slope * (p_loss - measured[low]) + waits_s[low]
+    slope = (waits_s[high] - waits_s[low]) / (loss_rates[high] - loss_rates[low])
+    return slope * (p_loss - loss_rates[low]) + waits_s[low]
 
 
 @lru_cache(maxsize=1024)
@@ -150,7 +152,10 @@ class LossyConnection(Entity):
         return self.kernel.stream(self.path, "black-out").uniform()
 
     def stall_start_ns(self, drawn_ns: int) -> int:
-        """Return the send time of the request that stalls. Subclasses round ``drawn_ns`` to it."""
+        """Return the send time of the request that stalls.
+
+        Subclasses round ``drawn_ns`` to a time at which they send a request.
+        """
         return drawn_ns
 
     def stalls_per_s(self) -> float:

@@ -64,7 +64,7 @@ def suspend_lock() -> Iterator[None]:
 
 
 class Exclusive:
-    """Base class whose public methods and properties hold the lock: they may simulate lazily."""
+    """Base class whose public members hold the lock, because they may run a simulation lazily."""
 
     def __init_subclass__(cls) -> None:
         super().__init_subclass__()

@@ -1,8 +1,8 @@
 """Replay all or some of the faults of an earlier run, at their original times.
 
-Recorded faults replace the random ones (:mod:`sengu.sim.fault_sources`). Omitting one leaves the
-targets, start times and durations of the others unchanged, which shows which faults were necessary
-for an incident.
+Recorded faults replace the random ones (:mod:`sengu.sim.fault_sources`). Omitting a fault leaves
+the targets, start times and durations of the others unchanged. Replays can therefore show which
+faults were necessary for an incident.
 
 Repair times are part of the record, so no crew is paged. A fault that was triggered by a boot is
 replayed only if its host boots again at that instant, and a dormant fault stays hidden until it is

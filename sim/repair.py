@@ -28,13 +28,14 @@ class _Job(NamedTuple):
 class Crew(Entity):
     """A crew of ``people`` operators who take jobs first come, first served.
 
-    An idle operator needs the time ``acknowledge`` to respond and ``fix`` to repair, then takes the
-    oldest waiting job without further delay. ``fix_of`` overrides ``fix`` for a kind of job (see
-    `job_kind`). Draws are keyed by crew and job name, so they do not depend on the queue. A job
-    whose cause has disappeared is dropped at once.
+    ``acknowledge`` is the distribution of an idle operator's response time, and ``fix`` that of the
+    repair time. After a repair, the operator takes the oldest waiting job without further delay.
+    ``fix_of`` overrides ``fix`` for a kind of job (see `job_kind`). Draws are keyed by crew and job
+    name, so they do not depend on the queue. A job whose cause has disappeared is dropped at once.
 
-    ``busy`` counts operators, ``waiting`` queued jobs, ``pages`` calls and ``fixes`` completed
-    jobs. The trace events are ``page``, ``acknowledged``, and ``fixed`` or ``found-well``.
+    ``busy`` is the number of operators at work, and ``waiting`` the number of queued jobs.
+    ``pages`` counts the calls, and ``fixes`` the completed jobs. The trace events are ``page``,
+    ``acknowledged``, and then ``fixed`` or, if the cause has disappeared, ``found-well``.
     """
 
     people: Final[int]

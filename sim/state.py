@@ -113,9 +113,10 @@ _rules_are_enforced = False
 def enforce_rules() -> None:
     """Enable the checks that raise StateError on any misuse of state in this process.
 
-    It is a misuse for a guard to read a hidden attribute, whose changes would not wake it, or to
-    assign an observable one. It is also a misuse to store a mutable value in observable state.
-    Audits and tests enable these checks. Studies do not, which saves 6 % of their instructions.
+    A guard must not read a hidden attribute, because changes to that attribute would not wake it. A
+    guard must not assign an observable attribute either, and observable state must not hold a
+    mutable value. Audits and tests enable these checks. Studies do not, which saves 6 % of their
+    instructions.
     """
     global _rules_are_enforced
     if not _rules_are_enforced:
@@ -265,8 +266,8 @@ class _Cell(Generic[T]):
 class computed(Generic[E, T]):  # noqa: N801  (used as a decorator, like ``property``)
     """Decorator for a pure function of observable state, cached until a dependency changes.
 
-    Use it where many guards read a whole collection. If the value changes as often as its inputs, a
-    plain property is just as fast.
+    Use this decorator where many guards read a whole collection. If the value changes as often as
+    its inputs, a plain property is just as fast.
 
     The naive engine calls the function at every read, so it also checks the caching. The metaclass
     replaces the decorator with a property.

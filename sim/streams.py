@@ -10,8 +10,8 @@ and a counter, and one generator can serve all streams. Setting its state takes 
 creating a generator takes at least 13 us, and most streams need only a few draws. A draw from a
 fetched block takes 0.04 us.
 
-Importing numpy takes as long as the first draws of 30,000 streams in pure Python. It is imported
-only once a stream has served 256 numbers, so that checking a design stays fast.
+Importing numpy takes as long as the first draws of 30,000 streams in pure Python. numpy is
+therefore imported only after a stream has served 256 numbers, so that checking a design stays fast.
 """
 
 import random
@@ -95,9 +95,9 @@ def _philox_numpy(key: int, drawn: int, size: int) -> list[float]:
 class Stream:
     """A random stream with sequential and indexed draws.
 
-    Sequential draws (`uniform`, `between`, `choice`, `shuffled`, `ordinal`) advance the stream.
-    Indexed draws (`digest_at`, `uniform_at`, `shuffled_at`) depend only on the key and the index,
-    so skipping a tick does not shift them.
+    Sequential draws (`uniform`, `between`, `choice`, `shuffled`, `next_ordinal`) advance the
+    stream. Indexed draws (`digest_at`, `uniform_at`, `shuffled_at`) depend only on the key and the
+    index, so skipping a tick does not shift them.
     """
 
     __slots__ = ("_block", "_drawn", "_key", "_ordinal", "_sequence")
@@ -247,7 +247,10 @@ class StreamRandom(Random):
 
 
 def random_module(stream: StreamRandom) -> ModuleType:
-    """Return a copy of the ``random`` module that uses ``stream``, also to seed new generators."""
+    """Return a copy of the ``random`` module that draws from ``stream``.
+
+    New generators without an explicit seed are also seeded from ``stream``.
+    """
 
     class SeededRandom(Random):
         def __init__(self, seed: Any = None) -> None:

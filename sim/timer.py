@@ -9,7 +9,9 @@ from sengu.sim.engine import Kernel, ScheduledCall
 
 
 class Timer:
-    """A timer with at most one pending call; ``path`` ranks it among simultaneous events.
+    """A timer with at most one pending call.
+
+    ``path`` determines the order of its calls relative to other simultaneous events.
 
     To test a deadline in a guard, use an :class:`~sengu.sim.alarm.Alarm`.
     """

@@ -13,9 +13,9 @@ T = TypeVar("T")
 class Watch(Generic[T]):
     """A watch that calls ``react(new)`` after each event that changes the value of ``read()``.
 
-    Use it for direct consequences of a state change, such as a meter or a broken connection, and
-    never for work that a program does on its own timer. Other reactions may run first, so ``react``
-    should use its argument rather than the current state.
+    Use a watch for direct consequences of a state change, such as a meter or a broken connection,
+    and never for work that a program does on its own timer. Other reactions may run first, so
+    ``react`` should use its argument rather than the current state.
 
     The first value is read when the kernel next settles, and is compared with ``initial``. ``last``
     may be assigned while a world is built, but never between a read and its reaction.

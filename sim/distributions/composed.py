@@ -161,7 +161,7 @@ class Empirical(SamplingMixin):
 class Replay(SamplingMixin):
     """A trace of values that are replayed in order, cyclically.
 
-    The stream counts the position (`Stream.ordinal`), so each stream replays the trace
+    The stream tracks the position (`Stream.next_ordinal`), so each stream replays the trace
     independently. The first residual life is the first value. `cdf` and `quantile` ignore the
     order. Raises ValueError if there are no values, or if one is negative or not finite.
     """

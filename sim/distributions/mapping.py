@@ -58,7 +58,7 @@ _REDUNDANT_FORM: Final = ("mean", "events", "years")
 """The only form that gives the mean twice: directly, and as a count of events."""
 
 _MAX_DEVIATIONS: Final = 3.0
-"""An arbitrary limit, in standard deviations, on the difference between a count and its mean."""
+"""How many standard deviations an event count may be from its expected value; arbitrary."""
 
 
 class ConflictingKeysError(ValueError):
