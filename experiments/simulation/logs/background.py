@@ -36,7 +36,7 @@ HOST: Final[tuple[tuple[float, str, int, str], ...]] = (
     # A login starts a per-user systemd manager.
     (2900.0, "systemd", 4711, "Startup finished in 62ms."),
 )  # fmt: skip
-"""The routine lines of a host: interval in seconds, tag, PID and text."""
+"""The routine lines of a host: interval in seconds, tag, PID (0 if it varies) and text."""
 
 SERVERS: Final[Mapping[str, tuple[tuple[float, str], ...]]] = {
     "postgresql": (
@@ -63,7 +63,7 @@ APPLICATION: Final[tuple[tuple[float, str, str], ...]] = (
 def periodic_times(
     every_s: float, name: str, span: Span, downtimes: Sequence[Span]
 ) -> Iterator[float]:
-    """Yield periodic times, with a phase keyed by the name, except while the source is down."""
+    """Yield periodic times within ``span``, skipping ``downtimes``; ``name`` sets the phase."""
     at_s = span[0] + every_s * (crc32(name.encode()) % 1000) / 1000
     while at_s < span[1]:
         if not any(start_s <= at_s < end_s for start_s, end_s in downtimes):

@@ -27,7 +27,7 @@ class Entry(NamedTuple):
         program: the program's message table.
         line: the pattern in that table.
         values: the values of its fields.
-        is_master: whether this host's server is the master at that time.
+        is_master: whether this host's server is the master at ``at_s``.
     """
 
     at_s: float
@@ -73,8 +73,8 @@ def find_silent_periods(
         if record.event in (*ENDS, "hung", "down", "paused"):
             since.setdefault(entity, at_s)
         elif record.event in ("started", "resumed", "up") and entity in since:
-            booted = (boot_s for host, boot_s in boots if host == entity and boot_s >= at_s)
-            periods[entity].append((since.pop(entity), min(booted, default=at_s)))
+            later_boots_s = (boot_s for host, boot_s in boots if host == entity and boot_s >= at_s)
+            periods[entity].append((since.pop(entity), min(later_boots_s, default=at_s)))
     for entity, at_s in since.items():
         periods[entity].append((at_s, until_s))
     return periods

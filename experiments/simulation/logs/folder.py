@@ -1,4 +1,4 @@
-"""Write the logs of a trial as the files that its hosts would have."""
+"""Write the logs of a trial as the log files that would be found on its hosts."""
 
 from __future__ import annotations
 
@@ -54,13 +54,13 @@ class LogLayout:
     Attributes:
         began: the start of the script, in UTC.
         form: the log collector.
-        before_s, after_s: the routine logging before and after the script.
+        before_s, after_s: the duration of routine logging before and after the script.
         ahead_s: the clock skew of each host that has one.
         zones: the time zone of each host; UTC by default.
         traditional: whether syslog timestamps lack the year.
         style: the log format of applications.
         left_out: the hosts whose logs are missing.
-        stories: the reason why a process is down or stalled.
+        stories: the reason why a process is down or stalled, by process name.
     """
 
     began: datetime
@@ -117,8 +117,10 @@ def write_drill_logs(config: TrialConfig, directory: Path, log_format: Form) -> 
     listener = Listener()
     trial = run_trial(config, listener.attach)
     midnight = datetime.now(UTC).replace(hour=0, minute=0, second=0, microsecond=0)
-    after_s = crc32(f"{config.seed} {config.faults}".encode()) % (NIGHT_S * 1000) / 1000
-    layout = LogLayout(midnight - timedelta(seconds=after_s), log_format, before_s=3 * 3600.0)
+    before_midnight_s = crc32(f"{config.seed} {config.faults}".encode()) % (NIGHT_S * 1000) / 1000
+    layout = LogLayout(
+        midnight - timedelta(seconds=before_midnight_s), log_format, before_s=3 * 3600.0
+    )
     return write_logs(trial, listener, directory, layout)
 
 
@@ -169,15 +171,15 @@ class _LogGenerator:
                     ends_s = min(
                         (start for start, _ in downtimes if start > current.at_s), default=until_s
                     )
-                    hangs = any(start == ends_s for start, _ in self._find_hang_starts(process))
-                    until_s = until_s if hangs else min(until_s, ends_s)
+                    is_hang = any(start == ends_s for start, _ in self._find_hang_starts(process))
+                    until_s = until_s if is_hang else min(until_s, ends_s)
                     for at_s in periodic_times(
                         _REPEAT_S, "", (start_s + _REPEAT_S / 2, until_s), downtimes
                     ):
                         yield current._replace(at_s=at_s)
 
     def _find_hang_starts(self, process: str) -> Iterator[Span]:
-        """Yield the start of each hang of a process."""
+        """Yield ``(start_s, 0.0)`` for each hang of a process."""
         for record in self._trial.world.trace.records:
             if record.entity == process and record.event == "hung":
                 yield (record.time_ns - self._trial.start_ns) / 1e9, 0.0
@@ -203,9 +205,9 @@ class _LogGenerator:
                 host, process = application.process.host.name, application.process.path
                 downtimes = [*self._downtimes[process], *self._downtimes[host]]
                 own_failures = [failure for failure in self._failures if failure.process == process]
-                down = [*self._failure_spans(process)]
+                failure_spans = [*self._failure_spans(process)]
                 for every_s, level, text in APPLICATION:
-                    quiet = [*downtimes, *(down if level == "INFO" else ())]
+                    quiet = [*downtimes, *(failure_spans if level == "INFO" else ())]
                     for at_s in periodic_times(every_s, process, self._time_span, quiet):
                         yield self._application_line(name, host, at_s, level, text, "MainThread")
                 for failure in own_failures:

@@ -1,4 +1,4 @@
-"""Record the symptoms that programs log but the trace lacks: failed writes and lost peers."""
+"""Record symptoms that programs log but that are not traced: failed writes and lost peers."""
 
 from __future__ import annotations
 
@@ -103,7 +103,7 @@ def _find_failing_writes(instance: Application, kinds: dict[str, str]) -> Failin
 
 
 def _failure_mode(pool: Pool) -> WriteFailure | None:
-    """Return how a pool's writes fail, or None if they block, since that is not logged."""
+    """Return how a pool's writes fail, or None if they block (blocked writes are not logged)."""
     server = pool.reached_server
     if server is not None:
         return "read-only" if server.read_only else None

@@ -1,6 +1,6 @@
-"""Add the events that peers and systemd would log to the trace of a trial.
+"""Extend the trace of a trial with the events that peers and systemd would log.
 
-Times count from the start of the script.
+Times are relative to the start of the script.
 """
 
 from __future__ import annotations
@@ -82,7 +82,7 @@ def _initial_roles(trial: Trial, programs: Programs) -> Iterator[Record]:
 
 def _systemd_events(trial: Trial, trace: Iterable[Record]) -> Iterator[Record]:
     """Yield systemd's messages about the programs that it manages."""
-    ended: dict[str, str] = {}
+    last_end_event: dict[str, str] = {}
     for record in trace:
         process = trial.world.processes.get(record.entity)
         if process is None or process.boot is None:
@@ -90,24 +90,24 @@ def _systemd_events(trial: Trial, trace: Iterable[Record]) -> Iterator[Record]:
         if record.event in ("killed", "stopped", "start-limit-hit"):
             yield _make_record(record.time_ns, record.entity, f"unit {record.event}")
         if record.event == "started":
-            if ended.get(record.entity) == "killed" and process.supervisor is not None:
+            if last_end_event.get(record.entity) == "killed" and process.supervisor is not None:
                 yield _make_record(record.time_ns, record.entity, "unit started-again")
             yield _make_record(record.time_ns, record.entity, "unit started")
         if record.event in ENDS:
-            ended[record.entity] = record.event
+            last_end_event[record.entity] = record.event
 
 
 def _host_events(trial: Trial, trace: Sequence[Record]) -> Iterator[Record]:
     """Yield the messages of a clean shutdown and of a boot."""
-    ordered = {
+    shutdown_events = {
         command.target: "reboots" if command.kind == "reboot" else "powers-off"
         for command in trial.config.faults
         if command.kind in ("reboot", "shutdown")
     }
     for index, record in enumerate(trace):
         host = record.entity.removeprefix("host/")
-        if record.event == "down" and host in ordered and record.entity != host:
-            yield _make_record(record.time_ns - 1, record.entity, f"host {ordered[host]}")
+        if record.event == "down" and host in shutdown_events and record.entity != host:
+            yield _make_record(record.time_ns - 1, record.entity, f"host {shutdown_events[host]}")
         if record.event == "up" and record.entity != host:
             starts = (
                 later.time_ns
@@ -122,20 +122,20 @@ def _host_events(trial: Trial, trace: Sequence[Record]) -> Iterator[Record]:
 def _server_events(trace: Sequence[Record], programs: Programs) -> Iterator[Record]:
     """Yield a server's messages about recovery, promotion and accepting connections."""
     roles: dict[str, object] = {}
-    ended: dict[str, str] = {}
-    opened: dict[str, int] = {}
+    last_end_event: dict[str, str] = {}
+    opened_ns: dict[str, int] = {}
     for record in trace:
         program = programs.get(record.entity)
         if program is None or not program.system.stores_data:
             continue
         if record.event in ENDS:
-            ended[record.entity] = record.event
+            last_end_event[record.entity] = record.event
         if record.event == "started":
-            opened[record.entity] = record.time_ns
-            if ended.get(record.entity) in ("killed", "lost", "crashed"):
+            opened_ns[record.entity] = record.time_ns
+            if last_end_event.get(record.entity) in ("killed", "lost", "crashed"):
                 yield _make_record(record.time_ns, record.entity, "recovers")
         if record.event == "ready-for-connections":
-            opened[record.entity] = record.time_ns
+            opened_ns[record.entity] = record.time_ns
             new_roles = (
                 dict(later.fields)["role"]
                 for later in trace
@@ -150,7 +150,7 @@ def _server_events(trace: Sequence[Record], programs: Programs) -> Iterator[Reco
             )
         if record.event == "role":
             roles[record.entity] = role = dict(record.fields)["role"]
-            if role in ("primary", "master") and opened.get(record.entity) != record.time_ns:
+            if role in ("primary", "master") and opened_ns.get(record.entity) != record.time_ns:
                 yield _make_record(record.time_ns, record.entity, "promoted")
                 yield _make_record(record.time_ns, record.entity, "writable")
 
@@ -196,13 +196,13 @@ def _leader_race_events(trace: Sequence[Record], programs: Programs) -> Iterator
             and later.entity in members
             and later.entity != record.entity
         }
-        for process, decides_ns in candidates.items():
+        for process, decision_ns in candidates.items():
             for other, member in members.items():
                 if other in candidates and other != process:
                     yield _make_record(record.time_ns, process, "asks", member=member.host)
                 elif other not in candidates and record.event != "released-lock":
-                    asked_ns = max(record.time_ns, decides_ns - NS_PER_S // 20)
-                    yield _make_record(asked_ns, process, "asks-in-vain", member=member.host)
+                    poll_ns = max(record.time_ns, decision_ns - NS_PER_S // 20)
+                    yield _make_record(poll_ns, process, "asks-in-vain", member=member.host)
 
 
 def _proxy_events(trial: Trial, trace: Iterable[Record]) -> Iterator[Record]:
@@ -230,14 +230,14 @@ def _proxy_events(trial: Trial, trace: Iterable[Record]) -> Iterator[Record]:
 
 def _notice_events(trial: Trial, listener: Listener) -> Iterator[Record]:
     """Yield the messages that programs log when a condition persists, and when it clears."""
-    lasted: dict[tuple[str, str], list[tuple[Notice, int, int]]] = defaultdict(list)
+    spans_by_notice: dict[tuple[str, str], list[tuple[Notice, int, int]]] = defaultdict(list)
     for process, notices, start_ns, end_ns in listener.notices:
         for notice in notices:
-            spans = lasted[process, notice.record]
+            spans = spans_by_notice[process, notice.record]
             # A peer that refused connections and now times out has not recovered in between.
             is_continued = spans and spans[-1][2] == start_ns
             spans.append((*spans.pop()[:2], end_ns) if is_continued else (notice, start_ns, end_ns))
-    for (process, _), spans in lasted.items():
+    for (process, _), spans in spans_by_notice.items():
         for notice, start_ns, end_ns in spans:
             at_ns = start_ns + from_seconds(notice.after_s)
             if trial.start_ns < at_ns < end_ns:

@@ -1,1 +1,1 @@
-"""Simulate one run and record its results: time by class, incidents, failovers and lost writes."""
+"""Simulate one run and record its availability, incidents, failovers and lost writes."""

@@ -1,7 +1,7 @@
 """A world and its recorder, which can be run to a given time or one fault at a time.
 
-Every simulation uses one: a year of a study, a replayed incident, or a trial. `Resettable` restores
-a world between trials, which is faster than building it again.
+Every simulation uses a `DrivenWorld`, whether it is a year of a study, a replayed incident or a
+trial. `Resettable` restores a world between trials, which is faster than building it again.
 """
 
 from __future__ import annotations
@@ -24,10 +24,11 @@ from sengu.sim.recorded_faults import RecordedFault
 T = TypeVar("T")
 
 SERVICE_LIFE_YEARS: Final = 10
-"""The length of a service life, which starts from the state in the design file (a design choice).
+"""The length of a service life, which starts from the state in the design file.
 
-Annual figures are means over this many years. Steady-state figures would be misleading: some damage
-only accumulates, and some designs take a century to reach their steady state.
+The value is a design choice. Annual figures are means over this many years. Steady-state figures
+would be misleading: some damage only accumulates, and some designs take a century to reach their
+steady state.
 """
 
 
@@ -36,8 +37,8 @@ class RunConfig:
     """The parameters of a simulation run.
 
     Every ``life_runs`` consecutive replications form one *service life*: each run continues in the
-    world that the previous one left, with its moved masters and latent faults. If ``life_runs`` is
-    1, every run starts from the design.
+    world that the previous one left, including any moved masters and latent faults. If
+    ``life_runs`` is 1, every run starts from the state in the design file.
     """
 
     design_name: str
@@ -83,8 +84,8 @@ class DrivenWorld(NamedTuple):
         ``quantile`` selects the duration; with None it is drawn at random.
         """
         source = self.world.sources[number]
-        if quantile is not None and (drawn := source.random_duration_source):
-            drawn[1].put(quantile)
+        if quantile is not None and (duration_source := source.random_duration_source):
+            duration_source[1].put(quantile)
         source.trigger()
         self.kernel.settle()
 
@@ -129,7 +130,7 @@ class Resettable(Generic[T]):
                 self._checkpoint = Checkpoint(self._value)
 
     def reset(self) -> T:
-        """Restore the object, or build it again. This invalidates what earlier calls returned."""
+        """Restore or rebuild the object, and return it. Earlier return values become invalid."""
         value = self._value
         if self._checkpoint is not None:
             self._checkpoint.restore()

@@ -24,7 +24,7 @@ from sengu.sim.watch import Watch
 
 # A failover counts as missed if no server accepts writes for this long beyond the detection time.
 # After detection, a failover takes Sentinel about 2 s, and a repeated election at most 11 s;
-# mysqlfailover takes less than a second without lag, plus the time of its scripts.
+# mysqlfailover takes less than a second without lag, plus the run time of its scripts.
 _GRACE_NS = from_seconds(60)
 
 
@@ -41,7 +41,7 @@ The value is a design choice.
 """
 
 FailoverCallback: TypeAlias = Callable[[Store, Server | None], object]
-"""Called for each failover with the store, and the old master if it could still serve."""
+"""Called on each failover with the store and the old master (None if it could no longer serve)."""
 
 
 class FailoverCounter:
@@ -90,7 +90,7 @@ class NeedlessFailovers:
         self.needless = 0
         self._latest, self._was_short = 0, False
         self._pending = dict[int, int]()
-        """Failover counts by the number of the active fault that they follow."""
+        """The number of failovers attributed to each active fault, keyed by fault number."""
         self._kernel = world.kernel
         world.board.listen(self._on_fault)
 
@@ -138,19 +138,19 @@ class _StoreFailovers:
         return not self.store.writable_masters and not self.runbook.planned
 
     def _on_role_change(self) -> None:
-        before, self._masters = self._masters, self.store.masters
+        previous_masters, self._masters = self._masters, self.store.masters
         if self.runbook.planned:
             return
-        for address in self._masters - before:
+        for address in self._masters - previous_masters:
             if not self.store.was_promoted(address):
                 continue
-            others = (self.store.servers[name] for name in before if name != address)
-            served = next((other for other in others if other.accepts_writes), None)
-            if served is not None:
+            others = (self.store.servers[name] for name in previous_masters if name != address)
+            serving_master = next((other for other in others if other.accepts_writes), None)
+            if serving_master is not None:
                 self.false += 1
             else:
                 self.true += 1
-            self.on_failover(self.store, served)
+            self.on_failover(self.store, serving_master)
 
     def _on_unserved(self, is_unserved: bool) -> None:
         if is_unserved:

@@ -13,7 +13,7 @@ def freeze_modules() -> None:
     """Exclude all existing objects, mainly imported modules, from future garbage collections.
 
     A run creates and discards a hundred thousand objects, and each full collection would examine
-    the modules again. That was measured at 4 to 18 % of a simulated year's CPU time.
+    the modules again. In measurements, that took 4 to 18 % of a simulated year's CPU time.
     """
     gc.collect()
     gc.freeze()
@@ -22,7 +22,7 @@ def freeze_modules() -> None:
 def collect_between_runs() -> None:
     """Collect garbage only between runs from now on.
 
-    A run creates almost no garbage until it ends; collecting during it cost 6 % of the CPU time.
+    A run creates almost no garbage until it ends; collecting during a run cost 6 % of the CPU time.
     """
     gc.set_threshold(_GC_THRESHOLD, *gc.get_threshold()[1:])
 

@@ -1,4 +1,4 @@
-"""Record a run's incidents, and its time in each service class and outage stage."""
+"""Record a run's incidents, and its time in each availability class and outage stage."""
 
 from __future__ import annotations
 
@@ -25,7 +25,12 @@ from sengu.sim.watch import Watch
 
 @dataclass
 class Incident:
-    """An incident: the period from the first fault until the system is nominal again."""
+    """An incident: the period from the first fault until the system is nominal again.
+
+    The fields with ``before`` in their names are the run's counters at the start of the incident.
+    ``seconds_ns`` is the time in each availability class, ``stages_ns`` the downtime in each stage,
+    and ``split_ns`` the duration of split brain in each store.
+    """
 
     start_ns: int
     cause: str
@@ -69,11 +74,11 @@ class RecoveryDebt(Entity):
     def __init__(self, kernel: Kernel) -> None:
         super().__init__(kernel, "meter/recovery-debt")
 
-    def update(self, second: AvailabilityClass) -> None:
-        """Update the meter for a new service class."""
-        if second in ("down", "split-brain"):
+    def update(self, availability_class: AvailabilityClass) -> None:
+        """Update the meter for a new availability class."""
+        if availability_class in ("down", "split-brain"):
             self.outage_seen, self.owed = True, False
-        elif second == "good":
+        elif availability_class == "good":
             self.outage_seen = self.owed = False
         else:
             self.owed = self.outage_seen
@@ -118,7 +123,11 @@ def _meter_backend(world: World, backend: Application) -> BackendLoad:
 
 
 class Recorder:
-    """The meters of one world; read them after :meth:`close`."""
+    """The meters of one world; read them after :meth:`close`.
+
+    During a split brain, the meter ``written`` records whether clients write to both masters, and
+    ``unserved`` whether users are not served. ``open`` is the incident in progress, if any.
+    """
 
     def __init__(self, world: World) -> None:
         self.world = world
@@ -204,7 +213,8 @@ class Recorder:
 
     def totals(self) -> dict[str, float]:
         """Return the increase of each counter during this run."""
-        # The count of lost writes can decrease, when an old MySQL master returns with them.
+        # The count of lost writes can decrease, when an old MySQL master comes back with those
+        # writes.
         return {
             name: max(0, count - self._baseline.get(name, 0))
             for name, count in self._counters().items()
@@ -271,13 +281,14 @@ class Recorder:
     def _status(self) -> tuple[bool, int]:
         """Return whether the world is nominal, and the number of faults so far.
 
-        The count makes the watch fire even for an instantaneous fault, which closes its incident.
+        The count makes the watch fire even for an instantaneous fault, so that the fault's incident
+        is closed.
         """
         return self._is_nominal(), self.counts.begun
 
-    def _on_class_change(self, second: AvailabilityClass) -> None:
-        self.recovery.update(second)
-        self.split_brains += second == "split-brain"
+    def _on_class_change(self, availability_class: AvailabilityClass) -> None:
+        self.recovery.update(availability_class)
+        self.split_brains += availability_class == "split-brain"
 
     def _is_nominal(self) -> bool:
         """Return whether no fault is active and all requests are served.
@@ -360,10 +371,12 @@ class Recorder:
     def _lost_by_store(self) -> dict[str, float]:
         return {name: store.lost_writes for name, store in self.world.stores.items()}
 
-    def _add_class_time(self, second: AvailabilityClass, start_ns: int, end_ns: int) -> None:
+    def _add_class_time(
+        self, availability_class: AvailabilityClass, start_ns: int, end_ns: int
+    ) -> None:
         if self.open is not None:
             totals_ns = self.open.seconds_ns
-            totals_ns[second] = totals_ns.get(second, 0) + end_ns - start_ns
+            totals_ns[availability_class] = totals_ns.get(availability_class, 0) + end_ns - start_ns
 
     def _add_stage_time(self, stage: Stage | None, start_ns: int, end_ns: int) -> None:
         if self.open is not None and stage is not None:
@@ -408,6 +421,6 @@ class Recorder:
         )
         return to_seconds(sum(durations_ns))
 
-    def class_seconds(self, second: AvailabilityClass) -> float:
+    def class_seconds(self, availability_class: AvailabilityClass) -> float:
         """Return the seconds spent in a class."""
-        return to_seconds(self.classes.totals_ns.get(second, 0))
+        return to_seconds(self.classes.totals_ns.get(availability_class, 0))

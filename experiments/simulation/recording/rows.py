@@ -56,17 +56,19 @@ def load_rows(point: Point, recorder: Recorder) -> list[Row]:
     """Return the rows of ``loads``, one for each backend instance, sorted by name."""
     counters = recorder.totals()
     backends = (load.backend for load in recorder.loads)
-    arrived = {backend: counters[f"requests {backend.process.path}"] for backend in backends}
+    requests_by_backend = {
+        backend: counters[f"requests {backend.process.path}"] for backend in backends
+    }
     totals: dict[str, float] = {}
-    for backend, requests in arrived.items():
+    for backend, requests in requests_by_backend.items():
         totals[backend.name] = totals.get(backend.name, 0.0) + requests
     return [
         {
             **point.columns(),
             "application": load.backend.name,
             "backend": load.backend.process.path,
-            "requests": arrived[load.backend],
-            "share": arrived[load.backend] / max(totals[load.backend.name], 1e-9),
+            "requests": requests_by_backend[load.backend],
+            "share": requests_by_backend[load.backend] / max(totals[load.backend.name], 1e-9),
             "overloaded_s": counters[f"overloaded_s {load.backend.process.path}"],
             "takeover_per_s": max([load.takeover.value, *load.takeover.totals_ns]),
         }
@@ -109,8 +111,13 @@ def cause_rows(point: Point, recorder: Recorder) -> list[Row]:
     """Return the rows of ``causes``. Each incident is attributed to its first fault."""
     sums: dict[str, Row] = {}
     for incident in recorder.incidents:
-        fresh = {"cause": incident.cause, "downtime_s": 0.0, "split_brain_s": 0.0, "incidents": 0}
-        row = sums.setdefault(incident.cause, {**point.columns(), **fresh, "unserved_s": 0.0})
+        empty_row = {
+            "cause": incident.cause,
+            "downtime_s": 0.0,
+            "split_brain_s": 0.0,
+            "incidents": 0,
+        }
+        row = sums.setdefault(incident.cause, {**point.columns(), **empty_row, "unserved_s": 0.0})
         row["unserved_s"] += incident.unserved_s
         row["downtime_s"] += to_seconds(incident.seconds_ns.get("down", 0))
         row["split_brain_s"] += to_seconds(incident.seconds_ns.get("split-brain", 0))

@@ -58,8 +58,8 @@ def simulate(
 def simulate_all(configs: Iterable[RunConfig]) -> Iterator[RunRecord]:
     """Simulate runs of one design and profile; runs of the same service life share their world.
 
-    A failure becomes a row with the status "failed" and its traceback. Raises CodeError for an
-    error in a user's script, which would occur in every run.
+    A failure becomes a row with the status "failed" and its traceback. An error in a user's script
+    raises CodeError instead, because it would occur in every run.
     """
     run, next_replication = None, 0
     for config in configs:

@@ -55,7 +55,7 @@ class LaneMap:
         )
 
     def has_lane(self, target: str) -> bool:
-        """Return whether a fault's target has its own lane. A link uses the lane of a host."""
+        """Return whether a fault's target has its own lane. A link does not."""
         return target in self.targets.processes or target in self.targets.site_of
 
     def find_lane(self, target: str) -> str:

@@ -20,7 +20,7 @@ MAX_LANES: Final = 12
 """With more lanes than this, uneventful ones are omitted."""
 
 MAX_LANES_WITH_PARTITIONS: Final = 14
-"""With more lanes than this, a partition is shown only at the host that carries its mark."""
+"""With more lanes than this, a partition is shown only on the host lane that has its mark."""
 
 
 class Row(NamedTuple):
@@ -115,19 +115,19 @@ def merge_identical_lanes(
     """
     marks = [*marks]
     labels = {lane: {mark.label for mark in marks if mark.lane == lane} for lane in rows}
-    shared: dict[str, str] = {}
+    merged_names: dict[str, str] = {}
     for name, instances in applications.items():
         for group in _group_equal([instance.process.path for instance in instances], rows, labels):
             if len(group) >= MIN_MERGED:
                 hosts = format_host_range(lane.partition("@")[2] for lane in group)
-                shared |= dict.fromkeys(group, f"{name} on {hosts}")
+                merged_names |= dict.fromkeys(group, f"{name} on {hosts}")
     merged: dict[str, list[Row]] = {}
     for lane, lane_rows in rows.items():
-        merged_lane = shared.get(lane, lane)
+        merged_lane = merged_names.get(lane, lane)
         merged.setdefault(merged_lane, [row._replace(lane=merged_lane) for row in lane_rows])
     unique: dict[object, MarkedEvent] = {}
     for mark in marks:
-        merged_lane = shared.get(mark.lane, mark.lane)
+        merged_lane = merged_names.get(mark.lane, mark.lane)
         moment = (
             mark.time_ns // TOLERANCE_NS
             if merged_lane != mark.lane
@@ -143,13 +143,13 @@ def _group_equal(
     """Group the lanes that have the same history and the same marks."""
     groups: list[list[str]] = []
     for lane in lanes:
-        same = (
+        matching_groups = (
             candidate
             for candidate in groups
             if labels[candidate[0]] == labels[lane]
             and _is_same_history(rows[candidate[0]], rows[lane])
         )
-        if (group := next(same, None)) is None:
+        if (group := next(matching_groups, None)) is None:
             groups.append([lane])
         else:
             group.append(lane)

@@ -38,7 +38,8 @@ def record_timeline(config: TrialConfig) -> tuple[Trial, Timeline]:
     """Run a trial and return it with its timeline, which spans the first fault to the last event.
 
     If users are still affected at the end, or there is a split brain, the timeline extends to the
-    end of the trial, so that its bars add up to the reported totals. Marks then give the reason.
+    end of the trial, so that its bars add up to the reported totals. In that case, marks show what
+    is still failing.
     """
     collectors: list[Collector] = []
     trial = run_trial(config, lambda trial: collectors.append(Collector(trial.world)))

@@ -67,18 +67,21 @@ _CLAUSE_EXAMPLES: Final[dict[str, str]] = {
 }
 
 LONGEST_NS: Final = 100 * YEAR_NS
-"""Heuristic: longer than any useful script, and within the range of 64-bit nanoseconds."""
+"""The longest duration that a fault command may specify.
+
+Heuristic: longer than any useful script, and within the range of 64-bit nanoseconds.
+"""
 
 MAX_CYCLES: Final = 10_000
-"""Heuristic: the number of cycles of a flapping link that takes about a minute to simulate."""
+"""The limit on a flapping link's cycles. Heuristic: this many take about a minute to simulate."""
 
 
 @dataclass(frozen=True)
 class FaultCommand:
     """A parsed fault command; ``target`` is the full name (``s2@a02`` for ``s2``).
 
-    ``lasts_ns`` is 0 for an instantaneous fault (kill). It is None for one that lasts until the end
-    of the run, or for the host's boot time (reboot).
+    ``lasts_ns`` is 0 for an instantaneous fault (kill). It is None if the fault lasts until the end
+    of the run or, for a reboot, as long as the host takes to boot.
     """
 
     kind: str
@@ -88,7 +91,7 @@ class FaultCommand:
     options: FaultOptions
 
     def schedule(self, board: FaultBoard, targets: Targets) -> None:
-        """Schedule this fault; raise ValueError if the world lacks its target."""
+        """Schedule this fault; raise ValueError if its target does not exist."""
         effect = build_effect(SCRIPT, self.kind, self.target, targets, self.options)
         lasts_ns = self.lasts_ns
         if lasts_ns is None and FAULT_KINDS[self.kind].duration == "a boot":
@@ -142,8 +145,8 @@ def _parse(words: list[str], names: TargetNames) -> FaultCommand:
         raise ValueError("the fault is empty; example: kill redis@a01 at 60s")
     verb, *rest = words
     if verb not in FAULT_KINDS:
-        near = did_you_mean(verb, sorted(FAULT_KINDS))
-        hint = near or f"; the verbs are {', '.join(FAULT_KINDS)}"
+        suggestion = did_you_mean(verb, sorted(FAULT_KINDS))
+        hint = suggestion or f"; the verbs are {', '.join(FAULT_KINDS)}"
         if verb in _SYNONYMS:
             hint = f"; write {_SYNONYMS[verb]}"
         raise ValueError(f"unknown verb '{verb}'{hint}")
@@ -197,8 +200,10 @@ def _duration_keyword(verb: str) -> str | None:
 def _parse_clauses(verb: str, words: list[str]) -> dict[str, str]:
     """Parse the clauses after the time; a keyword without a value maps to an empty string."""
     duration_keyword = _duration_keyword(verb)
-    possible = [duration_keyword] if duration_keyword else []
-    possible += [keyword for option in FAULT_KINDS[verb].options for keyword in _KEYWORDS[option]]
+    valid_keywords = [duration_keyword] if duration_keyword else []
+    valid_keywords += [
+        keyword for option in FAULT_KINDS[verb].options for keyword in _KEYWORDS[option]
+    ]
     all_keywords = {
         "for",
         "after",
@@ -208,13 +213,15 @@ def _parse_clauses(verb: str, words: list[str]) -> dict[str, str]:
     remaining = list(words)
     while remaining:
         keyword = remaining.pop(0)
-        if keyword not in possible:
-            takes = (
-                f"valid options: {', '.join(possible)}" if possible else "this fault has no options"
+        if keyword not in valid_keywords:
+            options_hint = (
+                f"valid options: {', '.join(valid_keywords)}"
+                if valid_keywords
+                else "this fault has no options"
             )
             if keyword in all_keywords:
-                raise ValueError(f"'{keyword}' cannot be used with {verb}; {takes}")
-            hint = did_you_mean(keyword, sorted(possible)) or f"; {takes}"
+                raise ValueError(f"'{keyword}' cannot be used with {verb}; {options_hint}")
+            hint = did_you_mean(keyword, sorted(valid_keywords)) or f"; {options_hint}"
             raise ValueError(f"unknown word '{keyword}'{hint}")
         if keyword in clauses:
             raise ValueError(f"'{keyword}' is given twice")
@@ -311,9 +318,9 @@ def _parse_number(keyword: str, value: str) -> float:
 
 
 def _parse_probability(keyword: str, value: str) -> float:
-    digits, share = (value[:-1], 100.0) if value.endswith("%") else (value, 1.0)
+    digits, divisor = (value[:-1], 100.0) if value.endswith("%") else (value, 1.0)
     try:
-        p = float(digits) / share
+        p = float(digits) / divisor
     except ValueError:
         p = -1.0
     if not 0 < p <= 1:

@@ -17,7 +17,7 @@ from sengu.sim.clock import to_seconds
 from sengu.sim.metering import StateMeter
 
 _MIN_REPORTED: Final = 1.5
-"""The smallest count that is reported: a single write in flight is not."""
+"""The smallest number of writes that is reported; this excludes a single write in flight."""
 
 _ROUNDING_ERROR: Final = 0.001
 """A smaller count is a rounding error, not a probability of losing a write."""
@@ -27,7 +27,7 @@ class Harm(NamedTuple):
     """The split brain and lost writes of a data store at the end of a trial.
 
     Attributes:
-        store: its name.
+        store: the name of the store.
         two_masters_s: how long two of its servers would have acknowledged a write.
         lost: acknowledged writes that are lost, or will be unless someone recovers them.
         lost_at_worst: the loss if the master with more writes is discarded. While both accept
@@ -80,7 +80,7 @@ def _merge_shards(name: str, parts: Sequence[Harm]) -> Harm:
 def _store_harm(trial: Trial, manager: Manager) -> Harm:
     store = manager.store
     masters = [server for server in store.writable_masters if not manager.is_superseded(server)]
-    rivals = _divergent_writes(store) if store.writable_masters and len(masters) != 1 else {}
+    divergent = _divergent_writes(store) if store.writable_masters and len(masters) != 1 else {}
     if not store.writable_masters:
         # A new master has replaced the old one even if it refuses writes for now.
         running = (server for server in store.servers.values() if server.process.running)
@@ -88,11 +88,11 @@ def _store_harm(trial: Trial, manager: Manager) -> Harm:
             server for server in running if server.is_master and not manager.is_superseded(server)
         ]
     survivors = masters or store.spares
-    stranded = rivals or (store.stranded_writes(survivors) if survivors else {})
-    surviving = (max(rivals.values()), min(rivals.values())) if rivals else (0.0, 0.0)
-    counted = store.master_is_authoritative or not (store.writable_masters or masters)
+    stranded = divergent or (store.stranded_writes(survivors) if survivors else {})
+    surviving = (max(divergent.values()), min(divergent.values())) if divergent else (0.0, 0.0)
+    already_counted = store.master_is_authoritative or not (store.writable_masters or masters)
     min_lost, max_lost = (
-        store.lost_writes + (0.0 if counted else sum(stranded.values()) - count)
+        store.lost_writes + (0.0 if already_counted else sum(stranded.values()) - count)
         for count in surviving
     )
     acked = sum(
@@ -103,7 +103,7 @@ def _store_harm(trial: Trial, manager: Manager) -> Harm:
     counts = {
         address: f"{round(count):,} are only on {address}" for address, count in only_on.items()
     }
-    if rivals:
+    if divergent:
         where = (
             f"{join_words([*counts.values()])}, and only one of the masters can keep its writes"
             if counts
@@ -196,7 +196,7 @@ def describe_lost_writes(harm: Sequence[Harm]) -> str:
     )
     text += " acknowledged writes lost"
     if len(harm) > 1 and max_lost > _ROUNDING_ERROR:
-        each = [f"{_format_count(store.lost, ',')} of {store.store}" for store in harm]
-        text += f" ({', '.join(each)})"
+        per_store = [f"{_format_count(store.lost, ',')} of {store.store}" for store in harm]
+        text += f" ({', '.join(per_store)})"
     where = "; ".join(store.where for store in harm if store.where)
     return f"{text}{':' if max_lost >= 1 else ', but'} {where}" if where else text

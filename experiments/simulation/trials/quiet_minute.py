@@ -23,7 +23,7 @@ class Failure(NamedTuple):
 
 
 def failure_without_faults(design: DesignSpec) -> Failure | None:
-    """Return why a design is down or split without any fault; None if it is healthy."""
+    """Return why a design is down or in split brain without any fault; None if it is healthy."""
     world = run_trial(TrialConfig(design, (), _LASTS_NS)).world
     if world.service.availability_class not in ("down", "split-brain"):
         return None

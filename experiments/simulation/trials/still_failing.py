@@ -50,7 +50,7 @@ def _describe_failure(world: World, instance: Application) -> str:
 
 
 def _describe_unknown_name(world: World, target: str, lookup: str | None) -> str:
-    """Return why a lookup name in the design never resolves; empty if it does."""
+    """Return why the name ``lookup`` never resolves, or an empty string if the name is valid."""
     design, consul = world.service.design, world.consul
     if lookup is None or consul is None or consul.dns.answer(lookup, min(consul.agents)).addresses:
         return ""

@@ -1,4 +1,4 @@
-"""One trial: a design that suffers only the scripted faults.
+"""One trial: a simulation of a design in which only the scripted faults occur.
 
 Before the script starts, the world rests for a random time that differs between replications. Every
 periodic activity (PINGs, INFO, timers, checks) is therefore at a random phase when a fault occurs,
@@ -44,9 +44,9 @@ _ELECTION_POLL_NS: Final = NS_PER_S // 10
 
 @dataclass(frozen=True)
 class TrialConfig:
-    """The parameters of a trial; fault times and ``until_ns`` count from the script's start.
+    """The parameters of a trial; fault times and ``until_ns`` are relative to the script's start.
 
-    ``people``: the operators on call, if any.
+    ``people`` specifies the operators on call, if any.
     """
 
     design: DesignSpec
@@ -59,12 +59,12 @@ class TrialConfig:
 
     @property
     def first_fault_ns(self) -> int:
-        """The time of the first fault, ns since the start of the script (0 without faults)."""
+        """The time of the first fault, in ns since the start of the script (0 without faults)."""
         return min((fault.at_ns for fault in self.faults), default=0)
 
 
 class ServerMeter:
-    """Meter of when one server accepted writes, and how many it acknowledged to pools."""
+    """A meter that records when a server accepted writes, and how many it acknowledged."""
 
     def __init__(self, kernel: Kernel, server: Server, pools: tuple[Pool, ...]) -> None:
         accepts = StateMeter(
@@ -96,16 +96,16 @@ class ServerMeter:
         )
 
     def next_ack_ns(self, at_ns: int) -> int | None:
-        """Return the first time from ``at_ns`` on when the server acknowledged a write, or None."""
+        """Return when the server first acknowledged a write at or after ``at_ns``, or None."""
         return _next_positive_ns(at_ns, self._acked)
 
     def next_accept_ns(self, at_ns: int) -> int | None:
-        """Return the first time from ``at_ns`` on when the server accepted writes, or None."""
+        """Return when the server first accepted writes at or after ``at_ns``, or None."""
         return _next_positive_ns(at_ns, self._accepts)
 
 
 def _next_positive_ns(at_ns: int, intervals: Iterable[tuple[float, int, int]]) -> int | None:
-    """Return the first time from ``at_ns`` on at which a meter's value was positive."""
+    """Return when a meter's value was first positive at or after ``at_ns``, or None."""
     later = (start_ns for value, start_ns, end_ns in intervals if value > 0 and end_ns > at_ns)
     return next((max(start_ns, at_ns) for start_ns in later), None)
 
@@ -151,7 +151,7 @@ class Trial:
 
     @property
     def unserved_s(self) -> float:
-        """The downtime of the script, including that during a split brain."""
+        """The seconds of downtime in the trial, including downtime during a split brain."""
         return self.class_seconds().get("down", 0.0) + self.recorder.split_unserved_s
 
     def since_start_s(self, at_ns: int) -> float:
@@ -159,12 +159,14 @@ class Trial:
         return (at_ns - self.start_ns) / NS_PER_S
 
     def class_seconds(self) -> dict[AvailabilityClass, float]:
-        """Return the seconds that the script spent in each availability class."""
+        """Return the seconds spent in each availability class since the start of the script."""
         seconds: dict[AvailabilityClass, float] = {}
-        for second, start_ns, end_ns in self.classes:
+        for availability_class, start_ns, end_ns in self.classes:
             overlap_ns = min(end_ns, self.end_ns) - max(start_ns, self.start_ns)
             if overlap_ns > 0:
-                seconds[second] = seconds.get(second, 0.0) + to_seconds(overlap_ns)
+                seconds[availability_class] = seconds.get(availability_class, 0.0) + to_seconds(
+                    overlap_ns
+                )
         return seconds
 
 
@@ -184,7 +186,7 @@ def list_targets(design: DesignSpec) -> TargetNames:
 
 
 def settle_time_ns(design: DesignSpec, command: FaultCommand) -> int:
-    """Return the time that a trial allows for an operation after its command has ended."""
+    """Return the extra time that a trial allows for a rolling update or full restart to finish."""
     if command.kind != "rolling-update":
         return _RESTART_NS if command.kind == "stop-all" else 0
     servers = (program for program in design.programs() if program.system.stores_data)
@@ -268,7 +270,7 @@ def _schedule(trial: Trial, fault: FaultCommand) -> None:
 
 
 def _schedule_on_leader(trial: Trial, fault: FaultCommand, alias: str) -> FaultCommand:
-    """Run until a fault is due and the cluster has a leader, and schedule the fault on that host.
+    """Run until a fault is due and a leader exists, then target the leader's host.
 
     Returns the fault with its actual target and time. It is returned unchanged, and not injected,
     if no leader is elected or the leader is the other end of the link to cut.

@@ -98,8 +98,8 @@ def _connect_store(
 ) -> tuple[Pool, ...]:
     """Connect an instance to a data store, and return its pools.
 
-    There is one pool per shard of a cluster, or per healthy server if a proxy balances over
-    several.
+    There is one pool per shard of a cluster, or one per healthy server if a proxy balances the load
+    across several servers.
     """
     is_cluster = use.resolver == "cluster"
     spec = use.for_shard(len(stores)) if is_cluster else use
@@ -116,10 +116,10 @@ def _connect_store(
             if pool_spec.reads is not None and not number:
                 pool.reads = _connect_reads(infra, instance, store, spec, directory)
             pools.append(pool)
-    fetches = CLIENTS[use.client].fetches_slots if use.client else "never"
-    if is_cluster and fetches != "never":
+    slot_fetching = CLIENTS[use.client].fetches_slots if use.client else "never"
+    if is_cluster and slot_fetching != "never":
         nodes = tuple(node for store in stores for node in store.servers.values())
-        in_random_order = fetches == "in random order"
+        in_random_order = slot_fetching == "in random order"
         SlotMap(pools[0].path, tuple(pools), nodes, in_random_order=in_random_order)
     return tuple(pools)
 

@@ -124,13 +124,13 @@ def _start_managers(
 ) -> dict[str, Manager]:
     """Start the failover managers, and return them by store."""
     design = infra.design
-    started = {
+    managers = {
         manager.store.name: manager
         for kind in MANAGERS
         if getattr(design, kind.block)
         for manager in kind.start(infra, _select_stores(design, kind.of, stores), clusters)
     }
-    return {name: started.get(name) or ManagerOf(infra, store) for name, store in stores.items()}
+    return {name: managers.get(name) or ManagerOf(infra, store) for name, store in stores.items()}
 
 
 def _select_stores(
@@ -183,7 +183,11 @@ def _settle(world: World) -> World:
 def _build_targets(
     infra: Infrastructure, swaps: Mapping[str, PlannedSwaps], built: Sequence[World]
 ) -> Targets:
-    """Return the fault targets. ``swaps`` and ``built`` are filled before the first fault."""
+    """Return the fault targets.
+
+    ``swaps`` and ``built`` may still be empty. Before the first fault, the caller must fill
+    ``swaps`` and append the finished world to ``built``.
+    """
     _create_script_processes(infra)
 
     def begin(store: str) -> None:
@@ -247,7 +251,7 @@ def _build_names(infra: Infrastructure, consul: ConsulCluster | None) -> Names |
     if spec is None or consul is None:
         return None
     hosts, applications = infra.design.hosts, infra.design.applications
-    listed = {
+    hosts_by_service = {
         name: [*applications[service.of].instances.values()]
         for name, service in consul.spec.services.items()
         if service.of in applications
@@ -259,7 +263,7 @@ def _build_names(infra: Infrastructure, consul: ConsulCluster | None) -> Names |
         infra.table,
         consul,
         lambda host: hosts[host].address,
-        listed,
+        hosts_by_service,
     )
 
 

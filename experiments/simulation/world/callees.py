@@ -30,8 +30,8 @@ CONNECT: Final = Command("connect", lambda subject: True, "`True` if it accepts 
 class Callee(NamedTuple):
     """The target of a script's call: a program, or a host if ``process`` is None.
 
-    ``table`` lists its commands, which are applied to ``subject``. ``listens`` returns whether its
-    port is open. ``check_login`` raises OSError if it rejects logins.
+    ``table`` lists the callee's commands, which are applied to ``subject``. ``listens`` returns
+    whether its port is open. ``check_login`` raises OSError if the callee rejects logins.
     """
 
     host: Host
@@ -49,7 +49,7 @@ class Callee(NamedTuple):
         subject: Any,
         listens: Callable[[], object] | None = None,
     ) -> Callee:
-        """Return the callee for a program. By default it listens while it is alive."""
+        """Return the callee for a program. By default, its port is open while it is alive."""
         return cls(process.host, process, table, subject, listens or (lambda: process.alive))
 
     def answer(self, command: Command, arguments: tuple[str, ...]) -> object:
@@ -74,8 +74,8 @@ class Callees:
     def build_request(self, host: str, target: str, command_line: str, via: str = "") -> Request:
         """Return the request that a script on ``host`` sends to ``target``.
 
-        With ``via``, the request is sent from that host instead. Raises ValueError for an unknown
-        target.
+        If ``via`` names another host, the request is relayed through that host. Raises ValueError
+        for an unknown target.
         """
         if via and via != host:
             relayed = self._relay(via, target, command_line)
@@ -99,7 +99,7 @@ class Callees:
     def _relay(
         self, host: str, target: str, command_line: str
     ) -> tuple[Callable[[], object], bool]:
-        """Return a function that sends the request from ``host``, and whether it changes state."""
+        """Return a function that relays a request via ``host``, and the request's ``acts`` flag."""
         request = self.build_request(host, target, command_line)
 
         def send() -> object:
@@ -116,7 +116,7 @@ class Callees:
 
 
 def _host_callees(world: World) -> Iterator[tuple[str, Callee]]:
-    consul, written = world.consul, world.directory.written
+    consul, static_addresses = world.consul, world.directory.static_addresses
     for name, host in world.hosts.items():
         if name == PUBLIC:
             continue
@@ -124,7 +124,7 @@ def _host_callees(world: World) -> Iterator[tuple[str, Callee]]:
         if consul is not None:
             dig = consul.name_servers.get(name) or partial(consul.dns.answer, from_host=name)
         addresses = _assignable_addresses(name, world.frontends.get("address"))
-        subject = HostContext(host, world.processes, world.stores, written, dig, addresses)
+        subject = HostContext(host, world.processes, world.stores, static_addresses, dig, addresses)
         yield name, Callee(host, None, HOSTS, subject, lambda: True)
 
 
@@ -163,7 +163,7 @@ def _check_login(server: Server) -> None:
 
 
 def _program_callees(world: World) -> Iterator[tuple[str, Callee]]:
-    """Yield a generic callee for each process, then those with program-specific commands."""
+    """Yield a generic callee for each process, then the callees with program-specific commands."""
     for path, process in world.processes.items():
         yield path, Callee.program(process, (), None)
     for program in world.instances:

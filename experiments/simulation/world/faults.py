@@ -46,8 +46,9 @@ def draw_faults(
 ) -> tuple[FaultSource, ...]:
     """Create the sources that draw the faults of a profile from its distributions.
 
-    Returns those with a distribution of times between failures, sorted by cause and target. If
-    ``driven``, they fire only on request. Raises ValueError for a target that is not in the design.
+    Returns the sources that have a distribution of times between failures, sorted by cause and
+    target. If ``driven``, they fire only on request. Raises ValueError for a target that is not in
+    the design.
     """
     sources = []
     for group in _build_groups(design, profile, targets, crew):
@@ -84,9 +85,9 @@ def draw_faults(
 
 
 def _duration(spec: FaultSpec, design: DesignSpec, target: str) -> Distribution | None:
-    """Return the distribution of a fault's duration. For a reboot it defaults to the boot time."""
-    boots = FAULT_KINDS[spec.fault].duration == "a boot" and spec.repaired_by is None
-    return design.hosts[target].boot if boots and spec.lasts is None else spec.lasts
+    """Return the distribution of a fault's duration; a reboot defaults to the host's boot time."""
+    is_reboot = FAULT_KINDS[spec.fault].duration == "a boot" and spec.repaired_by is None
+    return design.hosts[target].boot if is_reboot and spec.lasts is None else spec.lasts
 
 
 def _min_effective_ns(spec: FaultSpec, design: DesignSpec) -> int:
@@ -168,8 +169,8 @@ def resolve_targets(spec: FaultSpec | PlannedSpec, design: DesignSpec) -> tuple[
     if spec.on == "stores":
         stores = (system for system in SYSTEMS if system.stores_data)
         return tuple(process for system in stores for process in design.processes_of(system))
-    if chosen := [system for system in SYSTEMS if system.selector == spec.on]:
-        return design.processes_of(*chosen)
+    if systems := [system for system in SYSTEMS if system.selector == spec.on]:
+        return design.processes_of(*systems)
     for system in SYSTEMS:
         if spec.on == system.host_selector:
             return tuple(

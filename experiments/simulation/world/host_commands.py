@@ -17,14 +17,15 @@ from sengu.models.script.address import MovedAddress
 class HostContext(NamedTuple):
     """The host on which a command runs.
 
-    ``dig`` queries its name server, or is None if it has none. ``written`` has the fixed master
-    addresses that its clients use, and ``addresses`` the virtual IPs that it may hold.
+    ``dig`` queries the host's name server, and is None if there is none. ``static_addresses`` holds
+    the static master address of each store, and ``addresses`` the virtual IPs that the host may
+    hold.
     """
 
     host: Host
     processes: Mapping[str, Process]
     stores: Mapping[str, Store]
-    written: Mapping[str, StaticAddress]
+    static_addresses: Mapping[str, StaticAddress]
     dig: Callable[[str], DnsAnswer] | None
     addresses: Mapping[str, MovedAddress]
 
@@ -79,13 +80,13 @@ def _run_dig(context: HostContext, name: str) -> tuple[str, ...]:
 
 
 def _write_hosts(context: HostContext, name: str, host: str) -> None:
-    if name not in context.written:
-        known = ", ".join(context.written)
+    if name not in context.static_addresses:
+        known = ", ".join(context.static_addresses)
         raise ValueError(f"unknown store '{name}'; the stores are {known}")
     server = context.stores[name].server_on(host)
     if server is None:
         raise ValueError(f"'{host}' does not run a server of {name}")
-    context.written[name].write(context.host.name, server)
+    context.static_addresses[name].write(context.host.name, server)
 
 
 def _send_arp(context: HostContext, name: str) -> None:

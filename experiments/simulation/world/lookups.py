@@ -37,7 +37,7 @@ NameState = Literal["right", "empty", "wrong", "double"]
 
 
 class Answer(NamedTuple):
-    """The result of a lookup: hosts, the probability that each comes first, and the delay."""
+    """The result of a lookup: the hosts, each host's probability of being first, and the delay."""
 
     hosts: tuple[str, ...] = ()
     shares: tuple[float, ...] = ()
@@ -46,14 +46,14 @@ class Answer(NamedTuple):
 
 
 class Directory:
-    """Factory of the lookup functions for each resolver that a design can name."""
+    """A factory of lookup functions, for every kind of resolver that a design can specify."""
 
     def __init__(
         self,
         infra: Infrastructure,
         context: BuildContext,
         names: Names | None,
-        written: Mapping[str, StaticAddress],
+        static_addresses: Mapping[str, StaticAddress],
     ) -> None:
         self.design = infra.design
         self.network = infra.network
@@ -62,7 +62,7 @@ class Directory:
         self.managers = context.managers
         self.applications = context.applications
         self.fronts = context.fronts
-        self.written = written
+        self.static_addresses = static_addresses
 
     @property
     def proxies(self) -> Proxies:
@@ -139,7 +139,7 @@ class Directory:
     def resolver(
         self, store: Store, use: StoreUseSpec, process: Process
     ) -> Callable[[], Resolution]:
-        """Return a function that finds the master of a store for an instance."""
+        """Return a function with which an instance finds the master of a store."""
         if use.resolver in get_args(VipProvider):
             return self._virtual_ip_resolver(store, use, process, use.haproxy)
         if use.haproxy is not None:
@@ -148,8 +148,8 @@ class Directory:
         if proxy := self._routing_proxy(store, use, process):
             return proxy.make_resolver(End(process, self.network), use)
         if use.resolver == "fixed":
-            written = self.written[store.name]
-            return lambda: Resolution((written.read(process.host.name),))
+            static_address = self.static_addresses[store.name]
+            return lambda: Resolution((static_address.read(process.host.name),))
         if use.keeps_slots:
             return partial(self._resolve_static_slots, store, process)
         if use.resolver in ("sentinel", "cluster"):
@@ -180,7 +180,7 @@ class Directory:
 
     def _resolve_static_slots(self, store: Store, process: Process) -> Resolution:
         """Resolve to the initial master until it is demoted and starts to reply with MOVED."""
-        initial, host = self.written[store.name].read(process.host.name), process.host.name
+        initial, host = self.static_addresses[store.name].read(process.host.name), process.host.name
         moved = not initial.is_master and End(process, self.network).receives_from(initial.process)
         return self.managers[store.name].ask(host) if moved else Resolution((initial,))
 
@@ -203,8 +203,10 @@ class Directory:
                 store.servers.values(), key=lambda server: server is not store.first_master
             )
             if len(masters) > 1:
-                reached = (server for server in servers if client.attempt(server, True, 1).succeeds)
-                masters = tuple(server for server in reached if server in masters)[:1] or masters
+                reachable = (
+                    server for server in servers if client.attempt(server, True, 1).succeeds
+                )
+                masters = tuple(server for server in reachable if server in masters)[:1] or masters
             skipped = takewhile(lambda server: server not in masters, servers)
             timeouts = sum(client.attempt(server, True, 1).takes_ns for server in skipped)
             if timeouts and not use.passes_silent_hosts:
@@ -242,7 +244,8 @@ class Directory:
     ) -> Callable[[], Resolution]:
         """Return a function that resolves a virtual IP to the server behind it.
 
-        ``listen`` is the HAProxy section that accepts the connection on that host, if any.
+        ``listen`` is the HAProxy section that accepts the connection on the host that holds the IP,
+        if any.
         """
         entry = self.address(use).get_arp_entry(process.host.name)
         client = End(process, self.network)
@@ -273,8 +276,8 @@ class Directory:
     ) -> list[tuple[Server, Relay | None, Address | None]]:
         """Return the initial connections of an instance, as (server, proxy, virtual IP).
 
-        They go to the initial master, or to all healthy servers of a proxy if several accept
-        writes.
+        The instance connects to the initial master or, if several servers accept writes, to all
+        healthy servers behind its proxy.
         """
         if proxy := self._routing_proxy(store, use, process):
             return [
@@ -367,7 +370,7 @@ def _resolve_first_host(store: Store, use: StoreUseSpec, client: End) -> Resolut
 
 
 def _reachable_masters(store: Store, client: End) -> tuple[Server, ...]:
-    """Return the masters, or only the first reachable one if they replicate the same writes."""
+    """Return the masters; a multi-primary group is represented by its first reachable writer."""
     masters: list[Server] = []
     for master in store.writable_masters:
         peers = store.co_writers(master)
@@ -385,29 +388,29 @@ def _writable_servers(store: Store) -> tuple[Server, ...]:
 
 
 class PublishedName(Entity):
-    """The DNS name of a store's master, as seen by the first of its clients that is running."""
+    """The DNS name of a store's master, as seen by the store's first running client."""
 
     name: Final[str]
     store: Final[Store]
-    seen_by: Final[tuple[tuple[Application, Callable[[], Answer]], ...]]
+    client_lookups: Final[tuple[tuple[Application, Callable[[], Answer]], ...]]
 
     def __init__(
         self,
         kernel: Kernel,
         name: str,
         store: Store,
-        seen_by: tuple[tuple[Application, Callable[[], Answer]], ...],
+        client_lookups: tuple[tuple[Application, Callable[[], Answer]], ...],
     ) -> None:
         super().__init__(kernel, f"name/{name}")
         self.name = name
         self.store = store
-        self.seen_by = seen_by
+        self.client_lookups = client_lookups
 
     @computed
     def state(self) -> NameState:
         """The result of resolving the name: "empty", "double", "right" or "wrong"."""
-        lookups = (lookup for client, lookup in self.seen_by if client.process.running)
-        hosts = next(lookups, self.seen_by[0][1])().hosts
+        lookups = (lookup for client, lookup in self.client_lookups if client.process.running)
+        hosts = next(lookups, self.client_lookups[0][1])().hosts
         if not hosts:
             return "empty"
         if len(hosts) > 1:

@@ -28,15 +28,16 @@ if TYPE_CHECKING:
     from sengu.experiments.simulation.world.world import World
 
 _SCRIPTED_SWITCHOVER: Final = Fixed(1.0)
-"""The time for which a script stops writes before it promotes an in-sync replica (an assumption). A
-managed store uses the failover time of its provider instead.
+"""How long a script stops writes before it promotes an in-sync replica (an assumption).
+
+A managed store uses the failover time of its provider instead.
 """
 
 
 class RedundancyRestorer:
     """An operator task that restores the redundancy of a store some time after it was lost.
 
-    While ``busy`` is true, a restore is scheduled; it also covers servers that fail in the
+    ``busy`` is true while a restore is scheduled. That restore also covers servers that fail in the
     meantime.
     """
 
@@ -96,11 +97,11 @@ def start_operators(
         world.operators.extend(runbook.manager.assign_operators(infra, on_call))
     for name, runbook in sorted(runbooks.items()):
         if on_call is not None:
-            written = world.directory.written[name]
+            static_address = world.directory.static_addresses[name]
             addresses = world.frontends.get("vip_manager") if name in infra.design.patroni else None
             is_misrouted = partial(find_stale_daemons, addresses, runbook.store)
             add_stuck_client_alert(
-                on_call, _store_pools(world, name), runbook, written, is_misrouted
+                on_call, _store_pools(world, name), runbook, static_address, is_misrouted
             )
     for name, runbook in sorted(runbooks.items()):
         if on_call is not None:

@@ -41,10 +41,10 @@ STAGE_PRECEDENCE: Final[tuple[Stage, ...]] = (
     "reconnect",
     "planned-swap",
 )
-"""The stages, from the furthest from recovery to the nearest.
+"""The stages, ordered so that the stage furthest from recovery comes first.
 
-Stages that wait for an operator come first, then those that wait for the end of a fault, for a
-program, and for clients.
+The list begins with the stages that wait for an operator, followed by the stages that wait for the
+end of a fault, for a program, and finally for clients.
 """
 
 
@@ -53,7 +53,7 @@ _FULL_SHARE: Final = 1.0 - 1e-9
 
 
 class FalseAlarm(NamedTuple):
-    """A failover of ``store`` while ``replaced`` was healthy. It lasts until clients recover."""
+    """A failover of ``store`` that replaced a healthy master, tracked until clients recover."""
 
     store: str
     replaced: Server
@@ -62,7 +62,8 @@ class FalseAlarm(NamedTuple):
 class Blocker(NamedTuple):
     """A cause of failing requests: its stage, the affected instance and the failed dependency.
 
-    ``needs`` is a connection pool or another process, or None if the instance itself has failed.
+    ``needs`` is that dependency: a connection pool or another process. It is None if the instance
+    itself has failed.
     """
 
     stage: Stage
@@ -100,7 +101,10 @@ class OutageStage(Entity):
         return self.ranked_blockers()[0]
 
     def ranked_blockers(self) -> list[Blocker]:
-        """Return all causes, the furthest from recovery first, even during a split brain."""
+        """Return all causes, starting with the one furthest from recovery.
+
+        Unlike `blocker`, this also returns causes during a split brain.
+        """
         return sorted(self._blockers(), key=lambda blocker: STAGE_PRECEDENCE.index(blocker.stage))
 
     def _blockers(self) -> Iterator[Blocker]:
@@ -143,8 +147,8 @@ class OutageStage(Entity):
                 reaches_replica = any(
                     not server.accepts_writes for server in pool.resolution.servers
                 )
-                spread = pool.spec.spreads_requests and reaches_replica
-                yield Blocker("publish" if spread else "path", instance, pool)
+                is_misrouted = pool.spec.spreads_requests and reaches_replica
+                yield Blocker("publish" if is_misrouted else "path", instance, pool)
         for call in instance.calls:
             yield from self._call_blockers(instance, call, visited)
 
@@ -209,11 +213,11 @@ class OutageStage(Entity):
 
     # False alarms ----------------------------------------------------------------------------
 
-    def record_failover(self, store: Store, served: Server | None) -> None:
-        """Record a failover. ``served`` is the old master if it was still able to serve."""
+    def record_failover(self, store: Store, serving_master: Server | None) -> None:
+        """Record a failover. ``serving_master`` is the old master if it could still serve."""
         others = tuple(alarm for alarm in self.false_alarms if alarm.store != store.name)
-        fresh = () if served is None else (FalseAlarm(store.name, served),)
-        self.false_alarms = (*others, *fresh)
+        new_alarms = () if serving_master is None else (FalseAlarm(store.name, serving_master),)
+        self.false_alarms = (*others, *new_alarms)
 
     def _resolved_alarms(self) -> tuple[FalseAlarm, ...]:
         return tuple(alarm for alarm in self.false_alarms if self._is_resolved(alarm))

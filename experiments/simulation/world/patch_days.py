@@ -23,8 +23,10 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 UNPACK_TIME: Final[Distribution] = Fixed(5.0)
-"""The time between stopping a program and starting its new version. It is an assumption, and
-matches the measured rounds (tests/fidelity/data/planned-real).
+"""The time between stopping a program and starting its new version.
+
+The value is an assumption, and matches the measured maintenance rounds
+(tests/fidelity/data/planned-real).
 """
 
 
@@ -43,7 +45,8 @@ def schedule_planned_work(
 ) -> None:
     """Schedule the planned work of a profile.
 
-    With ``recorded``, only the targets that were worked on in that run are included.
+    With the ``recorded`` faults of an earlier run, only targets maintained in that run are
+    included.
     """
     for cause, planned in sorted(profile.planned.items()):
         if targets := resolve_targets(planned, design):
@@ -53,8 +56,8 @@ def schedule_planned_work(
 def is_independent(fault: RecordedFault, profile: ProfileSpec) -> bool:
     """Return whether a fault occurs independently, by its own distribution or schedule.
 
-    A maintenance round and its switchovers are recorded too, but they follow from the work on its
-    targets.
+    A maintenance round and its switchovers are recorded too, but they are consequences of the work
+    on the round's targets.
     """
     return fault.cause not in profile.planned or fault.kind in get_args(WorkKind)
 

@@ -21,7 +21,7 @@ _AWAIT_ADDRESS: Final = "ssh {} ip -br -4 address   # until it has the moving ad
 
 
 def move_leader(world: World, target: str, remaining: Sequence[str]) -> Iterator[str]:
-    """Move etcd leadership off a member that will stop, preferring an already updated member.
+    """Move etcd leadership off a member that will stop, preferably to an already updated member.
 
     The leader at maintenance time is not known in advance, so the command is issued for every
     member.
@@ -44,9 +44,9 @@ def preemption_commands(world: World, target: str) -> Iterator[str]:
     The preemption breaks connections.
     """
     for instance in _vrrp_instances(world):
-        stops = target in (instance.host, instance.process.path) and instance.has_address
+        loses_address = target in (instance.host, instance.process.path) and instance.has_address
         if (
-            stops
+            loses_address
             and not instance.spec.nopreempt
             and all(instance.priority > other.priority for other in instance.others)
         ):
@@ -65,7 +65,7 @@ class ManualAddressMoves:
     """Manual moves of virtual IPs that point directly at a store and do not track its master.
 
     keepalived releases an address when it is stopped. An instance that would preempt the address
-    stays stopped, even across a reboot, until its host has the master again.
+    stays stopped, even across a reboot, until the master is back on its host.
     """
 
     def __init__(self, world: World, cause: str) -> None:
@@ -111,8 +111,10 @@ class ManualAddressMoves:
         for other in new.others:
             if other.spec.nopreempt or other.priority <= new.priority:
                 self._start(other)
-        boots = [_systemctl(other, "disable") for other in new.others if other in self._stopped]
-        runbook.execute(lambda: None, *boots, *[_systemctl(new, "enable")] * was_stopped)
+        disable_commands = [
+            _systemctl(other, "disable") for other in new.others if other in self._stopped
+        ]
+        runbook.execute(lambda: None, *disable_commands, *[_systemctl(new, "enable")] * was_stopped)
 
     def _move(self, store: str, new: VrrpInstance) -> None:
         """Stop every instance that holds the address or outranks ``new``."""

@@ -1,7 +1,7 @@
 """A maintenance round: reboot hosts or upgrade programs, one at a time.
 
-Operators wait between the steps. The order of the steps and the condition that they wait for decide
-whether writes stop for seconds or for minutes.
+Operators wait between the steps. The order of the steps and the condition that the operators wait
+for determine whether writes stop for seconds or for minutes.
 """
 
 from __future__ import annotations
@@ -37,13 +37,19 @@ if TYPE_CHECKING:
     from sengu.experiments.simulation.world.world import World
 
 WaitCondition = Literal["answers", "in-step", "served"]
-"""The condition for the next step: the host responds; all replicas are also in sync; or all clients
-can also write and new connections would reach the master.
+"""The condition that must hold before the next step starts.
+
+- "answers": the target responds.
+- "in-step": in addition, all replicas are in sync.
+- "served": in addition, all clients can write, and new connections would reach the master.
 """
 
 SwitchoverMode = Literal["no", "plain", "safely"]
-"""The treatment of a master before its host goes down: none, a switchover, or a switchover that
-stops writes first if the manager would otherwise lose some.
+"""What happens to a master before its host goes down.
+
+- "no": nothing.
+- "plain": a switchover.
+- "safely": a switchover, with writes stopped first if the manager would otherwise lose some.
 """
 
 STEP_TIMEOUT_S: Final = 600.0
@@ -60,10 +66,14 @@ _Activity = Generator[Any, Any, None]
 
 
 class RolloutPolicy(NamedTuple):
-    """The strategy of a maintenance round; ``masters_first`` is the naive order.
+    """The strategy of a maintenance round.
 
-    ``own`` overrides ``hands_over`` for individual stores. If ``paused``, Patroni is in maintenance
-    mode during the round.
+    Attributes:
+        masters_first: whether the targets that affect a master go first, which is the naive order.
+        hands_over: the default switchover mode.
+        waits: the condition that operators wait for between steps.
+        own: (store, mode) pairs that override ``hands_over`` for individual stores.
+        paused: whether Patroni is in maintenance mode during the round.
     """
 
     masters_first: bool
@@ -82,8 +92,9 @@ CARELESS: Final = RolloutPolicy(masters_first=True, hands_over="no", waits="answ
 
 
 WorkKind = Literal["reboot", "down", "reload"]
-"""The operation on each target: ``reboot`` for hosts; for program upgrades ``down``, or ``reload``
-if the program never stops.
+"""The operation on each target.
+
+A host gets ``reboot``. A program upgrade is ``down``, or ``reload`` if the program never stops.
 """
 
 
@@ -103,9 +114,9 @@ class Work(NamedTuple):
 class Step(NamedTuple):
     """A step that has started, with ``kind`` and ``target`` as in a fault.
 
-    ``masters`` lists the stores whose master is affected, and ``to`` is the new master of a
-    switchover. ``typed`` has the operator's commands, and ``back`` the command that undoes them.
-    The kinds ``pause`` and ``resume`` apply to the manager of a store.
+    ``masters`` lists the stores whose master is affected, and ``old`` and ``to`` are the old and
+    new master of a switchover. ``typed`` holds the commands that the operator runs, and ``back``
+    the rollback command. The kinds ``pause`` and ``resume`` apply to the manager of a store.
     """
 
     kind: str
@@ -157,8 +168,8 @@ class Round:
                 if self.policy.masters_first
                 else self._pick_least_disruptive(remaining)
             )
-            together = self._step_targets(target)
-            remaining = [name for name in remaining if name not in together]
+            step_targets = self._step_targets(target)
+            remaining = [name for name in remaining if name not in step_targets]
             for name in self.find_affected_masters(target):
                 yield from self._hand_over(name, target)
             if not self.given_up:
@@ -173,7 +184,8 @@ class Round:
     def _pick_least_disruptive(self, remaining: Sequence[str]) -> str:
         """Return the least disruptive target. Leaders go last, so that each moves only once.
 
-        Agents that run on every host follow their servers, as in Consul's upgrade guide.
+        Agents that run on every host are upgraded after their servers, as in Consul's upgrade
+        guide.
         """
         programs = self.world.service.design.programs()
         agents = {f"{program.process}@{program.host}" for program in programs if not program.text}
@@ -209,8 +221,8 @@ class Round:
     def _pause(self, paused: bool) -> _Activity:
         """Put the managers into maintenance mode, or take them out of it."""
         for name, manager in sorted(self.world.managers.items() if self.policy.paused else ()):
-            if typed := manager.pause(paused):
-                self._add_step("pause" if paused else "resume", name, (), typed)
+            if commands := manager.pause(paused):
+                self._add_step("pause" if paused else "resume", name, (), commands)
                 yield from self._wait(name)
 
     def _hand_over(self, name: str, target: str) -> _Activity:
@@ -232,9 +244,9 @@ class Round:
         self._add_step("switchover", name, (name,), (), old.address, candidate.address)
         effect = build_effect(self.cause, "switchover", name, targets, options)
         fault = self.world.board.begin(self.cause, "switchover", name, effect, 0)
-        last_s = self.env.now + _REPAIR_AFTER_S
+        deadline_s = self.env.now + _REPAIR_AFTER_S
         for _ in self.addresses.move_address(name, old, candidate):
-            if self.env.now > last_s:
+            if self.env.now > deadline_s:
                 break
             yield self.env.timeout(_FAST_POLL_S)
         yield from self._wait(target)
@@ -244,7 +256,7 @@ class Round:
     def _maintain(self, target: str, remaining: Sequence[str]) -> _Activity:
         """Stop the target, wait until it has exited, and start it again when the work is done."""
         kind, board, design = self.work.kind, self.world.board, self.world.service.design
-        typed = [
+        commands = [
             *(
                 reboot_commands(design, target)
                 if kind == "reboot"
@@ -252,22 +264,22 @@ class Round:
             )
         ]
         if not self.policy.masters_first:
-            typed = [
+            commands = [
                 *move_leader(self.world, target, remaining),
-                *typed,
+                *commands,
                 *preemption_commands(self.world, target),
             ]
-        together = self._step_targets(target)
+        step_targets = self._step_targets(target)
         self._add_step(
-            kind, " and ".join(together), self.find_affected_masters(target), tuple(typed)
+            kind, " and ".join(step_targets), self.find_affected_masters(target), tuple(commands)
         )
         if kind != "reboot":
             self.steps[-1] = self.steps[-1]._replace(back=downgrade_command(design, target))
         effects = {
-            name: build_effect(self.cause, kind, name, self.world.targets) for name in together
+            name: build_effect(self.cause, kind, name, self.world.targets) for name in step_targets
         }
         faults = [board.begin(self.cause, kind, name, effect) for name, effect in effects.items()]
-        while kind != "reload" and any(map(self._is_up, together)):
+        while kind != "reload" and any(map(self._is_up, step_targets)):
             yield self.env.timeout(_FAST_POLL_S)
         stream = self.world.kernel.stream(self.path, target, "lasts")
         lasts = self.work.lasts or design.hosts[target].boot
@@ -349,7 +361,7 @@ class Round:
         )
 
     def _are_stores_in_sync(self) -> bool:
-        """Return whether each store has one master that all its other servers follow."""
+        """Return whether each store has exactly one master, with all other servers in sync."""
         return all(self._is_in_sync(store) for store in self.world.stores.values())
 
     def _is_in_sync(self, store: Store) -> bool:
@@ -377,10 +389,12 @@ class Round:
 
     def find_affected_masters(self, target: str) -> tuple[str, ...]:
         """Return the sorted names of the stores whose master would stop with the target."""
-        together = self._step_targets(target)
+        step_targets = self._step_targets(target)
         stores = sorted(self.world.stores)
         return tuple(
-            name for name in stores if any(self._stops_master(name, member) for member in together)
+            name
+            for name in stores
+            if any(self._stops_master(name, member) for member in step_targets)
         )
 
     def _stops_master(self, name: str, target: str) -> bool:

@@ -1,8 +1,8 @@
 """Operator-initiated swaps of master and replica, either once or on a schedule.
 
 Scheduled swaps exercise the failover procedure, so that it can be trusted in a real failure. The
-idea comes from the talk's author (kenjiskywalker's weblog, 11 August 2013). Each swap interrupts
-writes, may reveal a broken replica, and may itself go wrong.
+idea comes from the author of the case study (kenjiskywalker's weblog, 11 August 2013). Each swap
+interrupts writes, may reveal a broken replica, and may itself go wrong.
 """
 
 from __future__ import annotations
@@ -31,10 +31,11 @@ until the operator verifies the result.
 class Swaps(Entity):
     """The planned master-replica swaps of one store.
 
-    ``published`` returns whether the store's name resolves to the serving master. ``takes`` is the
-    time for which writes are stopped while operators follow the runbook. ``old_master`` is the
-    outgoing master, where that matters. ``done``, ``skipped`` and ``wrong`` count the swaps.
-    Without a ``crew``, nobody repairs a swap that went wrong.
+    ``is_name_published`` returns whether the store's name resolves to the serving master. ``takes``
+    is the time for which writes are stopped while operators follow the runbook. ``old_master`` is
+    the outgoing master; only `Switchovers` sets it. ``done``, ``skipped`` and ``wrong`` count the
+    swaps that were completed, were skipped or abandoned, and went wrong. Without a ``crew``, nobody
+    repairs a swap that went wrong.
     """
 
     takes: Final[Distribution]
@@ -43,7 +44,7 @@ class Swaps(Entity):
     pools: Final[tuple[Pool, ...]]
     crew: Final[Crew | None]
     operator: Final[Operator]
-    published: Final[Callable[[], bool]]
+    is_name_published: Final[Callable[[], bool]]
     rank: Final[int]
     waits_for_name: bool = state(False)
     old_master: Server | None = state(None)
@@ -61,7 +62,7 @@ class Swaps(Entity):
         pools: tuple[Pool, ...],
         crew: Crew | None,
         operator: Operator,
-        published: Callable[[], bool],
+        is_name_published: Callable[[], bool],
     ) -> None:
         kernel = runbook.kernel
         super().__init__(kernel, path)
@@ -71,7 +72,7 @@ class Swaps(Entity):
         self.pools = pools
         self.crew = crew
         self.operator = operator
-        self.published = published
+        self.is_name_published = is_name_published
         self.rank = kernel.claim_rank(self.path)
         Watch(kernel, f"{self.path}/name", self._is_new_master_published, self._finish, False)
 
@@ -132,7 +133,7 @@ class Swaps(Entity):
         self._hand_over(server)
 
     def _hand_over(self, server: Server) -> None:
-        """Promote a server, and verify the result after the delay ``takes``."""
+        """Promote a server, and schedule the verification of the result."""
         self.runbook.promote(server)
         self.waits_for_name = True
         self._schedule_verification()
@@ -165,7 +166,7 @@ class Swaps(Entity):
             and masters[0] is not self.old_master
             and manager.reports_as_master(masters[0])
         )
-        return self.waits_for_name and is_new and self.published()
+        return self.waits_for_name and is_new and self.is_name_published()
 
     def _finish(self, is_published: bool) -> None:
         if is_published:
@@ -182,7 +183,7 @@ class Swaps(Entity):
 
 
 class PlannedSwaps(Swaps):
-    """Swaps on the schedule of the design."""
+    """Swaps that follow the schedule in the design."""
 
     spec: Final[SwapSpec]
 
@@ -193,11 +194,13 @@ class PlannedSwaps(Swaps):
         pools: tuple[Pool, ...],
         crew: Crew | None,
         operator: Operator,
-        published: Callable[[], bool],
+        is_name_published: Callable[[], bool],
     ) -> None:
         path = f"swaps/{runbook.store.name}"
         p_wrong = spec.p_goes_wrong
-        super().__init__(path, spec.takes, p_wrong, runbook, pools, crew, operator, published)
+        super().__init__(
+            path, spec.takes, p_wrong, runbook, pools, crew, operator, is_name_published
+        )
         self.spec = spec
         # Stagger the stores over the period: one operator cannot swap them all at once.
         index = spec.stores.index(runbook.store.name)
@@ -225,9 +228,9 @@ class Switchovers(Swaps):
         runbook: Runbook,
         pools: tuple[Pool, ...],
         operator: Operator,
-        published: Callable[[], bool],
+        is_name_published: Callable[[], bool],
     ) -> None:
-        super().__init__(path, takes, 0.0, runbook, pools, None, operator, published)
+        super().__init__(path, takes, 0.0, runbook, pools, None, operator, is_name_published)
         initial: Server | None = None
         Watch(self.kernel, f"{self.path}/new", self._new_master, self._demote_old_master, initial)
 
@@ -267,8 +270,8 @@ class Switchovers(Swaps):
 
     def _promote_if_ready(self) -> None:
         candidate = self.runbook.candidate()
-        late = self.kernel.now - self.begun_ns > _CATCH_UP_LIMIT_NS
-        if late or candidate is None or self.runbook.has_caught_up(candidate):
+        is_overdue = self.kernel.now - self.begun_ns > _CATCH_UP_LIMIT_NS
+        if is_overdue or candidate is None or self.runbook.has_caught_up(candidate):
             super()._promote_if_ready()
         else:
             self._schedule(_POLL_NS, self._promote_if_ready)

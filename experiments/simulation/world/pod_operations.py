@@ -38,14 +38,14 @@ def has_hook(world: World, pod: str) -> bool:
 
 
 def blocks_drain(world: World, pod: str) -> bool:
-    """Return whether a PodDisruptionBudget blocks the drain (a lone CloudNativePG instance)."""
+    """Return whether a PodDisruptionBudget blocks the drain of a lone CloudNativePG instance."""
     design = world.service.design
     is_alone = any(design.postgresql[name].hosts == (pod,) for name in design.cloudnative_pg)
     return is_alone and design.hosts[pod].hands_over is not None
 
 
 def _uses_hook(world: World, pod: str, runbook: Runbook) -> bool:
-    """Return True if a hook does the switchover (Redis), False for an operator (PostgreSQL)."""
+    """Return whether a hook does the switchover (Redis), not a Kubernetes operator (PostgreSQL)."""
     design = world.service.design
     mode = design.hosts[pod].hands_over
     is_shard = runbook.store.name in design.stores_in("redis_cluster")
@@ -166,8 +166,8 @@ class RollingUpdate:
             )
 
         def is_ready() -> bool:
-            follows = server in runbook.in_sync_replicas() and runbook.manager.accepts(server)
-            return follows or server in runbook.store.writable_masters
+            is_in_sync = server in runbook.in_sync_replicas() and runbook.manager.accepts(server)
+            return is_in_sync or server in runbook.store.writable_masters
 
         is_replicated_master = server.is_master and len(runbook.store.servers) > 1
         if (

@@ -79,13 +79,13 @@ class ServiceState(Entity):
     def success_shares(self) -> Mapping[str, float]:
         """The share of successful requests of each application; 0 if no instance can serve.
 
-        Instances count by their :attr:`Application.request_weight`.
+        Instances are weighted by their :attr:`Application.request_weight`.
         """
         shares = {name: _success_share(group) for name, group in self.applications.items()}
         return MappingProxyType(shares)
 
     def is_hung(self, instance: Application) -> bool:
-        """Return whether an instance hangs while another could take over its requests."""
+        """Return whether an instance is hung while another could take over its requests."""
         return (
             instance.is_in_rotation
             and not instance.process.running

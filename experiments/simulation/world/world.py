@@ -32,9 +32,9 @@ from sengu.sim.trace import Trace
 class World:
     """A fully connected world in its initial state.
 
-    ``managers`` and ``runbooks`` are keyed by store: the failover manager, and the actions
-    available to operators. ``switchovers`` is filled on first use. ``sources`` generate the faults
-    that have a distribution of times between failures.
+    ``managers`` holds the failover manager of each store, and ``runbooks`` the actions that
+    operators can perform on each store. ``switchovers`` is filled on first use. ``sources``
+    generate the faults that have a distribution of times between failures.
     """
 
     kernel: Kernel
