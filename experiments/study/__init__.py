@@ -2,7 +2,7 @@
 
 plan            Study and StudyPoint, and their division into chunks
 precision       precision targets; decision: the goal of ranking designs
-stopping        interim checks against a goal; incident_looks: the same in incident mode
+stopping        interim checks against a goal; incident_looks: interim checks in incident mode
 rare_causes     detects samples that are too small for a rare fault
 execution       run_study and resume_study
 growth          adds years to a complete study

@@ -27,7 +27,7 @@ _NAME: Final = re.compile(r"(\d+)-(\d+)-(\d+)\.zip")
 
 
 class PackedChunk(NamedTuple):
-    """A worker's result: the streams of `pack_tables`, its CPU time, and the first failure.
+    """A worker's result: the streams of `pack_tables`, the CPU time, and the first failure.
 
     ``failure`` names the run and ends with the last line of its traceback; it is empty if no run
     failed. ``lasted_s`` is wall-clock time, which is longer on a shared processor.
@@ -54,11 +54,11 @@ class ChunkFiles:
         self.directory = directory / CHUNKS
         self.digest = digest
 
-    def add(self, chunk: Chunk, finished: PackedChunk) -> None:
+    def add(self, chunk: Chunk, packed: PackedChunk) -> None:
         """Save a chunk; may raise OSError."""
-        metadata = {"study": self.digest, "cpu_s": finished.cpu_s}
+        metadata = {"study": self.digest, "cpu_s": packed.cpu_s}
         members = {
-            f"{name}.arrow": stream for name, stream in zip(TABLES, finished.streams, strict=True)
+            f"{name}.arrow": stream for name, stream in zip(TABLES, packed.streams, strict=True)
         }
         with (
             atomic_write(self._path(chunk)) as path,
@@ -76,7 +76,8 @@ class ChunkFiles:
         """Return the intact chunks with their CPU seconds, and the number of damaged ones.
 
         Damaged and half-written files are removed. If no chunk is intact and some belong to another
-        study, ``spec.json`` was edited or replaced: raises ForeignChunk and removes no chunk.
+        study, ``spec.json`` must have been edited or replaced. In that case, ForeignChunk is raised
+        and no chunk is removed.
         """
         remove_unfinished(self.directory, _NAME.fullmatch)
         intact: dict[Chunk, float] = {}
@@ -136,7 +137,7 @@ class ChunkFiles:
 
 
 def list_chunks(directory: Path) -> Iterator[Chunk]:
-    """Yield the chunks in a directory, by file name and in no particular order."""
+    """Yield the chunks that the file names in a directory denote, in no particular order."""
     for entry in directory.iterdir() if directory.is_dir() else ():
         if match := _NAME.fullmatch(entry.name):
             yield Chunk(*map(int, match.groups()))

@@ -27,8 +27,8 @@ from sengu.experiments.study.storage import (
 def claim_directory(directory: Path, *, force: bool = False, study: Study | None = None) -> None:
     """Check that the results of ``study`` may be written to ``directory``.
 
-    Raises StudyRefused if it is not a writable directory or, unless ``force`` is set, if it
-    contains anything but this study or a part of it.
+    Raises StudyRefused if ``directory`` is not a writable directory or, unless ``force`` is set, if
+    it contains anything other than all or part of this study.
     """
     if directory.exists() and not directory.is_dir():
         raise StudyRefused(f"{directory} is a file, not a directory")

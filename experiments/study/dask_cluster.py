@@ -40,9 +40,9 @@ _QUIET: Final = {
 }
 """Settings for a local cluster that disable measurements used only by the dashboard.
 
-By default a worker samples its stack a hundred times a second. With that and a memory limit, a
-study takes 9 % more CPU than on a process pool. Without them it takes 2.6 % more (six rounds of 60
-years on two slow cores), of which 1 % is heartbeats; each chunk adds about 15 ms.
+By default a worker samples its stack a hundred times a second. With that sampling and a memory
+limit, a study takes 9 % more CPU than on a process pool. Without them it takes 2.6 % more (six
+rounds of 60 years on two slow cores), of which 1 % is heartbeats; each chunk adds about 15 ms.
 """
 
 

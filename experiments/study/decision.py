@@ -1,4 +1,4 @@
-"""The goal of a study that runs until it can rank designs by one metric."""
+"""The stopping goal for a study that runs until it can rank designs by one metric."""
 
 from __future__ import annotations
 
@@ -26,23 +26,26 @@ DEFAULT_MARGIN: Final = 0.1
 """The default equivalence margin.
 
 Heuristic: failure rates are less precise than this, so a smaller difference changes no design
-decision. Resolving it takes a quarter of the years that 5 % would.
+decision. Resolving this margin takes a quarter of the years that a 5 % margin would.
 """
 
 MIN_YEARS: Final = 10
-"""The years before the first interim check; ``statistics/decision.py`` gives the error rate."""
+"""The number of years before the first interim check.
+
+``statistics/decision.py`` gives the resulting error rate.
+"""
 
 
 @dataclass(frozen=True)
 class Decision:
-    """The stopping goal of a study: decide which design has the least of a metric.
+    """The stopping goal of a study: decide which design has the lowest value of a metric.
 
     Under each profile the best design is compared with each other one.
 
     Attributes:
         metric: a key of `DECIDABLE`.
         margin_share: the equivalence margin, as a share of the best design's mean.
-        first_look: the replications before the first interim check.
+        first_look: the number of replications before the first interim check.
         incidents: whether incident mode may replace further years.
 
     Raises ValueError for an unknown metric or a number out of range.

@@ -2,7 +2,7 @@
 
 StudyError
     StudyRefused    nothing was started: the directory or its study cannot be used
-    RunFailed       a run failed, and the study was to stop at the first failure
+    RunFailed       a run failed in a study that stops at the first failure
 """
 
 from sengu.models.base.errors import SenguError

@@ -93,7 +93,7 @@ def run_study(
     """Run a study from its beginning.
 
     Any study in ``directory`` is removed first. By default a temporary directory is used, which is
-    removed with the result.
+    removed when the result is garbage-collected.
 
     Raises:
         StudyError: if a worker process was killed or a file cannot be written.
@@ -131,9 +131,9 @@ def resume_study(
 ) -> StudyResult:
     """Resume the unfinished study in ``directory`` from its saved chunks.
 
-    ``begun`` is called first, and the runs of damaged files are repeated. Raises like
-    :func:`run_study`, and StudyRefused if there is no unfinished study, its scripts' code is
-    missing, or this version of sengu does not reproduce the stored results.
+    ``begun`` is called first, and the runs in damaged chunk files are simulated again. Raises the
+    same errors as :func:`run_study`, and also StudyRefused if there is no unfinished study, its
+    scripts' code is missing, or this version of sengu does not reproduce the stored results.
     """
     with lock_directory(directory):
         study, files = reopen(directory)
@@ -157,7 +157,7 @@ def extend_study(
 ) -> StudyResult:
     """Extend the complete study in ``directory`` to ``years`` replications.
 
-    Raises like :func:`resume_study`. A refused study is left unchanged.
+    Raises the same errors as :func:`resume_study`. After StudyRefused, the study is unchanged.
     """
     with lock_directory(directory):
         study, runs = plan_extension(directory, years)
@@ -206,7 +206,7 @@ def _run_to_completion(
 
 @contextmanager
 def _open_executor(execution: Execution, runs_left: int) -> Iterator[tuple[Executor, int]]:
-    """Yield the executor for the chunks, and how many it runs at a time."""
+    """Yield the executor, and the number of chunks to keep in flight."""
     workers = min(execution.workers, runs_left)
     # Two chunks per worker: one running and one queued.
     if execution.dask is not None and runs_left:
@@ -238,7 +238,7 @@ def execute(
 ) -> ExecutionRecord:
     """Run the chunks that are not ``saved`` on ``executor``, at most ``in_flight`` at a time.
 
-    All returned chunks are in ``files`` afterwards. Raises like :func:`run_study`.
+    All returned chunks are in ``files`` afterwards. Raises the same errors as :func:`run_study`.
     """
     scheduler = _ChunkScheduler(study, files, saved, execution)
     with defer_interruptions():
@@ -283,31 +283,33 @@ class _ChunkScheduler:
         if precision is None:
             self.run_until(self.target, executor, in_flight)
             return ExecutionRecord(self.target, list(self.done), None)
-        looks, limit = InterimChecks(self.study, self.files, precision), "years"
+        checks, limit = InterimChecks(self.study, self.files, precision), "years"
         incident_checks = self.make_incident_checks(executor) if precision.incidents else None
         stages = list(self.study.stages())
         for years, following in zip(stages, [*stages[1:], None], strict=True):
             self.run_until(years, executor, in_flight)
             with translate_damaged_chunks(self.files.directory.parent):
-                look = looks.run_check(years, self.done)
+                look = checks.run_check(years, self.done)
             if look.reaches_goal(precision):
                 limit = ""
                 break
             if incident_checks is not None and (
-                last := incident_checks.run_check(look, looks.costs(), self.has_time_for)
+                last := incident_checks.run_check(look, checks.costs(), self.has_time_for)
             ):
-                looks.completed.append(last)
+                checks.completed.append(last)
                 limit = ""
                 break
             if following is not None and self.would_exceed_time_limit(following):
                 limit = "time"
                 break
-            wanted = look.required_sample_size(precision) or self.study.replications
-            self.target = next((size for size in stages if size >= wanted), stages[-1])
+            required_years = look.required_sample_size(precision) or self.study.replications
+            self.target = next((size for size in stages if size >= required_years), stages[-1])
         chunks = [chunk for chunk in self.done if chunk.first < years]
-        means = incident_checks.means() if looks.completed[-1].incidents and incident_checks else ()
+        means = (
+            incident_checks.means() if checks.completed[-1].incidents and incident_checks else ()
+        )
         return ExecutionRecord(
-            years, chunks, Stopping(precision, tuple(looks.completed), limit, means)
+            years, chunks, Stopping(precision, tuple(checks.completed), limit, means)
         )
 
     def make_incident_checks(self, executor: Executor) -> IncidentChecks:
@@ -321,14 +323,15 @@ class _ChunkScheduler:
         # Saved runs take no time, and stopping would discard them.
         if self.execution.max_time_s is None or self.queue_chunks(years).next() is None:
             return False
-        passed_s = time.monotonic() - self.started_s
-        return passed_s + (self.estimate_seconds_until(years) or 0.0) > self.execution.max_time_s
+        elapsed_s = time.monotonic() - self.started_s
+        return elapsed_s + (self.estimate_seconds_until(years) or 0.0) > self.execution.max_time_s
 
     def has_time_for(self, times: float) -> bool:
         """Return whether the time limit leaves room for ``times`` the work done so far."""
-        passed_s = time.monotonic() - self.started_s
+        elapsed_s = time.monotonic() - self.started_s
         return (
-            self.execution.max_time_s is None or passed_s * (1 + times) <= self.execution.max_time_s
+            self.execution.max_time_s is None
+            or elapsed_s * (1 + times) <= self.execution.max_time_s
         )
 
     def run_until(self, years: int, executor: Executor, in_flight: int) -> None:

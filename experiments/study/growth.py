@@ -66,22 +66,22 @@ def reopen_extended(directory: Path, study: Study) -> Iterator[ChunkFiles]:
     Its runs and recorded version are preserved. The complete study is restored if writing fails
     (StudyError) or the block raises StudyRefused.
     """
-    before = {name: (directory / name).read_bytes() for name in (SPEC, COMPLETE)}
+    original_files = {name: (directory / name).read_bytes() for name in (SPEC, COMPLETE)}
     content = encode_document({**read_document(directory), "years": study.replications})
     files = ChunkFiles(directory, digest(content))
     try:
         with translate_disk_errors(directory):
             files.remove_all()
             (directory / CHUNKS).mkdir(exist_ok=True)
-            for chunk, finished in _stored_chunks(directory, study):
-                files.add(chunk, finished)
+            for chunk, packed in _stored_chunks(directory, study):
+                files.add(chunk, packed)
             # Remove the marker first: next to the new spec it would look like damage.
             (directory / COMPLETE).unlink()
             _write_atomically(directory / SPEC, content)
         yield files
     except StudyRefused:
-        _write_atomically(directory / SPEC, before[SPEC])
-        _write_atomically(directory / COMPLETE, before[COMPLETE])
+        _write_atomically(directory / SPEC, original_files[SPEC])
+        _write_atomically(directory / COMPLETE, original_files[COMPLETE])
         files.remove_all()
         raise
     except StudyError:

@@ -1,10 +1,11 @@
 """Switch to incident mode when it reaches a study's goal faster than more years would.
 
 After an inconclusive check, the years still needed can be estimated, because intervals shrink with
-their square root. Incident mode is tried if it is expected to cost fewer events. Until it has its
-own cost estimate, it gets no more work than the years have had, so a study costs at most about
-twice as much as the better method alone. Costs are counted in events, not seconds, so the choice
-depends on the seed and the goal, never on the machine.
+the square root of the number of years. Incident mode is tried if it is expected to cost fewer
+events. Until incident mode has its own cost estimate, its budget is limited to the cost of the
+years simulated so far, so a study costs at most about twice as much as the better method alone.
+Costs are counted in events, not seconds, so the choice depends on the seed and the goal, never on
+the machine.
 """
 
 from __future__ import annotations
@@ -50,7 +51,7 @@ class IncidentChecks:
         self.works: dict[PointMetric, IncidentWork] = {}
         self.studies: dict[PointMetric, IncidentStudy] = {}
         self.sizes = list(INCIDENT_CHECK_SIZES)
-        self.promising = False
+        self.has_cost_estimate = False
         self.budget = math.inf
 
     def run_check(
@@ -58,7 +59,7 @@ class IncidentChecks:
     ) -> Look | None:
         """Return an incident-mode check that reaches the goal, or None if more years are cheaper.
 
-        ``in_time(x)`` returns whether there is time for x times the work so far.
+        ``has_time_for(x)`` returns whether there is time for x times the work so far.
         """
         goal = self.study.precision
         assert goal is not None
@@ -67,14 +68,18 @@ class IncidentChecks:
         if not {target.metric for target in wanted} <= _SUPPORTED:
             return None
         needed = look.required_sample_size(goal)
-        years_left = math.inf if needed is None else (needed - look.years) * costs.per_year
+        remaining_years_cost = (
+            math.inf if needed is None else (needed - look.years) * costs.per_year
+        )
         while self.sizes:
-            years_cost, so_far = look.years * costs.per_year, self._count_events()
+            years_cost, events_so_far = look.years * costs.per_year, self._count_events()
             events = self._estimate_cost(wanted, costs)
-            self.budget = so_far + years_left
-            if not self.promising:
+            self.budget = events_so_far + remaining_years_cost
+            if not self.has_cost_estimate:
                 self.budget = min(self.budget, years_cost)
-            if so_far + events > self.budget or not has_time_for(events / (years_cost + so_far)):
+            if events_so_far + events > self.budget or not has_time_for(
+                events / (years_cost + events_so_far)
+            ):
                 break
             size = self.sizes[0]
             self.pace, self.done = Pace(), 0
@@ -94,7 +99,7 @@ class IncidentChecks:
                 self.studies = {target: self.studies[target] for target in wanted}
                 return latest
             min_size = latest.required_sample_size(goal)
-            self.promising = min_size is not None
+            self.has_cost_estimate = min_size is not None
             self.sizes = [later for later in self.sizes[1:] if later >= (min_size or 0)]
         return None
 

@@ -45,8 +45,8 @@ def raise_on_termination() -> Iterator[None]:
     if not _is_main_thread():
         yield
         return
-    before = {number: signal.getsignal(number) for number in _TERMINATIONS}
-    handled = [number for number, handler in before.items() if handler != signal.SIG_IGN]
+    previous_handlers = {number: signal.getsignal(number) for number in _TERMINATIONS}
+    handled = [number for number, handler in previous_handlers.items() if handler != signal.SIG_IGN]
     received: list[int] = []
 
     def raise_terminated(number: int, frame: FrameType | None) -> None:
@@ -65,7 +65,7 @@ def raise_on_termination() -> Iterator[None]:
         raise
     finally:
         for number in handled:
-            signal.signal(number, before[number])
+            signal.signal(number, previous_handlers[number])
 
 
 def _is_main_thread() -> bool:
@@ -75,8 +75,8 @@ def _is_main_thread() -> bool:
 class _Deferral:
     """A signal handler that either calls the original handler or defers the signal.
 
-    After ``is_over`` is set, it defers nothing. A signal that arrives before all handlers are
-    restored restores the rest.
+    After ``is_over`` is set, it defers nothing. If a signal arrives while only some of the original
+    handlers have been restored, this handler restores the others.
     """
 
     def __init__(self, handlers: Mapping[int, _Handler]) -> None:
@@ -94,7 +94,7 @@ class _Deferral:
             self._pending.append(number)
 
     def handle_pending(self) -> None:
-        """Call the handler for deferred signals, which usually raises; several count as one."""
+        """Call the original handler, which usually raises, once for all deferred signals."""
         pending, self._pending = self._pending, []
         if pending:
             number = next(
@@ -123,8 +123,10 @@ def defer_interruptions() -> Iterator[None]:
     if not _is_main_thread() or _current_deferral() is not None:
         yield
         return
-    before = {number: signal.getsignal(number) for number in _SIGNALS}
-    handlers = {int(number): handler for number, handler in before.items() if callable(handler)}
+    previous_handlers = {number: signal.getsignal(number) for number in _SIGNALS}
+    handlers = {
+        int(number): handler for number, handler in previous_handlers.items() if callable(handler)
+    }
     deferral = _Deferral(handlers)
     try:
         for number in handlers:

@@ -31,7 +31,7 @@ CHUNK_CPU_S: Final = 1.0
 """The target CPU time of a chunk.
 
 It is short enough for a progress bar and for Ctrl-C, and long compared with the cost of sending a
-chunk: 1 ms, with Dask 15 ms.
+chunk (1 ms, or 15 ms with Dask).
 """
 
 
@@ -39,7 +39,8 @@ chunk: 1 ms, with Dask 15 ms.
 class StudyPoint:
     """A design under a profile, with the names that identify them in the tables.
 
-    ``written`` is the design's source form. It is used for warnings and does not affect results.
+    ``written`` is the design as the user wrote it. It is used for warnings and does not affect
+    results.
     """
 
     design_name: str
@@ -168,7 +169,7 @@ class ChunkQueue:
     def cpu_left_s(self, replications: int | None = None) -> float | None:
         """Estimate the CPU seconds of the unfinished runs, or return None if none has finished.
 
-        ``replications`` is the target per point; by default that of the study. A point without
+        ``replications`` is the target per point; it defaults to the study's target. A point without
         finished runs is assumed to cost the average.
         """
         if not (total_runs := sum(self._weighted_runs)):

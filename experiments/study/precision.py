@@ -33,8 +33,10 @@ STOPPABLE: Final[Mapping[str, Callable[[Sample], Interval]]] = {
     "availability": unavailability,
     "recovery-debt": recovery_debt_s,
 }
-"""The metrics that a precision target can apply to. For availability the target applies to 1 -
-availability, since a few years give the availability itself to five digits.
+"""The metrics that a precision target can apply to.
+
+For availability, the target applies to the unavailability, since a few years give the availability
+itself to five digits.
 """
 
 MEASURED: Final = (
@@ -47,9 +49,9 @@ MEASURED: Final = (
 class GoalDistance(NamedTuple):
     """The distance of one point's metric from the study's goal.
 
-    ``share`` is the relative half-width of its interval, or a `Decision`'s distance. It shrinks
-    with the square root of the years, and is inf if unknown. ``events`` is the number of events
-    observed, or None if they are not counted.
+    ``share`` is the relative half-width of the metric's interval, or a `Decision`'s distance. It
+    shrinks with the square root of the number of years, and is inf if unknown. ``events`` is the
+    number of events observed, or None if they are not counted.
     """
 
     design: str
@@ -60,7 +62,7 @@ class GoalDistance(NamedTuple):
 
 
 class PointMetric(NamedTuple):
-    """A metric of a point whose mean is not yet precise enough."""
+    """A point and one of its metrics; identifies a mean that is not yet precise enough."""
 
     design: str
     profile: str
@@ -68,8 +70,9 @@ class PointMetric(NamedTuple):
 
 
 INCIDENT_CHECK_SIZES: Final = tuple(1024 << doubled for doubled in range(6))
-"""Heuristic: the incidents per design at each interim check. 512 are often too few to judge, and
-32,768 take ten minutes.
+"""The number of incidents per design at each interim check.
+
+Heuristic: 512 incidents are often too few to judge, and 32,768 take ten minutes.
 """
 
 
@@ -80,7 +83,7 @@ class Precision:
     Attributes:
         error_share: the relative error that the estimates may have, such as 0.05.
         metrics: keys of `STOPPABLE`.
-        first_look: the replications before the first interim check.
+        first_look: the number of replications before the first interim check.
         incidents: whether incident mode may replace further years.
 
     Raises ValueError for an unknown metric or a number out of range.

@@ -1,8 +1,8 @@
 """Detect samples that are too small to include a rare cause that could change the result.
 
-A sample gives no sign of what it has missed, but the profile does. Zones that lose power once in 20
-years cost minutes a year, and only 22 of 30 ten-year studies had an interval that covered the true
-downtime.
+A sample cannot show which causes it has missed, but the profile can. For example, zones that lose
+power once in 20 years add minutes of downtime a year, yet only 22 of 30 ten-year studies had an
+interval that covered the true downtime.
 """
 
 from __future__ import annotations
@@ -110,8 +110,10 @@ def _describe_driver(cause: str) -> str:
 
 
 MIN_FAULTS_PER_TARGET: Final = 4.0
-"""The mean number of faults per target that a sample needs. Measured in `test_rare_causes.py`: the
-95 % interval then has 95 % coverage, and 86 % with half as many years.
+"""The mean number of faults per target that a sample needs.
+
+As measured in `test_rare_causes.py`, the 95 % interval then has a coverage of 95 %. With half as
+many years, the coverage is 86 %.
 """
 
 _MIN_DOWNTIME_SHARE: Final = 0.1
@@ -125,17 +127,17 @@ DOWNTIME_METRICS: Final = (
 
 
 class RareCause(NamedTuple):
-    """A rare cause with its first target and MTBF.
+    """A rare cause with its first target and its MTBF (``every_s``).
 
     ``minutes`` is its annual downtime if every fault were an outage for its whole duration.
-    ``strikes`` is its number of faults a year.
+    ``faults_per_year`` is its number of faults a year.
     """
 
     cause: str
     target: str
     every_s: float
     minutes: float
-    strikes: float
+    faults_per_year: float
 
     @property
     def years(self) -> float:
@@ -149,7 +151,8 @@ def account_for_rare_causes(
     """Mark the summaries that have too few years, and add the intervals for uncertain rates."""
     points = {(entry["design"], entry["profile"]): entry for entry in document["points"]}
     profiles = {
-        name: from_json(written, ProfileSpec) for name, written in document["profiles"].items()
+        name: from_json(serialised, ProfileSpec)
+        for name, serialised in document["profiles"].items()
     }
     annotated = []
     for summary in summaries:
@@ -160,8 +163,8 @@ def account_for_rare_causes(
             design = from_json(document["designs"][point["design-spec"]], DesignSpec)
             minutes = summary.numbers[DOWNTIME.number].estimate
             rare = rare_causes(design, profile, summary.years, minutes)
-        ranged = _add_rate_ranges(summary, profile, rare)
-        annotated.append(_mark_undersampled(ranged, rare) if rare else ranged)
+        with_ranges = _add_rate_ranges(summary, profile, rare)
+        annotated.append(_mark_undersampled(with_ranges, rare) if rare else with_ranges)
     return annotated
 
 
@@ -178,17 +181,17 @@ def _add_rate_ranges(
         return summary
     if summary.numbers[DOWNTIME.number].period == INCIDENT:
         rare = ()  # Incident mode has sampled them.
-    unmet = (
-        UndersampledCause(cause.cause, cause.minutes, round(cause.strikes * summary.years))
+    undersampled = (
+        UndersampledCause(cause.cause, cause.minutes, round(cause.faults_per_year * summary.years))
         for cause in rare
     )
-    return add_uncertainty_ranges(summary, RateUncertainty(rates, tuple(unmet)))
+    return add_uncertainty_ranges(summary, RateUncertainty(rates, tuple(undersampled)))
 
 
 def rare_causes(
     design: DesignSpec, profile: ProfileSpec, years: float, minutes: float
 ) -> list[RareCause]:
-    """Return the causes that ``years`` may have missed, rarest first.
+    """Return the causes that a sample of ``years`` years may have missed, rarest first.
 
     Only causes that could add noticeably to ``minutes`` of annual downtime are included.
     """
@@ -196,9 +199,11 @@ def rare_causes(
     for cause, every_s in _find_undersampled_causes(profile, years):
         fault = profile.faults[cause]
         if targets := resolve_targets(fault, design):
-            strikes = (1 if fault.together else len(targets)) * YEAR_S / every_s
-            max_minutes = min(strikes * _mean_duration_s(fault, profile) / 60, MINUTES_PER_YEAR)
-            rare.append(RareCause(cause, targets[0], every_s, max_minutes, strikes))
+            faults_per_year = (1 if fault.together else len(targets)) * YEAR_S / every_s
+            max_minutes = min(
+                faults_per_year * _mean_duration_s(fault, profile) / 60, MINUTES_PER_YEAR
+            )
+            rare.append(RareCause(cause, targets[0], every_s, max_minutes, faults_per_year))
     return sorted(
         (cause for cause in rare if cause.minutes > _MIN_DOWNTIME_SHARE * minutes),
         key=lambda cause: -cause.every_s,
@@ -213,7 +218,7 @@ def _find_undersampled_causes(profile: ProfileSpec, years: float) -> Iterator[tu
 
 
 def _mean_duration_s(fault: FaultSpec, profile: ProfileSpec) -> float:
-    """Return a fault's mean duration, including the operator's response if it needs one."""
+    """Return a fault's mean duration, including the response time if an operator must act."""
     if fault.lasts is not None:
         return fault.lasts.mean_s
     operators = profile.people
@@ -224,7 +229,7 @@ def _mean_duration_s(fault: FaultSpec, profile: ProfileSpec) -> float:
 
 
 def _mark_undersampled(summary: DesignSummary, rare: list[RareCause]) -> DesignSummary:
-    """Flag the means of a summary that need more years, and explain why."""
+    """Flag a summary's means if they need more years, and explain why."""
     needed = math.ceil(rare[0].years * summary.runs / summary.years)
 
     def mark(value: Interval) -> Interval:

@@ -56,8 +56,8 @@ class StudyResult:
     """The tables of a complete study, and the number of its failed runs.
 
     ``scratch`` is the temporary directory of an unsaved study, removed with this object.
-    ``long_split_brain_s`` is the threshold of the split-brain risk in its summaries, and may be
-    set.
+    ``long_split_brain_s`` is the duration above which a split brain counts towards the split-brain
+    risk in the summaries; callers may change it.
     """
 
     long_split_brain_s = LONG_SPLIT_BRAIN_S
@@ -101,8 +101,8 @@ def read_summaries(
 ) -> list[DesignSummary]:
     """Return the summary of each point of a study, reading one point at a time.
 
-    Means from incident mode replace those from whole years. A summary is marked if it has too few
-    years for a rare cause.
+    Means from incident mode replace the means from whole years. A summary is marked if it has too
+    few years for a rare cause.
     """
     stopping = read_stopping(directory)
     overrides: dict[tuple[str, str], dict[str, Interval]] = {}
@@ -126,9 +126,9 @@ def read_summaries(
 def load_if_complete(directory: Path, study: Study) -> StudyResult | None:
     """Return the stored result if ``directory`` contains this study in full, else None.
 
-    A study that was ended early, by a time limit or ``--as-is``, may get further this time and does
-    not count. Raises StudyRefused if its files are damaged, or this version of sengu gives
-    different results.
+    A study that was ended early, by a time limit or ``--as-is``, does not count as complete,
+    because it may get further this time. Raises StudyRefused if its files are damaged, or this
+    version of sengu gives different results.
     """
     failed = count_failed_runs(directory)
     if failed is None or describe_changes(read_document(directory), study, directory):
@@ -153,9 +153,10 @@ def failed_run(row: Mapping[str, object]) -> FailedRun:
 def read_provenance(result: StudyResult) -> dict[str, Any]:
     """Return the data that identifies a study, so that a reported figure can be traced to it.
 
-    That is sengu's version and source hash, the seed, years, horizon, engine and points. ``spec``
-    is the SHA-256 of ``spec.json``; studies with the same hash have the same tables. ``years`` is
-    the most that any point has, and ``stopping`` is present if a goal determined it.
+    The data consists of sengu's version and source hash, the seed, years, horizon, engine and
+    points. ``spec`` is the SHA-256 of ``spec.json``; studies with the same hash have the same
+    tables. ``years`` is the largest number of years of any point, and ``stopping`` is present if a
+    goal determined that number.
     """
     document = read_document(result.directory)
     identity: dict[str, Any] = {name: document.get(name) for name in _PROVENANCE}

@@ -1,6 +1,7 @@
 """Read and write ``spec.json``, which holds all inputs needed to reproduce a study.
 
-``docs/reference/study-files.md`` describes the format. Studies of every earlier version open here.
+``docs/reference/study-files.md`` describes the format. Studies saved by any earlier version can be
+read.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ Document = dict[str, Any]
 """The contents of the file."""
 
 FORMAT: Final = 5
-"""The format that this version writes. Files without one, from sengu 0.1.0, have format 1."""
+"""The format that this version writes. Files from sengu 0.1.0 state none, and have format 1."""
 
 MIGRATIONS: Final[Mapping[int, Callable[[Document], Document]]] = {
     1: dict,
@@ -41,8 +42,8 @@ MIGRATIONS: Final[Mapping[int, Callable[[Document], Document]]] = {
 """Functions that convert a document of format n to format n + 1, by n.
 
 A release that adds design or profile options needs the next `FORMAT` and an entry here, so that
-earlier versions report that they cannot read it. The entry can be the identity if the defaults
-match the earlier behaviour. Additions to the tables need no new format; see
+earlier versions report that they cannot read the new files. The entry can be the identity if the
+defaults match the earlier behaviour. Additions to the tables need no new format; see
 `sengu.experiments.results.schema.ADDED` and `ADDED_TABLES`.
 """
 
@@ -104,7 +105,7 @@ def is_utf_8(name: str) -> bool:
 
 
 def _add_spec(specs: dict[str, Any], name: str, spec: StrictModel) -> str:
-    """Add a spec under its name, with a suffix if that is taken, and return the key."""
+    """Add a spec under its name, with a suffix if the name is taken, and return the key."""
     document, key, number = to_json(spec), name, 1
     while specs.setdefault(key, document) != document:
         number += 1
@@ -148,8 +149,8 @@ def has_same_source(document: Document) -> bool:
 def study_from_document(document: Document, directory: Path) -> Study:
     """Build the study that a document describes; ``directory`` is used in error messages.
 
-    Options that were added after it was stored get their defaults. Raises StudyRefused if the
-    document cannot be read or does not round-trip, which means that it was edited.
+    Options that were added after the study was stored get their defaults. Raises StudyRefused if
+    the document cannot be read or does not round-trip, which means that it was edited.
     """
     try:
         designs = {k: from_json(v, DesignSpec) for k, v in document["designs"].items()}
@@ -172,7 +173,7 @@ def study_from_document(document: Document, directory: Path) -> Study:
             goal_from_json(document["precision"]) if "precision" in document else None,
             document["life_runs"],
         )
-        now = {
+        current = {
             **_round_trip_document(study),
             **{name: document[name] for name in ("version", "source")},
         }
@@ -180,11 +181,10 @@ def study_from_document(document: Document, directory: Path) -> Study:
         reason = " ".join(str(error).split())[:200]
         raise StudyRefused(f"{directory / SPEC} cannot be read back: {reason}") from None
     if not has_same_source(document):
-        now = _drop_later_options(document, now)
-    if now != document:
-        raise StudyRefused(
-            f"{directory} cannot be run as it was stored: {summarise_differences(document, now)}"
-        )
+        current = _drop_later_options(document, current)
+    if current != document:
+        changes = summarise_differences(document, current)
+        raise StudyRefused(f"{directory} cannot be run as it was stored: {changes}")
     return study
 
 
@@ -203,8 +203,8 @@ def describe_changes(
 ) -> str:
     """Summarise how a stored study differs from ``study``, or return "" if it does not.
 
-    The version, descriptive texts and faults that affect no design are ignored. Raises like
-    `study_from_document`.
+    The version, descriptive texts and faults that affect no design are ignored. Raises the same
+    errors as `study_from_document`.
     """
     if may_have_fewer_years and document.get("years", math.inf) < study.replications:
         document = {**document, "years": study.replications}
@@ -247,9 +247,9 @@ def summarise_differences(old: Document, new: Document) -> str:
     """Describe the first few differences between two documents, or return "" if equal."""
     named = (_prepare_for_comparison(old, new), _prepare_for_comparison(new, old))
     remaining = differences(*(named if named[0] != named[1] else (old, new)))
-    shown = list(islice(remaining, _DIFFERENCES_SHOWN))
-    more = sum(1 for _ in remaining)
-    return "; ".join(shown) + (f"; and {more} more" if more else "")
+    listed = list(islice(remaining, _DIFFERENCES_SHOWN))
+    omitted = sum(1 for _ in remaining)
+    return "; ".join(listed) + (f"; and {omitted} more" if omitted else "")
 
 
 def _prepare_for_comparison(document: Document, other: Document) -> Document:

@@ -1,7 +1,7 @@
 """Interim checks that stop a study when it reaches its goal.
 
-All points stop together, because paired comparisons need the same years of each. They stop at the
-first check (a *look*) at which every requested metric is precise enough, or the best design is
+All points stop together, because paired comparisons need the same years of each point. They stop at
+the first check (a *look*) at which every requested metric is precise enough, or the best design is
 decided. A check reads replications 0 to n - 1 for predetermined sizes n, so the result does not
 depend on workers, chunks or interruptions; only a time limit can stop a study earlier. For the
 rules and their error rates, see ``stopping.py`` and ``decision.py`` in
@@ -28,14 +28,15 @@ from sengu.experiments.study.rare_causes import rare_causes
 DOWNTIME_METRICS: Final = ("downtime", "availability")
 """The goal metrics that a rare cause may affect."""
 
-COUNTED: Final = ("kernel_events", "faults")
+COST_COLUMNS: Final = ("kernel_events", "faults")
 
 
 @dataclass(frozen=True)
 class Look:
     """An interim check after ``years`` replications of each point.
 
-    ``incidents`` is the number of incidents per design if the check used incident mode, else 0.
+    ``reaches`` holds the distance of each point's metrics from the goal. ``incidents`` is the
+    number of incidents per design if the check used incident mode, and otherwise 0.
     """
 
     years: int
@@ -157,7 +158,7 @@ class Costs(NamedTuple):
 
     @classmethod
     def of(cls, samples: Sequence[Sample]) -> Costs:
-        """Estimate the costs from the `COUNTED` columns of the years so far."""
+        """Estimate the costs from the `COST_COLUMNS` columns of the years so far."""
         from sengu.experiments.study.estimators.importance_sampling.cycles import (
             FIXED_COST,
             STREAM_SIZE,
@@ -165,7 +166,7 @@ class Costs(NamedTuple):
 
         finished = [sample.columns for sample in samples if sample.runs]
         events, faults = (
-            sum(float(columns[name].mean()) for columns in finished) for name in COUNTED
+            sum(float(columns[name].mean()) for columns in finished) for name in COST_COLUMNS
         )
         # Each year builds a world, whereas a stream of incidents shares one.
         worlds = STREAM_SIZE * FIXED_COST * len(finished)
@@ -201,7 +202,7 @@ class InterimChecks:
                 sample = read_sample(
                     [tables["runs"]],
                     [tables["incidents"]],
-                    measured=(*MEASURED, *COUNTED, "service_year"),
+                    measured=(*MEASURED, *COST_COLUMNS, "service_year"),
                 )
                 self.samples[chunk.point].append(sample)
         # Merge the samples, because many small arrays waste memory.
@@ -223,7 +224,7 @@ class InterimChecks:
         return look
 
     def _required_growth(self, samples: Sequence[Sample]) -> dict[str, float]:
-        """Return how many times more years each profile needs to sample its rare causes."""
+        """Return, by profile, the factor by which the years must grow to sample its rare causes."""
         factors = dict.fromkeys((profile for _, profile in self.names), 0.0)
         for point, sample in zip(self.points, samples, strict=True):
             years = float(sample.years.sum()) if sample.runs else 0.0

@@ -56,7 +56,7 @@ def is_unfinished(directory: Path) -> bool:
 def read_document(directory: Path) -> dict[str, Any]:
     """Read ``spec.json``, migrated to the current format.
 
-    Raises StudyRefused if there is none, it cannot be read, or a later version has stored it.
+    Raises StudyRefused if the file is missing or unreadable, or was written by a later version.
     """
     path = directory / SPEC
     try:
@@ -129,7 +129,7 @@ def begin_study(directory: Path, study: Study) -> ChunkFiles:
 
 
 def reopen(directory: Path) -> tuple[Study, ChunkFiles]:
-    """Return a directory's unfinished study and its chunk files; else raise StudyRefused."""
+    """Return a directory's unfinished study and its chunk files, or raise StudyRefused."""
     document = read_document(directory)
     if not is_unfinished(directory):
         missing = (
@@ -149,9 +149,9 @@ def finish(
 ) -> int:
     """Assemble the tables from the chunk files, mark the study complete, and remove the chunks.
 
-    ``chunks`` may be only a part of the study. Rows are sorted by point and replication, with a few
-    row groups and one chunk in memory. Returns the number of failed runs. Raises StudyError if a
-    file cannot be written or a chunk has been damaged.
+    ``chunks`` may be only a part of the study. Rows are sorted by point and replication. Only a few
+    row groups and one chunk are in memory at a time. Returns the number of failed runs. Raises
+    StudyError if a file cannot be written or a chunk has been damaged.
     """
     failed = 0
     with translate_disk_errors(directory):

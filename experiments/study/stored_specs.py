@@ -30,9 +30,9 @@ def adopt_fresh_start(study: Study, directory: Path) -> Study:
 def match_stored_study(study: Study, directory: Path) -> tuple[Study, str]:
     """Return the study to run in ``directory``, and how it differs from the requested one.
 
-    That is ``study`` itself, unless the stored study differs only in values that shipped files
-    gained later. Those values are removed, so that new years match the stored ones. A value that
-    the user chose is never removed.
+    The study to run is ``study`` itself, unless the stored study differs only in values that were
+    added to shipped files later. Those values are removed, so that new years match the stored ones.
+    A value that the user chose is never removed.
     """
     try:
         document = read_document(directory)
@@ -52,7 +52,7 @@ def match_stored_study(study: Study, directory: Path) -> tuple[Study, str]:
 
 
 def _roll_back(point: StudyPoint, document: Document) -> StudyPoint:
-    """Remove the values that a point's shipped design and profile gained since ``document``."""
+    """Remove the values added to a shipped design or profile since ``document`` was stored."""
     entries = {(entry["design"], entry["profile"]): entry for entry in document["points"]}
     entry = entries[point.design_name, point.profile_name]
     design, profile = point.design, point.profile

@@ -1,9 +1,9 @@
 """Check that this version of sengu reproduces the results that another version stored.
 
 Years from models that behave differently must not be mixed. If the source hash is unchanged,
-nothing more is needed. Otherwise evenly spaced stored runs are simulated again and compared bit by
-bit: a tenth of the runs to reuse or add, at most 20, plus at least one of each design and profile,
-since a release may change only one model.
+nothing more is needed. Otherwise evenly spaced stored runs are simulated again and compared bit for
+bit. Their number is a tenth of the runs that would be reused or added, up to 20. At least one run
+of each design and profile is also compared, since a release may change only one model.
 """
 
 from __future__ import annotations
@@ -114,7 +114,10 @@ def _describe_version(document: Mapping[str, Any]) -> str:
 
 
 def choose_runs(chunks: Iterable[Chunk], affected_runs: int) -> Runs:
-    """Choose the stored runs to simulate again; ``affected_runs`` would be reused or added."""
+    """Choose the stored runs to simulate again.
+
+    ``affected_runs`` is the number of runs that would be reused or added.
+    """
     runs = [(chunk.point, run) for chunk in sorted(chunks) for run in chunk.replications]
     number = min(len(runs), MAX_COMPARISONS, max(1, affected_runs // RUNS_PER_COMPARISON))
     spread = [runs[index * len(runs) // number] for index in range(number)]

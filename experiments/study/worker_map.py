@@ -26,10 +26,10 @@ T = TypeVar("T")
 R = TypeVar("R")
 
 _WARM_UP_S: Final = 0.3
-"""The minimum time before estimating the pace; earlier, imports would dominate it."""
+"""The minimum time before the pace is estimated; imports would dominate an earlier estimate."""
 
 _MIN_REMAINING_S: Final = 2.0
-"""The minimum remaining work for which to start processes, which takes 0.5 to 2 s."""
+"""The minimum remaining work that justifies starting processes, which takes 0.5 to 2 s."""
 
 
 @contextmanager
@@ -61,7 +61,7 @@ def worker_map(
 def map_local_first(pool: Executor, work: Callable[[T], R], items: Iterable[T]) -> Iterator[R]:
     """Apply ``work`` to each item, and yield the results as they finish.
 
-    This process starts at the first item and never waits for others to start. If enough work
+    This process starts at the first item and never waits for the workers to start. If enough work
     remains, the pool processes items from the last one backwards.
     """
     remaining = deque(items)

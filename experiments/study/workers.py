@@ -1,9 +1,9 @@
 """Local executors for a study: a process pool, or the current process.
 
-Ctrl-C, a closed terminal and a system shutdown signal every process of the group. Workers start
-with these signals blocked, so they print no traceback and do not die while the pool shuts down;
-their parent asks them to stop instead. The parent can be interrupted only while it waits, never
-while it holds a lock that it shares with them.
+Ctrl-C, closing the terminal and shutting down the system each send a signal to every process of the
+group. Workers start with these signals blocked, so they print no traceback and do not die while the
+pool shuts down; their parent asks them to stop instead. The parent can be interrupted only while it
+waits, never while it holds a lock that it shares with the workers.
 """
 
 from __future__ import annotations
@@ -69,7 +69,7 @@ _BLOCKED_IN_WORKERS: Final = (
 def count_processors() -> int:
     """Return the number of processors to use, which is 1 in a worker process.
 
-    In a container, the CPU quota and the memory per worker also limit it.
+    In a container, the CPU quota and the memory per worker also limit this number.
     """
     if multiprocessing.parent_process() is not None:
         return 1
@@ -102,8 +102,10 @@ class WorkStopped(BaseException):
 class Workers(ProcessPoolExecutor):
     """A process pool whose running work can be aborted.
 
-    With ``patient``, the workers run at a low priority. They import the main script only for work
-    that is not sengu's own, so a script that calls sengu needs no ``if __name__ == "__main__":``.
+    With ``patient``, the workers run at a low priority.
+
+    Workers import the main script only for work that is not sengu's own, so a script that calls
+    sengu needs no ``if __name__ == "__main__":``.
     """
 
     def __init__(self, workers: int, *, patient: bool = False) -> None:
@@ -218,7 +220,7 @@ class MapInOrder(Protocol):
 
 
 class _Stop:
-    """A worker's stop state: whether it was requested, and whether aborting is safe now.
+    """A worker's stop state: whether a stop was requested, and whether aborting is safe now.
 
     Between tasks a worker uses shared locks, which an exception could leave acquired.
     """
@@ -298,11 +300,11 @@ def block_signals(signals: Set[signal.Signals] = _TERMINAL_SIGNALS) -> Iterator[
     if not hasattr(signal, "pthread_sigmask"):
         yield
         return
-    before = signal.pthread_sigmask(signal.SIG_BLOCK, signals)
+    previous_mask = signal.pthread_sigmask(signal.SIG_BLOCK, signals)
     try:
         # The tracker inherits the mask. Starting it unblocks SIGINT and SIGTERM here.
         resource_tracker.ensure_running()
         signal.pthread_sigmask(signal.SIG_BLOCK, signals)
         yield
     finally:
-        signal.pthread_sigmask(signal.SIG_SETMASK, before)
+        signal.pthread_sigmask(signal.SIG_SETMASK, previous_mask)

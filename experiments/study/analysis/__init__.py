@@ -4,7 +4,7 @@ paired_comparison.py   designs ranked by their paired differences
 comparison_table.py    rankings for the terminal and as JSON
 metric_table.py        the compact table of `compare` and `sweep`
 pareto.py              the designs that no other design dominates
-sweep.py               one design with some values varied, every combination
+sweep.py               one design, simulated with every combination of the varied values
 sweep_metrics.py       the metrics of a sweep, with detection time and load
 sweep_conclusion.py    one sentence on the significant effects of a varied value
 no_effect.py           varied values that change nothing, and the reason
@@ -12,7 +12,7 @@ stages.py              detection time, and clients stuck on the old master
 loads.py               each instance's share of the requests, and its load after another fails
 ranges.py              ranges of numbers or durations
 one_at_a_time.py       one-at-a-time sensitivity, as shown in a tornado chart
-global_sensitivity.py  all values varied at once: Morris and Sobol
+global_sensitivity.py  sensitivity with all values varied at once: Morris and Sobol
 assumed_rates.py       the kind of sites and links in a design, and the dominant failure rate
 first_year.py          a first year that differs from the later years of a service life
 periods.py             months, weeks and days, and how likely a bad one is

@@ -1,8 +1,8 @@
 """Annual means of a stored study, as simulated and adjusted by control variates.
 
-They are computed for each design, and for its paired difference from the first design of its
-profile. Designs that share hosts share most random draws, so the differences already vary little;
-the draws that only one design made are adjusted for in the same way.
+The means are computed for each design, and for its paired difference from the first design under
+the same profile. Designs that share hosts share most random draws, so the differences already vary
+little; the adjustment also covers the draws that only one design made.
 """
 
 from __future__ import annotations
@@ -179,18 +179,18 @@ def _adjust_means(
             continue
         matrix = np.column_stack(controls) if controls else np.zeros((sample.size, 0))
         residuals = adjusted(sample, matrix)
-        before, after = float(sample.var()), float(residuals.var())
-        if after <= (_ROUNDING * np.abs(sample).max()) ** 2:
-            after = 0.0
+        plain_variance, adjusted_variance = float(sample.var()), float(residuals.var())
+        if adjusted_variance <= (_ROUNDING * np.abs(sample).max()) ** 2:
+            adjusted_variance = 0.0
         plain = improved = means[metric]
-        if after < before:
+        if adjusted_variance < plain_variance:
             events = int(np.count_nonzero(sample))
             improved = (difference if against else mean)(residuals, events=events)
             improved = _limit_width(improved, plain)
         else:
             # The weights were overfitted to a few extreme years.
-            after = before
-        factor = _variance_ratio(before, after)
+            adjusted_variance = plain_variance
+        factor = _variance_ratio(plain_variance, adjusted_variance)
         results.append(AdjustedMean(design, profile, against, metric, plain, improved, factor))
     return results
 
@@ -205,7 +205,7 @@ def _limit_width(improved: Interval, plain: Interval) -> Interval:
     return replace(improved, low=low, high=high)
 
 
-def _variance_ratio(before: float, after: float) -> float | None:
-    if after > 0:
-        return before / after
-    return math.inf if before > 0 else None
+def _variance_ratio(plain_variance: float, adjusted_variance: float) -> float | None:
+    if adjusted_variance > 0:
+        return plain_variance / adjusted_variance
+    return math.inf if plain_variance > 0 else None

@@ -1,4 +1,4 @@
-"""Describe the kind of sites and links that a result assumes, and its dominant failure rate.
+"""Describe the assumptions behind a result: the kind of sites and links, and the dominant rate.
 
 A link between two cloud zones fails once in centuries, and an office line twice a year. The output
 therefore says which kind was assumed, and how to change it.
@@ -77,8 +77,8 @@ TARGET_LABELS: Final = {
 class SiteKindGuess(NamedTuple):
     """The inferred kind of a design's sites, and the reason, if there is one.
 
-    ``is_stated`` means that the design or a site's name states the kind. Latency is weaker
-    evidence, especially if ``is_assumed``: the design has only the default latency.
+    ``is_stated`` is true if the design or a site's name states the kind. Latency is weaker
+    evidence, especially if the design merely has the default latency (``is_assumed``).
     """
 
     kind: str
@@ -97,13 +97,13 @@ def infer_site_kind(design: DesignSpec) -> SiteKindGuess:
     network = design.network
     if network.sites is not None:
         return SiteKindGuess(network.sites, "the design specifies that", is_stated=True)
-    with_data = {
+    data_sites = {
         design.hosts[program.host].site
         for program in design.programs()
         if program.system.stores_data
     }
     # Ignore a witness site, which says nothing about the sites that store the data.
-    for site in sorted(with_data if len(with_data) > 1 else design.sites):
+    for site in sorted(data_sites if len(data_sites) > 1 else design.sites):
         for word in re.findall("[a-z]+", site.lower()):
             if word in _KIND_BY_WORD:
                 return SiteKindGuess(
@@ -133,7 +133,8 @@ def describe_rates(
     """Describe the assumed sites and links, and the rate that dominates the result.
 
     ``name`` is the profile's name. ``causes`` are the causes of downtime, largest first.
-    ``subject`` names the design that they belong to, if other designs have another main cause.
+    ``subject`` is the name of the design with these causes; it is needed only if other designs have
+    a different main cause.
     """
     sites, links = (
         _describe_sites(infer_site_kind(design), name, profile),
@@ -158,10 +159,10 @@ def read_points(stored: StudyResult) -> tuple[StudyPoint, ...]:
 
 
 def describe_study_rates(stored: StudyResult) -> list[str]:
-    """Return the `describe_rates` sentences for each profile of a study, if it can be read.
+    """Return the `describe_rates` sentences for each profile; none if the study cannot be read.
 
-    With several designs, they describe the sites of the one that has the most, and the main cause
-    of the one with the most downtime.
+    With several designs, the sentences describe the sites of the design with the most sites, and
+    the main cause of the design with the most downtime.
     """
     if not (points := read_points(stored)):
         return []
@@ -176,15 +177,15 @@ def describe_study_rates(stored: StudyResult) -> list[str]:
         profile_points = [point for point in points if point.profile_name == name]
         widest = max(profile_points, key=lambda point: len(point.design.sites))
         worst = max(designs, key=lambda design: designs[design].total())
-        leading = {causes.most_common(1)[0][0] for causes in designs.values() if causes}
-        costly = [cause for cause, _ in designs[worst].most_common()]
-        subject = worst if len(leading) > 1 else ""
-        sentences += describe_rates(widest.design, name, widest.profile, costly, subject)
+        main_causes = {causes.most_common(1)[0][0] for causes in designs.values() if causes}
+        ranked_causes = [cause for cause, _ in designs[worst].most_common()]
+        subject = worst if len(main_causes) > 1 else ""
+        sentences += describe_rates(widest.design, name, widest.profile, ranked_causes, subject)
     return sentences
 
 
 def profile_site_kind(name: str, profile: ProfileSpec) -> Sites | None:
-    """Return the kind of sites that a profile is for, by its name or that of its base."""
+    """Return the kind of sites that a profile is for, judging by its name or its base's name."""
     by_profile = {sites.profile: sites for sites in KINDS.values()}
     return by_profile.get(name) or by_profile.get(profile.extends or "")
 
@@ -199,7 +200,7 @@ def describe_assumed_sites(design: DesignSpec, name: str, profile: ProfileSpec) 
 
 
 def _describe_sites(guess: SiteKindGuess, name: str, profile: ProfileSpec) -> str:
-    """Describe the sites that a shipped profile assumes, and suggest a better fit, if any."""
+    """Describe the sites that a shipped profile assumes, and suggest any better-fitting profile."""
     if (profile_kind := profile_site_kind(name, profile)) is None:
         return ""
     rates = f"The failure rates are for {profile_kind.words} ({name})"

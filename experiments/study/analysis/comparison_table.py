@@ -47,18 +47,18 @@ _MIN_PAIRING_FACTOR: Final = 2.0
 
 
 def describe_typical_years(rankings: Sequence[Ranking], profile: str) -> list[str]:
-    """Describe which design is better in most years if the means are inconclusive."""
-    open_means = [
+    """Where the means are inconclusive, describe which design is better in most years."""
+    inconclusive = [
         verdict
         for verdict in find_inconclusive(
             ranking for ranking in rankings if ranking.profile == profile and ranking.metric in HARM
         )
         if verdict.more.p_any_high is None
     ]
-    typical = [f"{verdict.text()}." for verdict in open_means if not verdict.is_inconclusive]
+    typical = [f"{verdict.text()}." for verdict in inconclusive if not verdict.is_inconclusive]
     return [
         *typical,
-        *(verdict.upper_bound_text for verdict in open_means if verdict.upper_bound_text),
+        *(verdict.upper_bound_text for verdict in inconclusive if verdict.upper_bound_text),
     ]
 
 
@@ -71,7 +71,7 @@ def confidence_levels(stopping: Stopping | None) -> dict[Metric, float]:
 
 
 def describe_decisions(rankings: Sequence[Ranking], stopping: Stopping) -> list[str]:
-    """Describe the decision on each pair of designs; empty if none was requested."""
+    """Describe the decision on each pair of designs; empty if no decision was requested."""
     goal, look = stopping.precision, stopping.looks[-1]
     if not isinstance(goal, Decision):
         return []
@@ -89,19 +89,19 @@ def describe_decisions(rankings: Sequence[Ranking], stopping: Stopping) -> list[
     ]
     # Decided pairs come first.
     sentences = [
-        _describe_decided(*pair, goal.margin_share) if known else _describe_undecided(*pair)
+        _describe_decided(*pair, goal.margin_share) if is_decided else _describe_undecided(*pair)
         for wanted in (True, False)
-        for pair, known in zip(pairs, decided, strict=True)
-        if known is wanted
+        for pair, is_decided in zip(pairs, decided, strict=True)
+        if is_decided is wanted
     ]
     if stopping.is_goal_reached and all(decided):
         singles = f" and {look.incidents:,} single incidents of each design"
         period = pairs[0][0].period
-        seen = f"{look.years:,} {period}s{singles if look.incidents else ''}"
+        sample_size = f"{look.years:,} {period}s{singles if look.incidents else ''}"
         sentences.append(
-            f"Stopped after {seen}: more years would not settle the comparison."
+            f"Stopped after {sample_size}: more years would not settle the comparison."
             if any(_depends_on_rates(verdict) for verdict, _ in pairs)
-            else f"Decided after {seen} (sequential test, error rate {100 * RISK:g} %)."
+            else f"Decided after {sample_size} (sequential test, error rate {100 * RISK:g} %)."
         )
     return sentences
 
@@ -112,7 +112,7 @@ def _depends_on_rates(verdict: Verdict) -> bool:
     return UNKNOWN_RATES in verdict.more.method and low < 0 < high
 
 
-def _describe_decided(verdict: Verdict, profile: str, worth: float) -> str:
+def _describe_decided(verdict: Verdict, profile: str, margin_share: float) -> str:
     """Describe a conclusive comparison between a design and the best one."""
     metric, pair, under = verdict.metric, f"{verdict.best} and {verdict.other}", f" under {profile}"
     low, high = verdict.more.low or 0.0, verdict.more.high or 0.0
@@ -122,9 +122,9 @@ def _describe_decided(verdict: Verdict, profile: str, worth: float) -> str:
             f"{profile}. Given the uncertainty of these rates, it may have up to "
             f"{metric.format(-low)} a year more."
         )
-    if high <= worth * verdict.best_mean:
+    if high <= margin_share * verdict.best_mean:
         subject = metric.name if metric.unit else f"number of {metric.name}"
-        limit = f"they differ by less than {100 * worth:g} %"
+        limit = f"they differ by less than {100 * margin_share:g} %"
         return f"{pair} have about the same {subject}{under}: {limit}."
     return f"{verdict.text(under)}."
 
@@ -170,25 +170,28 @@ def render_comparison(
 def render_rankings(
     rankings: Sequence[Ranking], profile: str, summaries: Sequence[DesignSummary] = ()
 ) -> Table:
-    """Return the paired differences in every observed metric under one profile, in 100 columns."""
+    """Return a table, 100 characters wide, of the paired differences under one profile.
+
+    The table covers the metrics of harm, and every other compared metric that was observed.
+    """
     compared = [
         ranking for ranking in rankings if ranking.profile == profile and ranking.metric in COMPARED
     ]
-    shown = [
+    displayed = [
         ranking
         for ranking in compared
         if ranking.metric in HARM or any(row.value.estimate for row in ranking.standings)
     ]
-    period = shown[0].period
+    period = displayed[0].period
     table = number_table(
-        f"under {profile}, {shown[0].runs} paired {period}s",
+        f"under {profile}, {displayed[0].runs} paired {period}s",
         ("a year", "more than the best", "worse in"),
         "In brackets: 95 % CI. More than the best: the paired difference; (!) marks a\n"
         f"significant one. Worse in: the share of {period}s in which the best did better.\n"
-        f"{ROUGH_NOTE}{_confidence_note(shown)}{_pairing_note(shown)}{_estimator_note(shown)}"
-        f"{_rates_note(shown)}{small_sample_note(summaries)}",
+        f"{ROUGH_NOTE}{_confidence_note(displayed)}{_pairing_note(displayed)}"
+        f"{_estimator_note(displayed)}{_rates_note(displayed)}{small_sample_note(summaries)}",
     )
-    for ranking in shown:
+    for ranking in displayed:
         table.add_row(strip_time_unit(ranking.metric.title), style="bold")
         number = choose_formatter(ranking.metric.number or ranking.metric.column)
         for standing in ranking.standings:
@@ -214,9 +217,9 @@ def _standing_cells(standing: Standing, number: Formatter) -> tuple[str, str, st
     return name, value, difference, stacked_cell(standing.p_better, format_percent)
 
 
-def _confidence_note(shown: Sequence[Ranking]) -> str:
+def _confidence_note(displayed: Sequence[Ranking]) -> str:
     """Name the metric whose differences have a higher confidence level due to ``--decide``."""
-    for ranking in shown:
+    for ranking in displayed:
         for standing in ranking.standings:
             difference = standing.difference
             if (
@@ -231,30 +234,32 @@ def _confidence_note(shown: Sequence[Ranking]) -> str:
     return ""
 
 
-def _pairing_note(shown: Sequence[Ranking]) -> str:
+def _pairing_note(displayed: Sequence[Ranking]) -> str:
     """State the variance reduction due to common random numbers, for the first metric."""
-    factors = [row.pairing_factor for row in shown[0].standings if row.pairing_factor]
+    factors = [row.pairing_factor for row in displayed[0].standings if row.pairing_factor]
     if not factors or min(factors) < _MIN_PAIRING_FACTOR:
         return ""
     times = format_range(min(factors), max(factors))
     return (
-        "\nAll designs have the same faults (common random numbers). Without pairing, the\n"
-        f"difference in {shown[0].metric.name} would need {times} times as many "
-        f"{shown[0].period}s."
+        "\nAll designs face the same fault sequence (common random numbers). Without pairing, the\n"
+        f"difference in {displayed[0].metric.name} would need {times} times as many "
+        f"{displayed[0].period}s."
     )
 
 
-def _estimator_note(shown: Sequence[Ranking]) -> str:
-    """Name the means that were estimated from single incidents instead of the years."""
+def _estimator_note(displayed: Sequence[Ranking]) -> str:
+    """Name the means that were estimated from single incidents instead of whole years."""
     names = [
-        ranking.metric.title for ranking in shown if ranking.standings[0].value.period == INCIDENT
+        ranking.metric.title
+        for ranking in displayed
+        if ranking.standings[0].value.period == INCIDENT
     ]
     return f"\nEstimated from single incidents: {', '.join(names)}." if names else ""
 
 
-def _rates_note(shown: Sequence[Ranking]) -> str:
+def _rates_note(displayed: Sequence[Ranking]) -> str:
     """State that the intervals include the uncertainty of the rates, if they do."""
-    standings = (standing for ranking in shown for standing in ranking.standings)
+    standings = (standing for ranking in displayed for standing in ranking.standings)
     if not any(UNKNOWN_RATES in standing.value.method for standing in standings):
         return ""
     return (
@@ -281,7 +286,7 @@ def rankings_to_json(rankings: Sequence[Ranking], hosts: Mapping[str, int]) -> d
 
 
 def _rankings_as_dicts(rankings: Sequence[Ranking]) -> list[dict[str, object]]:
-    """Return the rankings as plain values. Callers index them, so ``downtime_s`` comes first."""
+    """Return the rankings as plain values, ``downtime_s`` first because callers use positions."""
     profiles = [*dict.fromkeys(ranking.profile for ranking in rankings)]
 
     def position(ranking: Ranking) -> tuple[bool, int, bool]:

@@ -47,9 +47,10 @@ def describe_first_years(result: StudyResult) -> Iterator[str]:
 
 
 def _rank_score(years: pd.DataFrame) -> float:
-    """Return the z-score of a rank test of the first year against the rest of each life.
+    """Return the z-score of a test that compares each service life's first year with the rest.
 
-    This is a stratified rank test. Ranks keep one long outage from deciding it.
+    This is a stratified rank test. Using ranks prevents a single long outage from dominating the
+    result.
     """
     lives = years["replication"] - years["service_year"]
     ranks = years["unserved_s"].groupby(lives).rank()

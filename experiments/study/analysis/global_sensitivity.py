@@ -7,7 +7,7 @@ run. All points use common random numbers, which cancels their shared sampling e
 
 Sources: Morris, Technometrics 33 (1991); Campolongo et al., Environmental Modelling & Software 22
 (2007) for mu_star; Saltelli et al., Computer Physics Communications 181 (2010) for the estimators
-of S1 and ST. Intervals are SALib's, by resampling, 95 %.
+of S1 and ST. The intervals are SALib's 95 % bootstrap confidence intervals.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ LEVELS: Final = 4
 """The number of grid levels for Morris: the usual choice (Morris 1991, section 3)."""
 
 _FOR_SEED_0: Final = 2**32 - 1
-"""The substitute for seed 0: the largest seed that NumPy accepts, so unlikely to be in use."""
+"""The substitute for seed 0: NumPy's largest seed, which is unlikely to be in use."""
 
 MIN_BLOCKS: Final = 4
 """The minimum number of blocks for a bootstrap interval."""
@@ -55,7 +55,8 @@ class Indices:
             total-order index ST, and their half-widths.
         blocks: the number of blocks used.
         left_out: the number of blocks dropped because a point failed.
-        noise_share: the mean squared standard error of a point over the variance of all points.
+        noise_share: the mean squared standard error of a point, divided by the variance of all
+            points.
     """
 
     table: pd.DataFrame
@@ -65,7 +66,10 @@ class Indices:
 
 
 def sample(method: Method, ranges: Sequence[Range], blocks: int, seed: int) -> Floats:
-    """Sample the unit cube, shape (blocks * block_size, paths); raises NotInstalled."""
+    """Return points in the unit cube, of shape (blocks * block_size, paths).
+
+    Raises NotInstalled if SALib is missing.
+    """
     _require_salib()
     problem = _salib_problem(ranges)
     if method == "morris":
@@ -112,7 +116,7 @@ def analyse(
     Args:
         method, ranges, seed: as for `sample`.
         points: the output of `sample`, shape (n, paths).
-        results: the metric at each, shape (n,); NaN where no run has finished.
+        results: the metric at each point, shape (n,); NaN where no run has finished.
         errors: the standard error of each result, shape (n,).
 
     Raises ValueError if fewer than `MIN_BLOCKS` blocks are complete, or all results are equal.

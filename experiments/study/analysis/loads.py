@@ -40,9 +40,9 @@ class Balance:
     Attributes:
         shares: each instance's mean share of the requests, 0 to 1.
         busiest_percent: the share of a run's busiest instance, in per cent.
-        takeover_per_s: a run's highest load on one instance while another was dead, in requests
-            a second; None if no instance died, or the study was stored without it.
-        overload_minutes: the time a year above capacity, summed over the instances.
+        takeover_per_s: a run's highest load on one instance while another was dead, in requests per
+            second; None if no instance died, or if the stored study lacks this column.
+        overload_minutes: the minutes per year above capacity, summed over the instances.
     """
 
     design: str
@@ -89,7 +89,7 @@ def _point_balances(summary: DesignSummary, rows: Any) -> Iterator[Balance]:
 
 
 def _mean_level(values: NDArray[np.float64], period: str, largest: float = math.inf) -> Interval:
-    """Estimate the mean of a quantity measured in every run; it is never marked as rough."""
+    """Estimate the mean of a quantity measured in every run; the estimate is never marked rough."""
     interval = replace(mean(values, period=period), thin=False)
     if interval.low is None and len(values) > 1:
         return replace(interval, low=interval.estimate, high=interval.estimate)

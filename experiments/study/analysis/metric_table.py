@@ -47,12 +47,12 @@ def render_metrics(
         complete: show every column and every interval.
     """
     unseen = [m for m in metrics[1:] if not complete and not any(_is_seen(s, m) for s in summaries)]
-    shown = [metric for metric in metrics if metric not in unseen]
+    columns = [metric for metric in metrics if metric not in unseen]
     has_intervals = complete or len(summaries) <= _MAX_ROWS_WITH_INTERVALS
-    headings = [_heading(summaries[0], metric) for metric in shown]
+    headings = [_heading(summaries[0], metric) for metric in columns]
     for width in _CELL_WIDTHS:
         rows = [
-            [_cell(point, metric, mark(point, metric), width, has_intervals) for metric in shown]
+            [_cell(point, metric, mark(point, metric), width, has_intervals) for metric in columns]
             for point in summaries
         ]
         if _total_width([names, *zip(headings, *rows, strict=True)]) <= _WIDTH:

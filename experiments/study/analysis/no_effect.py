@@ -22,7 +22,8 @@ def describe_ineffective(
 ) -> list[str]:
     """Return a note for each parameter whose values all give identical results.
 
-    ``paths`` are the full keys, in the order of the points' names. ``point`` is any of the points.
+    ``paths`` are the full keys, in the order in which they appear in the points' names. ``point``
+    is any of the points.
     """
     return [
         f"{name} has no effect here: every run is identical for all values. "

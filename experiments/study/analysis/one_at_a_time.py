@@ -76,7 +76,10 @@ def yearly_values(runs: pd.DataFrame, metric: str) -> pd.DataFrame:
 
 
 class End(NamedTuple):
-    """One end of a range: its value, annual mean, and paired difference from the baseline."""
+    """One end of a range: its value, and the annual mean there.
+
+    ``more`` is the paired difference of that mean from the baseline.
+    """
 
     value: str
     mean: Interval

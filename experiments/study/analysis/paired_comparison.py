@@ -1,10 +1,11 @@
 """Paired comparison: rank designs by their differences under common random numbers.
 
 Year k of two designs has the same faults wherever they share hosts, so the difference is taken year
-by year. Its interval is narrower than the two separate intervals suggest, and allows for a rare
-outage that only one design has suffered (``experiments/results/statistics/differences.py``). If the
-profile states the uncertainty of its rates, the interval includes it; both designs are compared
-under the same uncertain rates.
+by year. The interval of the difference is narrower than the two separate intervals suggest, and
+allows for a rare outage that only one design has suffered
+(``experiments/results/statistics/differences.py``). If the profile states the uncertainty of its
+rates, the interval includes that uncertainty; both designs are compared under the same uncertain
+rates.
 """
 
 from __future__ import annotations
@@ -96,7 +97,7 @@ def rankings(
     """Rank all designs for each profile and metric.
 
     A replication counts only if every design finished it. If ``summaries`` are given, each design's
-    value and interval come from them; the order is that of the paired years. ``confidences``
+    value and interval come from them, but the paired years determine the order. ``confidences``
     overrides the 0.95 level of the differences. Raises ValueError if no replication was finished by
     all designs.
     """
@@ -130,7 +131,7 @@ def rank_by_metric(
 
 
 def paired_years(runs: pd.DataFrame, metric: Metric) -> dict[str, Floats] | None:
-    """Return each design's yearly values in the replications that all finished, or None.
+    """Return each design's yearly values in the replications that every design finished, or None.
 
     ``runs`` must belong to one profile. Designs are in the order of their first run.
     """
@@ -246,8 +247,8 @@ def _pairing_factor(values: Floats, best: Floats) -> float | None:
 def describe_ranking_changes(results: Sequence[Ranking]) -> list[str]:
     """Return a sentence for each metric whose best design changes significantly with the profile.
 
-    This requires that under each of two profiles, its best design is significantly better than the
-    other profile's best.
+    The change between two profiles is significant if, under each of them, the best design is
+    significantly better than the design that is best under the other.
     """
     sentences = []
     for metric in COMPARED:

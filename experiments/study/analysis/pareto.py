@@ -1,4 +1,4 @@
-"""Find the Pareto front of the designs, and those that are significantly dominated."""
+"""Find the Pareto front of the designs, and the designs that are significantly dominated."""
 
 from __future__ import annotations
 
@@ -20,8 +20,8 @@ if TYPE_CHECKING:
 def pareto_front(rankings: Sequence[Ranking], profile: str, hosts: Mapping[str, int]) -> list[str]:
     """Return the designs that no other design dominates under a profile.
 
-    Dominance considers the means over the paired years and the number of ``hosts``. The order is
-    that of the first ranking.
+    Dominance considers the means over the paired years and the number of ``hosts``. The designs are
+    in the order of the first ranking.
     """
     losses: dict[str, list[float]] = {}
     for ranking in rankings:
@@ -42,7 +42,8 @@ def dominated_designs(
     """Return the (design, profile) pairs that another design significantly dominates.
 
     The other design has no more hosts, is worse in no metric of `TRADED`, and is better in at least
-    one respect. ``runs`` needs design, profile, replication, status, horizon_s and those metrics.
+    one respect. ``runs`` needs the columns design, profile, replication, status and horizon_s, and
+    the columns of those metrics.
     """
     dominated = set()
     for profile in dict.fromkeys(summary.profile for summary in summaries if summary.runs):

@@ -42,7 +42,7 @@ NOT_STORED: Final = (
 )
 
 _PERIOD_TOLERANCE: Final = 0.03
-"""The tolerance by which a run of 30 days counts as a month, and one of 365 days as a year."""
+"""The tolerance that lets a 30-day run count as a month, and a 365-day run as a year."""
 
 
 def downtime_column(incidents: pd.DataFrame) -> str:
@@ -88,11 +88,11 @@ def split_by_period(runs: pd.DataFrame, incidents: pd.DataFrame, period: str) ->
 
 
 def _split_across_periods(
-    incidents: pd.DataFrame, replications: NDArray[np.int64], number: int, length_s: float
+    incidents: pd.DataFrame, replications: NDArray[np.int64], period_count: int, length_s: float
 ) -> dict[str, Floats]:
-    """Distribute the incidents' harm over the periods; shape (runs, number)."""
+    """Distribute the incidents' harm over the periods; shape (runs, period_count)."""
     row_by_run = {int(run): row for row, run in enumerate(replications)}
-    totals = {name: np.zeros((replications.size, number)) for name in HARMS}
+    totals = {name: np.zeros((replications.size, period_count)) for name in HARMS}
     harmful = incidents[(incidents[list(HARMS)].fillna(0) > 0).any(axis=1)]
     starts, ends = (harmful[name].to_numpy(dtype=np.float64) for name in ("start_s", "end_s"))
     rows = harmful["replication"].map(row_by_run).to_numpy(dtype=np.float64)
@@ -103,7 +103,7 @@ def _split_across_periods(
     }
     for step in range(int((last - first).max(initial=0)) + 1):
         index = first + step
-        is_active = (index <= last) & (index < number) & np.isfinite(rows)
+        is_active = (index <= last) & (index < period_count) & np.isfinite(rows)
         begin, end = np.maximum(starts, index * length_s), np.minimum(ends, (index + 1) * length_s)
         share = np.where(first == last, 1.0, np.maximum(end - begin, 0.0) / durations_s)[is_active]
         cells = rows[is_active].astype(np.int64), index[is_active]
@@ -116,7 +116,7 @@ class BadPeriodCounts(NamedTuple):
     """The number of bad periods in each run, and the number of periods per run."""
 
     counts: list[int]
-    each: int
+    periods_per_run: int
 
 
 def count_bad_periods(
@@ -132,7 +132,9 @@ def count_bad_periods(
 def exceedance_probabilities(
     periods: pd.DataFrame, column: str, more_than: float, period: str
 ) -> pd.DataFrame:
-    """Return the probability that a period exceeds a limit in a column of `split_by_period`.
+    """Return the probability that a period's value in ``column`` exceeds ``more_than``.
+
+    ``periods`` is the result of `split_by_period`.
 
     Columns: design, profile, chance, low and high (its 95 % CI), seen (periods over the limit) and
     periods (all of them).

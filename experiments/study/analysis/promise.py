@@ -4,13 +4,14 @@ Service levels are agreed per month, and a mean hides the month in which a site 
 design misses every SLO eventually, so the result is a rate, which is compared with the accepted
 share of months.
 
-More years should settle a verdict, not reverse it. Both yes and no need an interval at level
-`VERDICT_CONFIDENCE`, so a study gives both only if one interval missed the true value. This was
-measured with checks after 100, 200, ... 12,800 years and true shares of half to twice the limit.
-With independent months, as in the shipped designs, none of 5,000 studies gave both; with outages
-that span three months, 11 did (`tests/experiments/results/test_shares.py`).
+More years should settle a verdict, not reverse it. Either verdict, yes or no, requires an interval
+at level `VERDICT_CONFIDENCE`, so a growing study can give both verdicts only if an interval missed
+the true value. The rate of such reversals was measured with checks after 100, 200, ... 12,800 years
+and true shares of half to twice the limit. With independent months, as in the shipped designs, none
+of 5,000 studies reversed its verdict; with outages that span three months, 11 did
+(`tests/experiments/results/test_shares.py`).
 
-If the profile gives the uncertainty of its rates, the verdict must also hold under that.
+If the profile states how uncertain its rates are, the verdict must allow for that uncertainty.
 """
 
 from __future__ import annotations
@@ -74,7 +75,10 @@ _NEEDED: Final = {
 
 
 class Broken(NamedTuple):
-    """The counts of missed and total SLO periods, with the 95 % CI of their ratio."""
+    """The counts of missed and total SLO periods, with the 95 % CI of their ratio.
+
+    ``seen`` is the number of periods that miss the SLO, and ``periods`` the total.
+    """
 
     seen: int
     periods: int
@@ -114,8 +118,9 @@ class Promise(NamedTuple):
     Attributes:
         design, profile: the names of the point.
         share: the SLO, as the share of the time in which users must be served.
-        months, years: the periods that miss it; ``years`` is None if the runs are shorter.
-        causes: the number of missed months by the cause of most of their downtime.
+        months, years: the periods that miss the SLO; ``years`` is None if the runs are shorter than
+            a year.
+        causes: the number of missed months, by each month's main cause of downtime.
         too_few: an explanation if there are too few years for a verdict; else empty.
         at_most: the share of months that may miss the SLO.
         answer: "yes", "no" or "not sure yet": whether the misses are within ``at_most``.
@@ -199,7 +204,7 @@ class Promise(NamedTuple):
 
     @property
     def worst(self) -> str:
-        """The main cause of downtime in the months that miss the SLO; empty if none does."""
+        """The main cause of downtime in the months that miss the SLO; empty if there are none."""
         for cause, times in self.causes.items():
             count = "all" if times == self.months.seen else f"{times:,} of {self.months.seen:,}"
             return f"{count} from {CAUSES.get(cause, cause)}"
@@ -355,8 +360,8 @@ def _count_misses(
 def _decide(bad: BadPeriodCounts, at_most: float, *, is_known: bool) -> tuple[Answer, int | None]:
     """Return whether the SLO is met, and the years needed if that is undecided.
 
-    ``is_known`` says whether the sample includes the rare causes. Without them there is no yes,
-    because one such fault might affect any number of months.
+    ``is_known`` says whether the sample includes the rare causes. Without them the answer is never
+    "yes", because one such fault might affect any number of months.
     """
     interval = share_of_periods(*bad, VERDICT_CONFIDENCE)
     assert interval.low is not None and interval.high is not None
@@ -367,7 +372,7 @@ def _decide(bad: BadPeriodCounts, at_most: float, *, is_known: bool) -> tuple[An
     runs = estimate_runs_needed(*bad, at_most, VERDICT_CONFIDENCE)
     if runs is None:
         return "not sure yet", None
-    years = runs * bad.each / MONTHS
+    years = runs * bad.periods_per_run / MONTHS
     size = int(10 ** math.floor(math.log10(max(years, 1))))
     return "not sure yet", math.ceil(years / size) * size
 

@@ -20,7 +20,7 @@ _NUMBER: Final = re.compile(r"[-+]?\d+(\.\d*)?([eE][-+]?\d+)?")
 class Range:
     """A parameter path and the two ends of its range.
 
-    ``kind`` is "whole", "number" or "time"; other values cannot be interpolated.
+    ``kind`` is "whole" (integers), "number" or "time", or empty if the ends cannot be interpolated.
     """
 
     path: str
@@ -67,8 +67,8 @@ def range_of(variation: Variation) -> Range:
 def _common_kind(low: str, high: str) -> str:
     """Return the common type of both ends, or "" if there is none."""
     if all(_NUMBER.fullmatch(end) for end in (low, high)):
-        whole = all(re.fullmatch(r"[-+]?\d+", end) for end in (low, high))
-        return "whole" if whole else "number"
+        is_integer = all(re.fullmatch(r"[-+]?\d+", end) for end in (low, high))
+        return "whole" if is_integer else "number"
     try:
         parse_duration(low), parse_duration(high)
     except ValueError:

@@ -2,14 +2,15 @@
 
 A difference is *decisive* if it is significant and large enough to matter (`is_material`). A design
 is recommended if, against each other design, it is decisively better in at least one headline
-metric and decisively worse in none. With ``--decide`` only that metric counts, and the
-recommendation names what it costs in the others. Otherwise the answer is the trade-off, or that
-nothing differs. A sample that is too small to compare a metric recommends nothing.
+metric and decisively worse in none. With ``--decide``, only the chosen metric counts, and the
+recommendation states the design's disadvantages in the other metrics. If no design qualifies, the
+result is either a trade-off or no significant difference. Nothing is recommended if the sample is
+too small to compare a metric.
 
 Time with two masters is only potential harm: an old master that reboots is writable for some
 seconds even in a good design, and no client may be connected to it. So a difference in split brain
-is decisive only if the same design also loses more writes or has more long split brains, or if it
-exceeds both a minute a year and the downtime that this design saves.
+is decisive only if the same design also loses more writes or has more long split brains, or if the
+difference exceeds both a minute a year and the downtime that this design saves.
 """
 
 from __future__ import annotations
@@ -43,7 +44,7 @@ HEADLINE: Final = (DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
 """The metrics of the default table."""
 
 Excess = Callable[[Metric, str, str], "Interval | None"]
-"""``excess(metric, design, other)``: how much more the design has; None if they do not differ."""
+"""``excess(metric, design, other)``: the design's value minus the other's, or None if equal."""
 
 MeanOf = Callable[[Metric, str], float]
 """``mean_of(metric, design)``: the design's yearly mean, in the unit of the metric."""
@@ -63,7 +64,7 @@ class Recommendation:
         design: the recommended design; empty if there is none.
         outcome: "take", "trade-off", "no significant difference" or "too few years".
         reason: the justification, in sentences without a leading capital.
-        better: for each (design, other), the metrics in which the first is significantly better.
+        better: for each (design, other), the metrics in which the design is significantly better.
         undecided: the metrics in which designs differ, but not significantly.
         decisive: the part of ``better`` that is large enough to matter.
     """
@@ -117,17 +118,25 @@ def recommend(
     ``decided`` is the metric of ``--decide``, in which every significant difference counts.
     Without ``mean_of``, differences are judged by their absolute size only.
     """
-    metrics = [decided if decided and decided.word == each.word else each for each in HEADLINE]
+    metrics = [
+        decided if decided and decided.word == metric.word else metric for metric in HEADLINE
+    ]
     differences = {
-        (design, other): {each: more for each in metrics if (more := excess(each, other, design))}
+        (design, other): {
+            metric: difference
+            for metric in metrics
+            if (difference := excess(metric, other, design))
+        }
         for design, other in permutations(designs, 2)
     }
     evidence = _Evidence(differences, metrics, mean_of, decided)
-    counted = [decided] if decided else metrics
+    counted_metrics = [decided] if decided else metrics
     contenders = [
         design
         for design in designs
-        if not any(evidence.beats(other, design, counted) for other in designs if other != design)
+        if not any(
+            evidence.beats(other, design, counted_metrics) for other in designs if other != design
+        )
     ] or [*designs]
     outcome, reason = _choose_outcome(evidence, designs, contenders, decided)
     if outcome == "take" and decided:
@@ -149,23 +158,23 @@ def _choose_outcome(
     evidence: _Evidence, designs: Sequence[str], contenders: Sequence[str], decided: Metric | None
 ) -> tuple[str, str]:
     """Return the outcome and its reason; ``contenders`` are the designs that no other one beats."""
-    counted = [decided] if decided else evidence.metrics
-    conflicts = [*evidence.describe_advantages(contenders, contenders, counted)]
+    counted_metrics = [decided] if decided else evidence.metrics
+    conflicts = [*evidence.describe_advantages(contenders, contenders, counted_metrics)]
     if len(conflicts) > 1:
         return "trade-off", f"{'; '.join(conflicts)}."
-    lead = "; ".join(evidence.describe_advantages(contenders, designs, counted))
-    if short := evidence.describe_shortfall(counted):
+    lead = "; ".join(evidence.describe_advantages(contenders, designs, counted_metrics))
+    if shortfall := evidence.describe_shortfall(counted_metrics):
         so_far = f" So far, {lead}." if lead else ""
-        return "too few years", f"{short}.{so_far}"
+        return "too few years", f"{shortfall}.{so_far}"
     first, *tied = contenders
     others = (design for design in designs if design != first)
-    unbeaten = [design for design in others if not evidence.beats(first, design, counted)]
+    unbeaten = [design for design in others if not evidence.beats(first, design, counted_metrics)]
     if not unbeaten:
         is_plain = not decided and not any(evidence.describe_minor_costs([first], designs))
         worse = ", and no headline metric is significantly worse" * is_plain
         return "take", f"it{lead.removeprefix(first)}{worse}."
     if not tied:
-        # Significance is not transitive: it may fail to beat a design that a third one beats.
+        # Significance is not transitive: `first` may not beat a design that a third one beats.
         return _choose_outcome(evidence, designs, [first, *unbeaten], decided)
     subject = f"{decided.name} does not differ" if decided else "no headline metric differs"
     has_minor = not decided and any(evidence.describe_minor_costs(contenders, contenders))
@@ -190,7 +199,9 @@ class _Evidence:
         self._mean_of, self._decided = mean_of, decided
         self.better = {
             pair: tuple(
-                metric for metric, less in by_metric.items() if less.is_significantly_positive
+                metric
+                for metric, advantage in by_metric.items()
+                if advantage.is_significantly_positive
             )
             for pair, by_metric in differences.items()
         }
@@ -201,16 +212,16 @@ class _Evidence:
 
     def _is_decisive(self, pair: _Pair, metric: Metric) -> bool:
         """Return whether the first design's significant advantage in a metric is decisive."""
-        less = self.differences[pair]
+        advantage = self.differences[pair]
         if metric == self._decided:
             return True
-        if not is_material(metric, less[metric].estimate, self._mean_of(metric, pair[1])):
+        if not is_material(metric, advantage[metric].estimate, self._mean_of(metric, pair[1])):
             return False
         if metric != SPLIT_BRAIN:
             return True
         harms = {WRITES_LOST, SPLIT_BRAIN_RISK}.intersection(self.better[pair])
-        extra_downtime_s = -60 * less[DOWNTIME].estimate if DOWNTIME in less else 0.0
-        is_long = less[metric].estimate > max(LONG_SPLIT_BRAIN_S, extra_downtime_s)
+        extra_downtime_s = -60 * advantage[DOWNTIME].estimate if DOWNTIME in advantage else 0.0
+        is_long = advantage[metric].estimate > max(LONG_SPLIT_BRAIN_S, extra_downtime_s)
         return is_long or any(self._is_decisive(pair, harm) for harm in harms)
 
     def describe_minor_costs(self, designs: Sequence[str], others: Sequence[str]) -> Iterator[str]:
@@ -228,20 +239,20 @@ class _Evidence:
                 amount = formatter(excesses[other])
                 yield f"{design} has {amount} more {metric.name} a year than {other}"
 
-    def beats(self, design: str, other: str, counted: Sequence[Metric]) -> bool:
+    def beats(self, design: str, other: str, counted_metrics: Sequence[Metric]) -> bool:
         """Return whether a design is decisively better in a counted metric, and worse in none."""
         wins, losses = self.decisive[design, other], self.decisive[other, design]
-        return bool({*wins} & {*counted}) and not {*losses} & {*counted}
+        return bool({*wins} & {*counted_metrics}) and not {*losses} & {*counted_metrics}
 
     def describe_advantages(
-        self, designs: Sequence[str], others: Sequence[str], counted: Sequence[Metric]
+        self, designs: Sequence[str], others: Sequence[str], counted_metrics: Sequence[Metric]
     ) -> Iterator[str]:
         """Describe the advantages of each design that is decisively better than some others."""
         for design in designs:
             beaten: dict[str, list[str]] = {}
             for other in others:
                 metrics = self.decisive.get((design, other), ())
-                wins = [metric.less for metric in metrics if metric in counted]
+                wins = [metric.less for metric in metrics if metric in counted_metrics]
                 if wins:
                     beaten.setdefault(join_words(wins), []).append(other)
             if beaten:
@@ -258,13 +269,13 @@ class _Evidence:
             and not any(metric in self.better[pair] for pair in pairs)
         )
 
-    def describe_shortfall(self, counted: Sequence[Metric]) -> str:
+    def describe_shortfall(self, counted_metrics: Sequence[Metric]) -> str:
         """Describe the metric that needs the most additional years; empty if none does."""
         needs = {
-            (less.needed, metric.name, less.period)
+            (advantage.needed, metric.name, advantage.period)
             for by_metric in self.differences.values()
-            for metric, less in by_metric.items()
-            if less.needed and metric in counted
+            for metric, advantage in by_metric.items()
+            if advantage.needed and metric in counted_metrics
         }
         if not needs:
             return ""
@@ -281,7 +292,9 @@ def describe_leaders(
     """
     leads = []
     for metric in metrics:
-        means = sorted((each.numbers[metric.number].estimate, each.design) for each in summaries)
+        means = sorted(
+            (summary.numbers[metric.number].estimate, summary.design) for summary in summaries
+        )
         (low, leader), (high, runner_up), *_ = means
         if all(metric in advice.decisive[leader, other] for _, other in means[1:]):
             leads.append((low / high, leader, runner_up, _describe_lead(metric, low, high)))
@@ -311,8 +324,9 @@ def recommend_by_years(
     """Recommend a design from the paired years of a study, using the reported intervals.
 
     Args:
-        runs: with the columns of ``paired_comparison.NEEDED``; other profiles are ignored.
-        summaries: of the designs under one profile.
+        runs: the runs, with the columns of ``paired_comparison.NEEDED``; runs under other profiles
+            are ignored.
+        summaries: the summaries of the designs under one profile.
         decided: the metric of ``--decide``.
         name: the format of a design's name.
     """

@@ -33,8 +33,8 @@ DECISIVE_SHARE: Final = 0.2
 def detection_times(directory: Path) -> dict[Point, Interval]:
     """Return each point's mean detection time in seconds, over incidents with a true failover.
 
-    It is the downtime in the stages ``detect`` and ``agree``: from the master's failure until
-    the failover begins. An incident with several failovers is divided among them.
+    Detection time is the downtime in the stages ``detect`` and ``agree``: from the master's failure
+    until the failover begins. If an incident has several failovers, its time is divided among them.
     """
     spent_s = defaultdict[tuple[object, ...], float](float)
     for point, incident, seconds in _stage_rows(directory, ("detect", "agree")):
@@ -50,7 +50,7 @@ def detection_times(directory: Path) -> dict[Point, Interval]:
 def _stage_rows(
     directory: Path, stages: Sequence[str]
 ) -> Iterator[tuple[Point, tuple[int, int], float]]:
-    """Yield the point, (replication, incident) and seconds of the rows of these stages."""
+    """Yield ``(point, (replication, incident), seconds)`` for each row of the given stages."""
     import pyarrow
     from pyarrow import compute
 
@@ -68,7 +68,7 @@ def _stage_rows(
 def describe_stuck_clients(
     directory: Path, summaries: Sequence[DesignSummary], points: Sequence[StudyPoint]
 ) -> list[str]:
-    """Return a note on the design most affected by stuck clients, if their share is large."""
+    """Return a note on the design most affected by stuck clients, if they cause much downtime."""
     stuck_s = defaultdict[Point, float](float)
     for point, _, seconds in _stage_rows(directory, ("stuck",)):
         stuck_s[point] += seconds

@@ -141,7 +141,7 @@ def _shorten_path(path: Sequence[str], depth: int) -> str:
 def render_sweep(
     summaries: Sequence[DesignSummary], title: str, *, complete: bool = False
 ) -> Table:
-    """Return one row for each point, including the detection time if that differs.
+    """Return one row for each point, with the detection time if it differs between points.
 
     Unless ``complete``, metrics that were never observed are omitted.
     """
@@ -154,5 +154,5 @@ def render_sweep(
     names = ["", *(point.design for point in summaries)]
     if values[0] and len({tuple(point) for point in values}) == 1:
         names = [",\n".join(values[0]), *(", ".join(point.values()) for point in values)]
-    note = "All rows have the same faults."
+    note = "All rows use the same fault sequence."
     return render_metrics(summaries, metrics, title, names, note=note, complete=complete)

@@ -1,12 +1,14 @@
 """The conclusion of a sweep: one sentence on the significant effects of a parameter.
 
-It describes, and recommends nothing. It compares two points that differ in one parameter: the ends
-of a line, or its minimum and maximum if those show more. The latter are selected from the data, so
+The conclusion is descriptive and makes no recommendation. It compares two points on a *line*, a
+series of points that differ in only one parameter. These are the ends of the line, or a metric's
+minimum and maximum if that pair shows more effects. The extremes are selected from the data, so
 their confidence level has a Bonferroni correction for all pairs that could have been selected.
 
 An effect is judged by the paired years. The interval of the mean difference allows for a long
 outage that was not observed, and can contain zero although every single year moves in the same
-direction. So an effect also counts if the sign test is significant, and then states its years.
+direction. So an effect also counts if the sign test is significant; the sentence then states in how
+many years the effect occurred.
 """
 
 from __future__ import annotations
@@ -50,7 +52,7 @@ CONCLUDED: Final = (
     *(DOWNTIME, DETECTION_TIME, FAILOVERS_FALSE, SPLIT_BRAIN, WRITES_LOST, FAILOVERS_TRUE),
     *(BUSIEST_SHARE, PEAK_LOAD, OVERLOAD),
 )
-"""The metrics of a conclusion, in the order in which it names them."""
+"""The metrics of a conclusion, in the order in which they are mentioned."""
 
 PAIRED_BY: Final = ("design", "profile", "replication", "status", "horizon_s")
 """The columns of ``runs`` that a conclusion needs in addition to those of its metrics."""
@@ -60,7 +62,7 @@ _MIN_SHARE: Final = 0.15
 
 _ERROR_RATE: Final = 0.05
 _MAX_EACH_WAY: Final = 2
-"""Heuristic: the most metrics that a sentence names in each direction."""
+"""Heuristic: the maximum number of metrics that a sentence names in each direction."""
 
 _MAX_FACTOR: Final = 100
 """Heuristic: the largest ratio to print; above it, the two values are printed instead."""
@@ -105,7 +107,8 @@ def conclude(
 ) -> str:
     """Return the conclusion for the first parameter that has a significant effect, or "".
 
-    ``runs`` has the columns of the ``metrics``. ``names`` are the parameters to try; default: all.
+    ``runs`` has the columns of the ``metrics``. ``names`` are the parameters to try (by default,
+    all of them).
     """
     step = _main_step(runs, summaries, metrics, names)
     if step is None:
@@ -195,8 +198,8 @@ def _significant_effect(
     if not is_material(metric, after.estimate - before.estimate, level, _MIN_SHARE):
         return None
     if not metric.column:
-        is_apart = _is_entirely_below(before, after) or _is_entirely_below(after, before)
-        return effect if is_apart and effect.has_reliable_means else None
+        is_disjoint = _is_entirely_below(before, after) or _is_entirely_below(after, before)
+        return effect if is_disjoint and effect.has_reliable_means else None
     change = difference_between(runs, points, metric, end.design, start.design, 1 - error_rate)
     if change is not None and change.is_significant and effect.has_reliable_means:
         return effect
@@ -225,11 +228,11 @@ def _step_values(step: Step) -> tuple[str, str, str]:
 
 def _join_effects(step: Step, describe: Callable[[Effect], str]) -> str:
     """Describe the falling and the rising metrics, joined by "but"."""
-    ways = (
+    by_direction = (
         [describe(effect) for effect in step.effects if effect.is_increase == rises][:_MAX_EACH_WAY]
         for rises in (False, True)
     )
-    return ", but ".join(join_words(way) for way in ways if way)
+    return ", but ".join(join_words(phrases) for phrases in by_direction if phrases)
 
 
 def _describe_direction(effect: Effect) -> str:

@@ -1,4 +1,4 @@
-"""The metrics of a sweep: those of every summary, plus detection time and load."""
+"""The metrics of a sweep: the usual summary metrics, plus detection time and load."""
 
 from __future__ import annotations
 
@@ -56,7 +56,8 @@ SWEPT: Final = (
 def add_sweep_metrics(directory: Path, summaries: Sequence[DesignSummary]) -> list[DesignSummary]:
     """Return the summaries with detection time and load metrics added, where they exist.
 
-    If several applications are called by others, each load metric is that of the worst.
+    If several applications are called by others, each load metric takes the highest value among
+    them.
     """
     added: dict[tuple[str, str], dict[str, Interval]] = {
         point: {DETECTION_TIME.number: time} for point, time in detection_times(directory).items()

@@ -20,11 +20,14 @@ SIGNIFICANCE_LEVEL: Final = 0.05
 """Heuristic: the significance level of the sign test."""
 
 _CLOSE: Final = 0.5
-"""Heuristic: designs are called close if their difference is bounded by this share of the mean."""
+"""Heuristic: an upper bound on a difference is reported if it is below this share of the mean."""
 
 
 class YearsApart(NamedTuple):
-    """The numbers of paired years in which one design did better and worse than another."""
+    """The number of paired years in which a design did better, and worse, than another.
+
+    ``less`` and ``more`` count the years with a lower and a higher value; ``years`` is the total.
+    """
 
     less: int
     more: int
@@ -85,7 +88,7 @@ class Verdict(NamedTuple):
         if fewer > more:
             return (
                 f"{best} has {less} than {other} in {fewer} of {years} {self.period}s; a rare "
-                "outage could still reverse the means"
+                "outage could still change which has the lower mean"
             )
         return (
             f"{other} has {less} than {best} in {more} of {years} {self.period}s, but rare outages "

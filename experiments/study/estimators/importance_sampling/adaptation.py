@@ -6,8 +6,8 @@ events (Neyman allocation: J. Neyman, "On the two different aspects of the repre
 J. R. Statist. Soc. 97 (1934) 558-625).
 
 The first part of a study uses the biased distribution. Later parts learn from all earlier
-incidents, and separately from those of each state that has enough, because a fault's effect depends
-on the state: a host crash matters only while the master is on that host.
+incidents. A state with enough incidents also gets a proposal of its own, because a fault's effect
+depends on the state: a host crash matters only while the master is on that host.
 """
 
 from __future__ import annotations
@@ -48,30 +48,32 @@ _MIN_OWN_INCIDENTS: Final = 100
 """Heuristic: the minimum number of incidents for a state's own proposal."""
 
 _LEARNED_WEIGHT: Final = 0.9
-"""The weight of the learned probabilities in a proposal. Measured: higher is better for metrics
-that many incidents contribute to, but at 1 rare events are hardly ever found.
+"""The weight of the learned probabilities in a proposal.
+
+In measurements, a higher weight was better for metrics that many incidents contribute to, but with
+a weight of 1, rare events were hardly ever found.
 """
 
 _PRIOR_INCIDENTS: Final = 30.0
 """Heuristic: the prior weight, in incidents, with which a fault is pooled with others of its kind.
 
-The first part rarely samples the crash of the host to which the master will later move. Measured:
-10 or 100 change the variance by at most a tenth. Without pooling, adaptation gained less than half
-as much for the split brain of ``deck-full`` under ``cloud-2015``.
+The first part rarely samples the crash of the host to which the master will later move. In
+measurements, values of 10 or 100 changed the variance by at most a tenth. Without pooling,
+adaptation gained less than half as much for the split brain of ``deck-full`` under ``cloud-2015``.
 """
 
 _P_OVERLAP: Final = 0.5
 """The approximate share of forced second faults that occur before the world is quiescent."""
 
 _SHORTEST_S: Final = 1.0
-"""Heuristic: the minimum length of an incident; that of a dormant fault would be 0."""
+"""Heuristic: the minimum length of an incident; for a dormant fault, the length would be 0."""
 
 
 class Observations(NamedTuple):
     """Observations of incidents, as columns of shape (incidents,).
 
     Attributes:
-        states: the names of the states in which they began.
+        states: the names of the states in which the incidents began.
         starts: their initial conditions.
         weights: their likelihood ratios.
         deviations: each value minus its expectation given the start.
@@ -117,7 +119,7 @@ def fit_mixture(base: BaseProposals, observed: Observations) -> Mixture:
 def fit_proposal(base: BaseProposals, observed: Observations) -> Proposal:
     """Return the proposal that minimises the variance, as estimated from these observations.
 
-    Most harmful starts are still unobserved, so it is blended with the base proposals.
+    Most harmful starts are still unobserved, so the result is blended with the base proposals.
     """
     natural, biased, kinds = base
     first, p_longer, duration_s, second, after_s = observed.starts
@@ -169,7 +171,7 @@ def fit_proposal(base: BaseProposals, observed: Observations) -> Proposal:
 
 
 def _blend_proposals(learned: Proposal, other: Proposal) -> Proposal:
-    """Blend the learned probabilities with another proposal's, by `_LEARNED_WEIGHT`."""
+    """Blend the learned probabilities with another proposal's, weighted by `_LEARNED_WEIGHT`."""
 
     def blend(own: Floats, fallback: Floats) -> Floats:
         return _LEARNED_WEIGHT * own + (1.0 - _LEARNED_WEIGHT) * fallback

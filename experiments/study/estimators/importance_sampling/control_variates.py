@@ -2,8 +2,8 @@
 
 An incident's weight differs from the weight of its start by the likelihood of what followed, but
 both have the same mean. The expected value given the start is therefore subtracted with the
-incident's weight and added back with the start's. Identical incidents then add no variance, even
-though their weights differ.
+incident's weight and added back with the start's weight. Identical incidents then add no variance,
+even though their weights differ.
 
 The expectation is fitted to the streams of other folds (cross-fitting). Fitting it to the incidents
 that it corrects biased the mean of 1,024 incidents by 1 to 3 %.

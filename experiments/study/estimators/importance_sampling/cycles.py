@@ -40,8 +40,10 @@ from sengu.sim.distributions import Exponential
 from sengu.sim.streams import Streams
 
 STREAM_SIZE: Final = 32
-"""The incidents per stream. It is small because forced faults drive the world away from its initial
-state, and a year has only about a dozen incidents.
+"""The number of incidents per stream.
+
+It is small because forced faults drive the world away from its initial state, and a year has only
+about a dozen incidents.
 """
 
 _SOBOL_POINTS: Final = 32
@@ -118,7 +120,7 @@ def driven_world(design: DesignSpec, profile: ProfileSpec, seed: int, number: in
 def _check_regenerative(world: World) -> None:
     """Raise IncidentModeError unless the future of the quiescent world depends only on its state.
 
-    Only simulation can show whether it becomes quiescent at all.
+    Only simulation can show whether the world becomes quiescent at all.
     """
     if not world.sources:
         raise IncidentModeError("no fault of the profile affects anything in the design")
@@ -152,8 +154,8 @@ def stratified_points(seed: int, number: int) -> list[list[float]]:
     """
     group, member = divmod(number, _SOBOL_POINTS)
     points = []
-    for config, shifts in _permutations(seed, group):
-        point = sobol_points()[config[member]]
+    for permutation, shifts in _permutations(seed, group):
+        point = sobol_points()[permutation[member]]
         points.append(
             [(value + shift) % 1.0 or 0.5 for value, shift in zip(point, shifts, strict=True)]
         )
@@ -166,8 +168,8 @@ def _permutations(seed: int, group: int) -> list[tuple[tuple[int, ...], list[flo
     random, permutations = Streams(seed, group), []
     for index in range(STREAM_SIZE):
         stream = random.stream("incident-mode", "even", str(index))
-        config = stream.shuffled(range(_SOBOL_POINTS))
-        permutations.append((config, [stream.uniform() for _ in range(DIMENSIONS)]))
+        permutation = stream.shuffled(range(_SOBOL_POINTS))
+        permutations.append((permutation, [stream.uniform() for _ in range(DIMENSIONS)]))
     return permutations
 
 
@@ -233,16 +235,16 @@ class _Stream:
         self.driven.trigger(planned.first_fault, uniform)
         second_ns = start_ns + round(planned.second_after_s * 1e9)
         overlapped = self._run_until_quiescent(second_ns, planned.second_fault, planned.duration_s)
-        if length := self.world.sources[planned.first_fault].random_duration_source:
+        if duration_source := self.world.sources[planned.first_fault].random_duration_source:
             # If this fault was never repaired, the next repair must draw a new number.
-            length[1].discard(uniform)
+            duration_source[1].discard(uniform)
         if overlapped:
             return planned
         rest_after_s = to_seconds(self.kernel.now - start_ns)
         return planned._replace(second_fault=NO_FAULT, second_after_s=rest_after_s)
 
     def _run_until_quiescent(self, next_ns: int, source: int, repair_s: float = 0.0) -> bool:
-        """Run until quiescent, failing ``source`` at ``next_ns`` and then sources at random.
+        """Run until quiescent. ``source`` fails at ``next_ns``, and later faults occur at random.
 
         Returns whether any fault occurred before the world was quiescent. ``repair_s`` is the
         length of a forced repair, which may exceed any natural one.

@@ -34,7 +34,7 @@ class BaseProposals(NamedTuple):
     """The natural and the biased proposal, both of which are known before any simulation.
 
     ``natural`` is the unbiased distribution, and ``biased`` makes every fault frequent. ``kinds``
-    gives sources of the same cause the same number.
+    has a number for each source; sources with the same cause have the same number.
     """
 
     natural: Proposal
@@ -48,18 +48,18 @@ class BaseProposals(NamedTuple):
         ``partners`` has the probabilities of the second fault given the first, shape (n, n).
         """
         faults = distributions.rates_per_s / distributions.rate_per_s
-        seconds = np.tile(faults, (faults.size, 1))
+        second_faults = np.tile(faults, (faults.size, 1))
         unknown_s = np.full(faults.size, INITIAL_LENGTH_S)
         never, fixed = np.zeros(faults.size), np.eye(1, DURATION_STRATA.size)[0]
         durations = np.array(
             [fixed if duration is None else DURATION_STRATA for duration in distributions.durations]
         )
-        natural = Proposal(faults, durations, never, seconds, unknown_s, distributions)
+        natural = Proposal(faults, durations, never, second_faults, unknown_s, distributions)
         biased = Proposal(
             _mix_with_uniform(faults[None])[0],
             _mix_with_uniform(durations),
             np.full(faults.size, _P_FORCED),
-            (_mix_with_uniform(seconds) + partners) / 2,
+            (_mix_with_uniform(second_faults) + partners) / 2,
             unknown_s,
             distributions,
         )
@@ -91,9 +91,10 @@ def fault_distributions(world: World) -> FaultDistributions:
 
 
 def same_store_probabilities(world: World) -> Floats:
-    """Return, for each source, a uniform distribution over the others that affect the same store.
+    """Return, for each source, a uniform distribution over other sources that affect its store.
 
-    The shape is (sources, sources). A source without such a partner gets all sources.
+    The shape is (sources, sources). For a source without such a partner, the distribution is
+    uniform over all sources.
     """
     affected = [_affected_hosts(source) for source in world.sources]
     stores = [_store_hosts(world, name) for name in world.stores]

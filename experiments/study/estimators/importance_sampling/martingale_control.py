@@ -1,10 +1,11 @@
 """A martingale control variate: how much longer than expected users waited for a repair.
 
-An eight-hour repair is both a bad outage and an unlucky draw. While only a repair can end an
-outage, its excess is the elapsed time, plus the expected residual at the end, minus the expected
-residual at the start. The excess has mean 0 given the past, because the stage of an outage depends
-only on the past. (Durations that influence events from their start are therefore excluded.) After
-subtracting it, an outage counts with the mean of the repair that it waited for.
+An eight-hour repair is both a bad outage and an unlucky draw. For a period in which only a repair
+can end the outage, the *excess* is the elapsed time, plus the repair's expected residual time at
+the end of the period, minus its expected residual time at the start. The excess has mean 0 given
+the past, because the stage of an outage depends only on the past. (Durations that influence events
+from their start are therefore excluded.) After the excess is subtracted, an outage counts as if the
+awaited repair had taken its mean time.
 
 The method: S. G. Henderson and P. W. Glynn, "Approximating martingales for variance reduction in
 Markov process simulation", Math. Oper. Res. 27 (2002) 253-271.
@@ -25,8 +26,10 @@ State = Stage | AvailabilityClass
 _UNTIL_REPAIRED: Final = frozenset[State](
     {"no-spare", "repair", "backend", "elect", "publish", "false-alarm"}
 )
-"""Stages that, if they persist, end with a repair. Measured: twenty outages after the crash of two
-MySQL hosts lasted 69 minutes to 60 hours, or 331 to 593 minutes after subtracting the excess.
+"""Stages that, if they persist, end with a repair.
+
+In measurements, twenty outages after the crash of two MySQL hosts lasted 69 minutes to 60 hours, or
+331 to 593 minutes after subtracting the excess.
 """
 
 _REPAIRED: Final = frozenset({"down", "latent"})
@@ -47,7 +50,7 @@ _UNTIL_OPERATOR_ACTS: Final[dict[str, frozenset[State]]] = {
 class AwaitedDuration(NamedTuple):
     """A random duration in progress, with its distribution and the states that it terminates."""
 
-    ends: frozenset[State]
+    ended_states: frozenset[State]
     distribution: Distribution
     start_ns: int
     end_ns: int
@@ -55,7 +58,7 @@ class AwaitedDuration(NamedTuple):
     def excess_s(self, from_ns: int, to_ns: int) -> float:
         """Return by how much the expected total duration grew between two times.
 
-        It is 0 if the duration does not overlap that interval.
+        The result is 0 if the duration does not overlap that interval.
         """
         from_ns = max(from_ns, self.start_ns)
         if from_ns >= min(to_ns, self.end_ns):
@@ -86,11 +89,13 @@ class AwaitedDurations:
         recorder.classes.listen(self._on_class)
 
     def _on_draw(self, name: str, distribution: Distribution, drawn_ns: int) -> None:
-        if ends := self._find_ended_states(name):
+        if ended_states := self._find_ended_states(name):
             if len(self._in_progress) >= self._prune_at:
                 self._prune()
             now = self.kernel.now
-            self._in_progress.append(AwaitedDuration(ends, distribution, now, now + drawn_ns))
+            self._in_progress.append(
+                AwaitedDuration(ended_states, distribution, now, now + drawn_ns)
+            )
 
     def _prune(self) -> None:
         counted_ns = min(meter.since_ns for meter in self.meters)
@@ -113,15 +118,15 @@ class AwaitedDurations:
         if stage is not None:
             self._add_excess("unserved_s", stage, from_ns, to_ns)
 
-    def _on_class(self, second: AvailabilityClass, from_ns: int, to_ns: int) -> None:
-        if second == "split-brain":
-            self._add_excess("split_brain_s", second, from_ns, to_ns)
+    def _on_class(self, availability_class: AvailabilityClass, from_ns: int, to_ns: int) -> None:
+        if availability_class == "split-brain":
+            self._add_excess("split_brain_s", availability_class, from_ns, to_ns)
 
     def _add_excess(self, column: str, state: State, from_ns: int, to_ns: int) -> None:
         # The list may still contain durations that have ended but are not pruned yet.
         awaited = [
             duration
             for duration in self._in_progress
-            if duration.end_ns > from_ns and state in duration.ends
+            if duration.end_ns > from_ns and state in duration.ended_states
         ]
         self.excess_s[column] += sum([duration.excess_s(from_ns, to_ns) for duration in awaited])

@@ -1,9 +1,9 @@
 """The proposal distribution for the start of an incident, and its density.
 
 An incident starts with one fault. It becomes a rare event if a second fault occurs during the
-repair, or if the first lasts long. A proposal therefore chooses the first fault, its duration or
-repair time, the second fault and its delay. If the world is quiescent before the second fault is
-due, there is none. Any later faults occur at their natural rates.
+repair, or if the first fault lasts a long time. A proposal therefore chooses the first fault, its
+duration or repair time, the second fault and its delay. If the world is quiescent before the second
+fault is due, that fault does not occur. Any later faults occur at their natural rates.
 
 A study draws from a mixture of proposals that always includes the natural distribution, which
 bounds every weight (a defensive mixture: T. Hesterberg, "Weighted average importance sampling and
@@ -25,10 +25,10 @@ Floats = NDArray[np.float64]
 Ints = NDArray[np.int64]
 
 NO_FAULT: Final = -1
-"""The second fault of an incident that had only one."""
+"""The value of ``second_fault`` for an incident that had only one fault."""
 
 DIMENSIONS: Final = 6
-"""The number of uniform variates per start: one selects the proposal, five its components."""
+"""The number of uniform variates per start: one to select a proposal, and five to sample it."""
 
 DURATION_STRATA: Final = np.exp2([*range(-1, -20, -1), -19])
 """The natural probabilities of the duration strata.
@@ -43,7 +43,8 @@ class Start(NamedTuple):
 
     Attributes:
         first_fault, second_fault: the numbers of their sources. ``second_fault`` is NO_FAULT if the
-            incident ended before it was due; ``second_after_s`` is then the incident's length.
+            incident ended before that fault was due; ``second_after_s`` is then the incident's
+            length.
         p_longer: the exceedance probability of the first fault's duration.
         duration_s: the first fault's duration or repair time; 0 if it is not random.
         second_after_s: the time from the first fault to the second.
@@ -118,10 +119,10 @@ class Proposal(NamedTuple):
         """
         first, p_longer, duration_s, second, after_s = starts
         scales_s = duration_s + self.after_repair_s[first]
-        later = scales_s / (after_s + scales_s)
-        densities = self.second_fault[first, second] * later / (after_s + scales_s)
+        p_later = scales_s / (after_s + scales_s)
+        densities = self.second_fault[first, second] * p_later / (after_s + scales_s)
         rates_per_s = self.distributions.rates_per_s[second]
-        forced = np.where(second == NO_FAULT, later, densities / rates_per_s)
+        forced = np.where(second == NO_FAULT, p_later, densities / rates_per_s)
         # The cap prevents overflow, and matters only for implausibly long gaps.
         forced *= np.exp(np.minimum(self.distributions.rate_per_s * after_s, 700.0))
         p_first = self.first_fault[first] * self.duration[first, duration_stratum(p_longer)]

@@ -40,7 +40,11 @@ _MIN_STREAMS: Final = 32
 """Heuristic: the minimum number of streams for adaptation and for an error estimate."""
 
 _PARTS: Final = 4
-"""Heuristic: the number of parts. Each doubles the total, so the unadapted first is an eighth."""
+"""Heuristic: the number of parts in a study.
+
+Each part doubles the total number of streams, so the first, unadapted part is an eighth of the
+study.
+"""
 
 Map = Callable[
     [Callable[[StreamConfig], list[Cycle]], Iterable[StreamConfig]], Iterable[list[Cycle]]
@@ -202,13 +206,13 @@ class Parts:
         self.mixtures: list[Mixture] = []
         self.ends: list[int] = []
 
-    def begin(self, size: int, simulated: StreamSimulator) -> None:
+    def begin(self, size: int, simulate_streams: StreamSimulator) -> None:
         """Simulate ``size`` streams in parts that double the total each time."""
         for part in reversed(range(_PARTS)):
             if size >> part > len(self.streams):
-                self.add(size >> part, simulated)
+                self.add(size >> part, simulate_streams)
 
-    def add(self, end: int, simulated: StreamSimulator) -> None:
+    def add(self, end: int, simulate_streams: StreamSimulator) -> None:
         """Add a part that ends at stream ``end``, or resume an interrupted part."""
         if not self.ends or len(self.streams) == self.ends[-1]:
             self.mixtures.append(
@@ -218,7 +222,9 @@ class Parts:
             )
             self.ends.append(end)
         part = len(self.ends) - 1
-        for incidents in simulated(range(len(self.streams), self.ends[-1]), self.mixtures[-1]):
+        for incidents in simulate_streams(
+            range(len(self.streams), self.ends[-1]), self.mixtures[-1]
+        ):
             self.streams.append(IncidentStream(incidents, part))
 
     def sample(self) -> WeightedSample:
@@ -231,7 +237,7 @@ def _observations(simulated: WeightedSample) -> Observations:
 
     An incident's value is reduced by the excess of awaited durations, and increased by the change
     in expected annual harm between its two states: a latent fault is harmless itself, but turns the
-    next one into a long outage. Only the deviation from the expectation given the start matters,
+    next fault into a long outage. Only the deviation from the expectation given the start matters,
     because the rest has known probabilities.
     """
     sample = simulated.subtract(simulated.awaited)

@@ -1,11 +1,12 @@
 """Weighted incidents as columns, and the annual mean that they estimate.
 
 **Weights.** An incident's weight is its likelihood ratio: the natural density of its start, divided
-by the density that its own part of the study used in that state. Dividing by the density of all
-parts would reduce the variance (the balance heuristic: E. Veach and L. Guibas, "Optimally combining
-sampling techniques for Monte Carlo rendering", SIGGRAPH 1995), but it is biased under adaptation: a
-start with a high value is later drawn more often and so loses weight, while one with a low value
-does not. In six studies of ``deck-full`` under ``clean-lab``, the mean was 1 to 5 % too low.
+by the proposal density that was used for that state in that part of the study. Dividing by the
+density of all parts would reduce the variance (the balance heuristic: E. Veach and L. Guibas,
+"Optimally combining sampling techniques for Monte Carlo rendering", SIGGRAPH 1995), but it is
+biased under adaptation: a start with a high value is later drawn more often and so loses weight,
+while one with a low value does not. In six studies of ``deck-full`` under ``clean-lab``, the mean
+was 1 to 5 % too low.
 
 **Strata.** Within a state, incidents are stratified by first fault, whose natural probabilities are
 known. The number simulated in each stratum therefore adds no error.
@@ -54,7 +55,7 @@ _FIRST_PART_COUNT: Final = 0.25
 
 
 class IncidentStream(NamedTuple):
-    """The incidents of one stream, and the part of the study that it belongs to."""
+    """The incidents of one stream, with the index of the study part that produced them."""
 
     incidents: Sequence[Cycle]
     part: int
@@ -64,7 +65,8 @@ class WeightedSample:
     """All incidents of a study, with means for any weighting of its streams.
 
     ``mixtures`` has the proposal of each part. State 0 is the initial state of the first stream,
-    and of every service life of ``life_years``.
+    and of every service life of ``life_years``. ``before`` and ``after`` hold the index of the
+    state before and after each incident.
     """
 
     def __init__(
@@ -96,17 +98,19 @@ class WeightedSample:
         by_part = counts.reshape(self.states, len(mixtures)).astype(np.float64)
         self.is_undersampled = by_part.sum(axis=1) < _MIN_OBSERVED
         self.base, self.starts = base, Starts.of([incident.start for incident in incidents])
-        drawn = np.array(
+        p_first_fault = np.array(
             [
                 [mixture.in_state(name).first_fault for mixture in mixtures]
                 for name in self.state_names
             ]
         )
         first = self.starts.first_fault
-        p_drawn = drawn[self.before, self.parts[self.stream], first]
+        p_drawn = p_first_fault[self.before, self.parts[self.stream], first]
         self.start_weights = base.natural.first_fault[first] / p_drawn
         self.weights = base.natural.density(self.starts) / self._proposal_density(mixtures)
-        self.stratum, self.p_strata = self._assign_strata(np.einsum("sp,spf->sf", by_part, drawn))
+        self.stratum, self.p_strata = self._assign_strata(
+            np.einsum("sp,spf->sf", by_part, p_first_fault)
+        )
 
     def _proposal_density(self, mixtures: Sequence[Mixture]) -> Floats:
         """Return the proposal density of each start, for its part and state."""
@@ -187,20 +191,20 @@ class WeightedSample:
         """Return each incident's share of all incidents in its initial state, per unit of weight.
 
         Start weights are self-normalised within a stratum. The merged stratum is too heterogeneous
-        for that, since a few light incidents could represent all of it, so its weights are used as
-        they are. The same applies everywhere to the weight of what followed the start.
+        for that, since a few low-weight incidents could represent all of it, so its weights are
+        used as they are. The same applies everywhere to the weight of what followed the start.
         """
-        times = counts[self.stream]
-        totals = sum_by_index(self.stratum, self.start_weights * times, self.p_strata.size)
+        stream_weights = counts[self.stream]
+        totals = sum_by_index(self.stratum, self.start_weights * stream_weights, self.p_strata.size)
         totals = totals.reshape(self.p_strata.shape)
-        # The probability of empty strata goes to the others.
+        # The probability of empty strata is redistributed among the others.
         p_sampled = np.where(totals > 0, self.p_strata, 0.0)[:, 1:]
         spread = _scale_rows(1.0 - self.p_strata[:, :1], p_sampled)
-        incidents = sum_by_index(self.before, times, self.states)
+        incidents = sum_by_index(self.before, stream_weights, self.states)
         shares = np.column_stack([incidents > 0, spread])
         totals[:, 0] = incidents
         shares = np.divide(shares, totals, out=np.zeros_like(totals), where=totals > 0)
-        by_incident: Floats = times * shares.ravel()[self.stratum]
+        by_incident: Floats = stream_weights * shares.ravel()[self.stratum]
         return by_incident
 
 

@@ -49,8 +49,8 @@ class Estimate:
         standard_error: the standard error of the mean, in the same unit.
         effective: the effective sample size of the non-zero incidents (L. Kish, "Survey Sampling",
             1965).
-        gathered_share: the share of a year's incidents in merged strata, in each of which fewer
-            than five incidents were expected.
+        gathered_share: the share of a year's incidents in merged strata. A stratum is merged if
+            fewer than five sampled incidents were expected in it.
         year_variance: the variance of whole years, in the unit squared, including the rare years
             that plain simulation seldom produces.
         best_factor: the variance reduction over whole years that the optimal proposal would give at
@@ -84,8 +84,8 @@ def yearly_mean(sample: WeightedSample) -> Estimate:
     """
     contributions = sample.contributions()
     contributes, undersampled = contributions != 0, sample.merged_share
-    size, seen = contributions.size, int(contributes.sum())
-    if not seen:
+    size, nonzero_count = contributions.size, int(contributes.sum())
+    if not nonzero_count:
         thin = undersampled > _MAX_MERGED_SHARE
         zero = Interval(0.0, 0.0, None, "never seen: no bound", size, 0, thin)
         return Estimate(zero, 0.0, 0.0, undersampled, 0.0, math.inf)
@@ -99,8 +99,11 @@ def yearly_mean(sample: WeightedSample) -> Estimate:
     contributions = best.contributions()
     estimate, effective = best.mean, _effective_size(contributions[contributes])
     if estimate <= 0:
-        # Lost writes can reappear, so a sample that has only that half can sum to less than 0.
-        unbounded = Interval(estimate, None, None, "below 0: no bound", size, seen, thin=True)
+        # Lost writes can reappear, so a sample that contains only the reappearance can sum to less
+        # than 0.
+        unbounded = Interval(
+            estimate, None, None, "below 0: no bound", size, nonzero_count, thin=True
+        )
         return Estimate(unbounded, error, 0.0, undersampled, year_variance, factor)
     # The control variate covers unseen long repairs; allow for an unseen residual.
     unseen = float(contributions.max() * unseen_factor(np.array(effective)))
@@ -108,7 +111,7 @@ def yearly_mean(sample: WeightedSample) -> Estimate:
     error = error or float(np.linalg.norm(contributions))
     low, high = _bounds(estimate, error**2, unseen, 0.95)
     thin = effective < MIN_RELIABLE_EVENTS or undersampled > _MAX_MERGED_SHARE
-    interval = Interval(estimate, low, high, method, size, seen, thin)
+    interval = Interval(estimate, low, high, method, size, nonzero_count, thin)
     return Estimate(interval, error, effective, undersampled, year_variance, factor)
 
 
@@ -118,11 +121,15 @@ def choose_lower_variance(sample: WeightedSample) -> tuple[WeightedSample, float
     The adjusted sample subtracts both control variates. The choice depends on the data, as it does
     for whole years (``experiments/results/statistics/control_variates.py``).
     """
-    moves, adjusted = _jackknife(sample), subtract_expected(sample.subtract(sample.awaited))
-    error, other = (
-        float(np.linalg.norm(moves @ candidate.values)) for candidate in (sample, adjusted)
+    changes, adjusted = _jackknife(sample), subtract_expected(sample.subtract(sample.awaited))
+    error, adjusted_error = (
+        float(np.linalg.norm(changes @ candidate.values)) for candidate in (sample, adjusted)
     )
-    return (adjusted, other) if other < error and adjusted.mean > 0 else (sample, error)
+    return (
+        (adjusted, adjusted_error)
+        if adjusted_error < error and adjusted.mean > 0
+        else (sample, error)
+    )
 
 
 def _effective_size(contributions: Floats) -> float:
@@ -152,15 +159,15 @@ def _jackknife(sample: WeightedSample) -> Floats:
                 f"part {part} has {members.size} streams; the standard error needs at least two"
             )
         groups = np.array_split(members, min(members.size, _MAX_JACKKNIFE_GROUPS))
-        without = []
+        leave_out_estimates = []
         for group in groups:
             # Scale up the rest of the part, so that the parts keep their shares.
             counts = sample.stream_counts
             counts[members] *= members.size / (members.size - group.size)
             counts[group] = 0.0
-            without.append(sample.per_year(counts))
-        moved = np.array(without) - np.mean(without, axis=0)
-        changes.append(moved * math.sqrt((len(groups) - 1) / len(groups)))
+            leave_out_estimates.append(sample.per_year(counts))
+        deviations = np.array(leave_out_estimates) - np.mean(leave_out_estimates, axis=0)
+        changes.append(deviations * math.sqrt((len(groups) - 1) / len(groups)))
     return np.concatenate(changes)
 
 
@@ -178,13 +185,14 @@ def max_variance_reduction(sample: WeightedSample) -> float:
     """
     per_year, awaited = sample.per_year(), sample.subtract(sample.awaited)
     plain_cost = float(per_year @ sample.values**2) * float(per_year @ sample.costs)
-    (alone,) = np.nonzero(sample.starts.second_fault == NO_FAULT)
-    groups = sample.starts.first_fault[alone]
-    tried = (sample, awaited)
+    (single_fault_rows,) = np.nonzero(sample.starts.second_fault == NO_FAULT)
+    groups = sample.starts.first_fault[single_fault_rows]
+    candidates = (sample, awaited)
     variances = [
-        _group_variances(candidate.values[alone], per_year[alone], groups) for candidate in tried
+        _group_variances(candidate.values[single_fault_rows], per_year[single_fault_rows], groups)
+        for candidate in candidates
     ]
-    costs = sum_by_index(groups, (per_year * sample.costs)[alone], variances[0].size)
+    costs = sum_by_index(groups, (per_year * sample.costs)[single_fault_rows], variances[0].size)
     effort = float(np.sqrt(np.min(variances, axis=0) * costs).sum())
     # Equal values can differ by rounding.
     return plain_cost / effort**2 if effort**2 > 1e-12 * plain_cost else np.inf

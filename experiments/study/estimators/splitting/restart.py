@@ -143,8 +143,8 @@ class Trajectory(Protocol):
     """A run that can be split; two runs with the same history are bit-identical.
 
     Its *level* is the number of active faults, including dormant ones. It is at least 1 while the
-    service is not good, because a killed process may still be missing after its fault has ended.
-    The higher the level, the fewer further faults are needed for an outage.
+    availability class is not "good", because a killed process may still be missing after its fault
+    has ended. The higher the level, the fewer further faults are needed for an outage.
     """
 
     kernel: Kernel

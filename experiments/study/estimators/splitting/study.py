@@ -1,8 +1,9 @@
 """A splitting study: the mean over independent roots and their branches.
 
 The roots are the same years that ``sengu run`` simulates, which gives every study a built-in check:
-the trees and their roots alone have the same expected value. The interval is that of a mean over
-years (``experiments/results/statistics/compound_poisson.py``), with one tree per year.
+the mean over the trees has the same expected value as the mean over the roots alone. The interval
+is that of a mean over years (``experiments/results/statistics/compound_poisson.py``), with one tree
+per year.
 """
 
 from __future__ import annotations
