@@ -1,7 +1,7 @@
 """Failover of a managed database by its provider.
 
-The design states how long it takes. The rest follows the providers' documentation: the old master
-is fenced, and returns as a replica.
+The design states how long a failover takes. The rest follows the providers' documentation: the old
+master is fenced, and returns as a replica.
 """
 
 from __future__ import annotations
@@ -52,30 +52,35 @@ class Provider(ManagerOf[Store]):
 class ManagedFailover(Entity):
     """The failover manager of a cloud provider.
 
-    ``fenced`` has the old masters that it has stopped, and ``closed`` the servers that refuse all
-    clients.
+    ``fenced`` holds the old masters that the provider has stopped, and ``refusing_logins`` the
+    servers that refuse all clients.
     """
 
     runbook: Final[Runbook]
-    takes: Final[Distribution]
+    failover_time: Final[Distribution]
     network: Final[Network]
     hosts: Final[tuple[str, ...]]
     operator: Final[Operator]
     fenced: tuple[Server, ...] = state(())
-    closed: tuple[str, ...] = hidden(())
+    refusing_logins: tuple[str, ...] = hidden(())
 
     def __init__(
-        self, infra: Infrastructure, runbook: Runbook, takes: Distribution, *, readable: bool
+        self,
+        infra: Infrastructure,
+        runbook: Runbook,
+        failover_time: Distribution,
+        *,
+        readable: bool,
     ) -> None:
         """Create the failover manager.
 
-        ``takes`` is the time from the loss of the master until writes resume. ``readable`` is
-        whether clients can connect to a replica.
+        ``failover_time`` is the time from the loss of the master until writes resume. ``readable``
+        is true if clients can connect to a replica.
         """
         kernel, name = infra.kernel, runbook.store.name
         super().__init__(kernel, f"provider/{name}")
         self.runbook = runbook
-        self.takes = takes
+        self.failover_time = failover_time
         self.network = infra.network
         self.hosts = tuple(infra.design.hosts)
         self.operator = Operator(kernel, f"provider/{name}", infra.trace)
@@ -99,14 +104,14 @@ class ManagedFailover(Entity):
             Watch(
                 kernel,
                 f"{self.path}/stand-bys",
-                lambda: self.promotable_replicas,
+                lambda: self.replica_addresses,
                 self._refuse_logins,
                 empty,
             )
 
     @computed
     def is_master_lost(self) -> bool:
-        """Whether a replica is reachable but no master is, writable or not."""
+        """Whether a replica is reachable but no master is, not even a read-only one."""
         successor = self.runbook.candidate()
         if self.runbook.planned or successor is None or not self._is_reachable(successor):
             return False
@@ -128,7 +133,7 @@ class ManagedFailover(Entity):
 
     def _on_master_lost(self, lost: bool) -> None:
         if lost:
-            self.operator.do_after(self.takes, self._fail_over)
+            self.operator.do_after(self.failover_time, self._fail_over)
         else:
             self.operator.cancel()
 
@@ -167,17 +172,17 @@ class ManagedFailover(Entity):
             self.runbook.start_as_replica(server)
 
     @computed
-    def promotable_replicas(self) -> tuple[str, ...]:
-        """The replicas, to which clients may not connect."""
+    def replica_addresses(self) -> tuple[str, ...]:
+        """The addresses of the replicas."""
         servers = self.runbook.store.servers.values()
         return tuple(server.address for server in servers if not server.is_master)
 
-    def _refuse_logins(self, promotable_replicas: tuple[str, ...]) -> None:
+    def _refuse_logins(self, replica_addresses: tuple[str, ...]) -> None:
         """Refuse logins on these servers, and allow them on all others."""
-        for address in {*self.closed} ^ {*promotable_replicas}:
+        for address in {*self.refusing_logins} ^ {*replica_addresses}:
             process = self.runbook.store.servers[address].process
-            process.logins_refused += 1 if address in promotable_replicas else -1
-        self.closed = promotable_replicas
+            process.logins_refused += 1 if address in replica_addresses else -1
+        self.refusing_logins = replica_addresses
 
     def _repair(self, misconfigured: tuple[str, ...]) -> None:
         if misconfigured and not self.runbook.planned:

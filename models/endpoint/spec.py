@@ -29,8 +29,9 @@ PROVIDER_DEFAULTS: Final[dict[str, dict[str, Any]]] = {
     # "Failing over a Multi-AZ DB cluster": typically under 35 s; this is the upper bound.
     "rds-multi-az-cluster": {"failover": "35s"},
     # Amazon Aurora User Guide, "High availability for Amazon Aurora": with a replica, typically
-    # less than 60 s and often less than 30 s; this is the upper half. Its names have a TTL of 5 s
-    # (AWS re:Post, "aurora-mysql-redirected-endpoint-writer"), which is assumed for RDS too.
+    # less than 60 s and often less than 30 s; the default is the range between the two. Aurora's
+    # DNS names have a TTL of 5 s (AWS re:Post, "aurora-mysql-redirected-endpoint-writer"), which is
+    # assumed for RDS too.
     "aurora": {"failover": {"law": "uniform", "low": "30s", "high": "60s"}},
     # Cloud SQL, "About high availability": a failover starts after about 60 s without a heartbeat,
     # and takes an unspecified few seconds more, so this is a lower bound. The address is kept.
@@ -60,8 +61,8 @@ class EndpointSpec(StrictModel):
     kind: ClassVar[str] = "endpoint"
     short_form: ClassVar[tuple[str, ...] | None] = ("provider",)
     provider: Provider | None = None
-    """Supplies defaults for the failover time and the routing: a managed database, or `kubernetes`,
-    which leaves the promotion to another program.
+    """The provider whose failover time and routing are used as defaults. It is a managed database,
+    or `kubernetes`, which leaves promotion to another program.
     """
     failover: DistributionField | None = None
     """The time from the loss of the master until a replica accepts writes. Default: the documented
@@ -69,8 +70,8 @@ class EndpointSpec(StrictModel):
     """
     leads_by: Routing = "name"
     """How clients reach the new master: a DNS `name`, which resolvers cache; a `service`, which
-    routes new connections immediately; or the `address` itself, whose new host resets old
-    connections. With `name` and `service`, old connections stay on the old server.
+    routes new connections immediately; or an `address` that moves to the new master, which resets
+    old connections. With `name` and `service`, old connections stay on the old server.
     """
     ttl: Duration = from_seconds(5)
     """How long name servers cache a `name`."""
@@ -115,7 +116,7 @@ class EndpointSpec(StrictModel):
         )
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError unless it belongs to a store that has no other failover manager."""
+        """Raise FieldError if the store is unknown, or if ``failover`` cannot apply to it."""
         name = str(place[-1])
         servers = [
             program

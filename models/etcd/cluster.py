@@ -31,8 +31,8 @@ if TYPE_CHECKING:
 
 _CLOSED_AFTER_S: Final = 5.0
 
-# Fitted so that three-member clusters lose their leader as often, and have one for as long, as real
-# ones (``etcd_loss.csv`` in ``tests/fidelity/data/own``).
+# Fitted so that three-member clusters match real ones in how often they lose their leader, and in
+# how long they have a leader (``etcd_loss.csv`` in ``tests/fidelity/data/own``).
 _P_MEASURED: Final = (0.0, 0.1, 0.2, 0.3, 0.4)
 _WAIT_MEASURED_S: Final = (0.2, 0.25, 0.35, 0.35, 0.6)
 
@@ -42,7 +42,7 @@ class Heartbeats(LossyConnection):
 
     It is ``stalled`` when no heartbeat arrives for longer than ``shortest_s``, the election
     timeout. The leader sends one every 100 ms, whether or not the previous one arrived. **After 5 s
-    of silence a member closes the connection** and opens another (``ConnReadTimeout`` in
+    of silence a member closes the connection** and opens a new one (``ConnReadTimeout`` in
     ``rafthttp/peer.go`` of etcd 3.4.23), so TCP's backoff never grows as long as for a client.
     """
 
@@ -143,7 +143,7 @@ class EtcdCluster(Entity):
 
     @property
     def lane(self) -> Lane:
-        """Its timeline lane, which shows whether it has a leader and all members follow."""
+        """The timeline lane, which shows whether there is a leader that all members follow."""
 
         def state() -> str:
             leader = self.leader

@@ -52,12 +52,12 @@ ETCD_MEMBER: Final = Options("etcd.EtcdSpec")
 
 
 def locate_etcd(inventory: Inventory) -> None:
-    """Add the members of ``initial-cluster``, or else several declared containers or hosts."""
+    """Add the members in ``initial-cluster``, or else the declared etcd containers or hosts."""
     configs = inventory.deployment.of(ETCD_FILES)
     lines = _member_lists(configs)
     peers = {word for line in lines for word in line.words[1:] if not is_placeholder(word)}
     lists = ((config, {*config.root.values("initial-cluster")}) for config in configs)
-    # A file that lists none of these members belongs to another cluster, such as a standby's.
+    # A file that lists none of these members belongs to another cluster, such as a standby cluster.
     in_cluster = (
         config
         for config, own_peers in lists
@@ -81,18 +81,21 @@ def locate_etcd(inventory: Inventory) -> None:
 
 
 def _member_lists(configs: Sequence[Config]) -> list[Directive]:
-    """Return the ``initial-cluster`` lines of the largest cluster; only one for templates."""
+    """Return the ``initial-cluster`` lines of the largest cluster.
+
+    If all the lines are templates, only the longest is returned.
+    """
     all_lines = [line for config in configs if (line := config.root.last("initial-cluster"))]
     filled = [line for line in all_lines if not is_placeholder("".join(line.words))]
     lines = filled or sorted(all_lines, key=lambda line: -len(line.words))[:1]
     longest = max((line.words[1:] for line in lines), key=len, default=())
     if len(longest) == 1 and len({line.words for line in lines}) > 1:
-        return []  # each names only itself; Patroni's files show which belong together
+        return []  # each member lists only itself; Patroni's files show which belong together
     return [line for line in lines if {*longest} & {*line.words}]
 
 
 def _parse_peer_host(inventory: Inventory, name: str, url: str) -> str:
-    """Return the host of a member's peer URL, or the member's name if that is a placeholder."""
+    """Return the host of a member's peer URL, or its name if the host is a placeholder."""
     is_template = is_placeholder(host_of(url)) and not is_placeholder(name)
     return inventory.machine(host_aliases([url])) or name * is_template
 

@@ -1,6 +1,6 @@
 """Log message patterns of etcd 3.3 to 3.7: ``raft.go``, ``wal.go`` and ``peer_status.go``.
 
-Since 3.5 etcd logs JSON (zap). The patterns list its fields after the message, as in
+Since 3.5 etcd logs JSON (zap). The patterns list the JSON fields after the message, as in
 ``peer-id=8e9e05c5``.
 """
 

@@ -5,8 +5,8 @@ member that gets no heartbeat for one to two election timeouts campaigns. No mem
 election timeout of a heartbeat. Once per election timeout, the leader checks that a quorum has
 responded since its last check, so a partitioned leader steps down after one to two timeouts.
 
-Simplifications: votes arrive instantly (really within 1 to 2 ms). Elections that cannot succeed are
-not simulated, only counted when the term matters.
+Simplifications: votes arrive instantly (real ones take 1 to 2 ms). Elections that cannot succeed
+are not simulated; they are only counted, when the term matters.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ class Member(Entity):
     spec: Final[EtcdSpec]
     timer: Final[Ticker]
     futile_rank: Final[int]
-    end: Final[Timer]
+    exit_timer: Final[Timer]
     others: tuple[Member, ...] = state(())
     connections: tuple[LossyConnection, ...] = state(())
     role: Role = state("follower")
@@ -70,7 +70,7 @@ class Member(Entity):
         self.spec = spec
         self.quorum_check = Timer(kernel, f"{self.path}/check-quorum")
         self.futile_rank = kernel.claim_rank(f"{self.path}/vain-election")
-        self.end = Timer(kernel, f"{self.path}/end")
+        self.exit_timer = Timer(kernel, f"{self.path}/end")
         self.timer = Ticker(
             kernel,
             f"{self.path}/timer",
@@ -125,7 +125,7 @@ class Member(Entity):
 
     @computed
     def is_in_sync(self) -> bool:
-        """Whether it receives every change immediately, from a leader that it has accepted."""
+        """Whether the member is, or follows, a leader with a quorum, and so sees every change."""
         leader = self if self.role == "leader" else self.heartbeat_source
         return leader is not None and leader is self.known_leader and leader.has_quorum
 
@@ -156,7 +156,7 @@ class Member(Entity):
 
     @property
     def _first_tick_ns(self) -> int:
-        """The delay from a heartbeat to its next tick; timeouts are counted in whole ticks."""
+        """The delay from a heartbeat to the member's next tick; timeouts count whole ticks."""
         incarnation = str(self.process.incarnation)
         phase = self.kernel.stream(self.path, "tick", incarnation).uniform_at(0)
         return round(phase * self.spec.heartbeat_interval)
@@ -178,7 +178,7 @@ class Member(Entity):
             if self.role != "leader":
                 self._start_election_timer(self.spec.heartbeat_interval)
         elif leader.term < self.term:
-            # It campaigned during a partition, and now responds to the leader with a higher term.
+            # This member campaigned during a partition, and now replies with a higher term.
             leader.step_down("newer-term")
             leader.term = self.term
         else:
@@ -186,7 +186,7 @@ class Member(Entity):
             self.role, self.term, self.known_leader = "follower", leader.term, leader
 
     def _start_election_timer(self, longest_ago_ns: int) -> None:
-        """Start the election timer, from a last heartbeat up to ``longest_ago_ns`` ago."""
+        """Start the election timer; the last heartbeat came up to ``longest_ago_ns`` ago."""
         # All members received the same last heartbeat.
         age = self.kernel.stream(self.keys.path, "last-heartbeat").uniform_at(self.kernel.now)
         self.heard_at_ns = self.kernel.now - round(age * longest_ago_ns)
@@ -266,11 +266,11 @@ class Member(Entity):
         )
 
     def _try_adopt_term(self, candidate: Member) -> bool:
-        """Adopt the candidate's term as a follower if it is higher; return whether it was.
+        """If the candidate's term is higher, adopt it, become a follower, and return True.
 
         ``Step`` ignores a ``MsgVote`` with a lower term, but responds to a ``MsgPreVote``.
-        Otherwise the candidate learns the term from this member's next campaign: immediately, if
-        its campaigns are only counted.
+        Otherwise the candidate learns the term from this member's next campaign. If this member's
+        campaigns are only counted, not simulated, the candidate learns the term immediately.
         """
         self._count_failed_elections()
         if self.term >= candidate.term:
@@ -333,7 +333,7 @@ class Member(Entity):
             self.process.finished()
             return
         self.move_leader(successor)
-        self.end.set(self.kernel.now + self.spec.heartbeat_interval, self.process.finished)
+        self.exit_timer.set(self.kernel.now + self.spec.heartbeat_interval, self.process.finished)
 
     def move_leader(self, successor: Member) -> None:
         """Apply ``etcdctl move-leader``, which has no effect on a member that is not the leader.
@@ -350,7 +350,7 @@ class Member(Entity):
 
     def stopped(self) -> None:
         """Handle the death of the process; the term and the log stay on disk."""
-        self.end.clear()
+        self.exit_timer.clear()
         self._count_failed_elections()
         self.step_down("stopped")
         self.role, self.known_leader = "follower", None

@@ -31,7 +31,8 @@ _REQUEST_TIMEOUT_NS: Final = from_seconds(5)
 class Connection:
     """A client's connection to one member; implements ``EtcdConnection`` in ``stores/dcs.py``.
 
-    ``member_incarnation`` identifies the member process that it is open to; None if it is closed.
+    ``member_incarnation`` identifies the connected member process, and is None while the connection
+    is closed.
     """
 
     def __init__(self, client: Process, network: Network, member: Member) -> None:

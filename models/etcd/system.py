@@ -28,7 +28,7 @@ ETCD: Final = System(
     health_command="ssh <host> etcdctl endpoint health --cluster   # healthy, for each member",
     observer_lanes={"etcd": "etcd"},
     upgrade="package",
-    # Its upgrade guides for 3.4 and 3.5; "etcd" and "etcd3" in Patroni's configuration.
+    # Sources: etcd's upgrade guides for 3.4 and 3.5; "etcd" and "etcd3" in Patroni's configuration.
     upgrade_note=(
         "To be able to roll back, first run `etcdctl snapshot save FILE`. "
         "Upgrade one minor release at a time: from 3.3 to 3.4 on all members, and then to 3.5. "

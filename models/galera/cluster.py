@@ -1,12 +1,13 @@
 """A Galera cluster: connections between members, views, and the primary component.
 
 Source: ``pc_proto.cpp``. ``have_quorum``: a component is primary if it has more than half of the
-votes of the last primary view. ``is_prim``: without such a component, the members of that view
-form one when all of them are back.
+votes of the last primary view. ``is_prim``: if no component is primary, the members of that view
+form a primary component once all of them are back.
 
 A component of only arbitrators counts as non-primary. In Galera 26.4.23 it stays primary, but
 raises its protocol version to 127, so every node that returns aborts (``group_check_proto_ver`` in
-``gcs_group.cpp``; measured, and mariadb-corporation/galera#671). Either way it needs a bootstrap.
+``gcs_group.cpp``; measured, and mariadb-corporation/galera#671). Either way, the cluster needs a
+bootstrap.
 """
 
 from __future__ import annotations
@@ -34,7 +35,9 @@ _CONNECT_DELAY: Final[Distribution] = Uniform(0.1, 1.0)
 class Link(Entity):
     """The connection between two members, and its recovery after a partition.
 
-    ``carries`` is whether messages arrive, and ``stalls`` whether sent data awaits retransmission.
+    ``is_up`` is true while messages arrive. ``is_stalled`` is true while sent data awaits
+    retransmission. ``timer`` schedules the next change of either.
+
     Source: ``GMCast::check_liveness`` and ``reconnect`` in ``gmcast.cpp``. A silent connection is
     closed after ``gmcast.peer_timeout``. From then on, members that reach both ends relay the
     messages.
@@ -42,16 +45,16 @@ class Link(Entity):
 
     cluster: Final[Cluster]
     ends: Final[tuple[Member, Member]]
-    carries: bool = state(True)
-    stalls: bool = state(False)
+    is_up: bool = state(True)
+    is_stalled: bool = state(False)
     cut_ns: int = hidden(0)
-    step: Final[Timer]
+    timer: Final[Timer]
 
     def __init__(self, cluster: Cluster, first: Member, second: Member) -> None:
         path = f"{cluster.path}/{first.process.host.name}={second.process.host.name}"
         super().__init__(cluster.kernel, path)
         self.cluster, self.ends = cluster, (first, second)
-        self.step = Timer(cluster.kernel, f"{path}/step")
+        self.timer = Timer(cluster.kernel, f"{path}/step")
         Watch(
             cluster.kernel,
             f"{path}/cut",
@@ -68,18 +71,18 @@ class Link(Entity):
     def _on_partition_change(self, cut: bool) -> None:
         now, timeout_ns = self.kernel.now, self.cluster.spec.gmcast_peer_timeout
         if cut:
-            if self.carries:
+            if self.is_up:
                 self.cut_ns = now
-            self.carries, self.stalls = False, True
-            self.step.set(max(now, self.cut_ns + timeout_ns), self._close)
+            self.is_up, self.is_stalled = False, True
+            self.timer.set(max(now, self.cut_ns + timeout_ns), self._close)
         elif now - self.cut_ns < timeout_ns:
-            self.step.set(compute_resume_time(now, self.cut_ns, None), self._resume)
+            self.timer.set(compute_resume_time(now, self.cut_ns, None), self._resume)
         else:
             drawn_ns = _CONNECT_DELAY.sample_ns(self.kernel.stream(self.path, "connects"))
-            self.step.set(now + drawn_ns, self._connect)
+            self.timer.set(now + drawn_ns, self._connect)
 
     def _close(self) -> None:
-        self.stalls = False
+        self.is_stalled = False
 
     def _connect(self) -> None:
         """Reconnect. Messages that the old connection lost are requested at the next keepalive."""
@@ -89,12 +92,12 @@ class Link(Entity):
             and first.view == second.view
             and second.address not in first.reachable_members
         )
-        self.carries, self.stalls = True, lost
+        self.is_up, self.is_stalled = True, lost
         if lost:
-            self.step.set(self.kernel.now + self.cluster.spec.evs_keepalive_period, self._resume)
+            self.timer.set(self.kernel.now + self.cluster.spec.evs_keepalive_period, self._resume)
 
     def _resume(self) -> None:
-        self.carries, self.stalls = True, False
+        self.is_up, self.is_stalled = True, False
 
 
 _NO_VIEW: Final = View(0, (), primary=False)
@@ -107,16 +110,16 @@ def _has_data(members: Iterable[Member]) -> bool:
 class Cluster(Entity):
     """A Galera cluster and its membership protocol.
 
-    ``members`` has all voters, in the order of the design. ``number`` is the number of the last
-    view. ``primary_view_ns`` is when the primary component last changed its view, or is scheduled
-    to.
+    ``members`` holds all voters, in the order of the design. ``view_number`` is the number of the
+    latest view. ``primary_view_ns`` is the time of the latest view change in the primary component;
+    it lies in the future if that change is only scheduled.
     """
 
     spec: Final[GaleraSpec]
     network: Final[Network]
     members: Final[Mapping[str, Member]]
     links: Final[Mapping[frozenset[str], Link]]
-    number: int = hidden(1)
+    view_number: int = hidden(1)
     primary_view_ns: int | None = hidden(None)
 
     def __init__(
@@ -169,7 +172,7 @@ class Cluster(Entity):
 
     def _are_connected(self, member: Member, peer: Member) -> bool:
         link = self.links[frozenset((member.address, peer.address))]
-        return link.carries and not (member.time_wait.active or peer.time_wait.active)
+        return link.is_up and not (member.time_wait.active or peer.time_wait.active)
 
     def get_view(self, address: str) -> View:
         """Return a member's view, or an empty view if it is not connected."""
@@ -178,14 +181,14 @@ class Cluster(Entity):
     def is_stalled(self, view: View) -> bool:
         """Return whether data between any two members of a view awaits retransmission."""
         pairs = map(frozenset, combinations(view.members, 2))
-        return any(self.links[pair].stalls for pair in pairs)
+        return any(self.links[pair].is_stalled for pair in pairs)
 
     # Views -------------------------------------------------------------------------------------
 
     def install(self, addresses: Iterable[str], *, primary: bool | None = None) -> None:
         """Install a view of these members; ``primary`` overrides the quorum rule.
 
-        If two primary components meet, the newer one stays, and each node of the other aborts.
+        If two primary components meet, the newer one stays, and each node of the older one aborts.
         """
         members = [self.members[address] for address in addresses]
         primaries = sorted({peer.view for peer in members if peer.view and peer.view.primary})
@@ -198,8 +201,8 @@ class Cluster(Entity):
         if primary is None:
             primary = self._becomes_primary(members, primaries)
         primary = primary and _has_data(members)
-        self.number += 1
-        view = View(self.number, tuple(member.address for member in members), primary=primary)
+        self.view_number += 1
+        view = View(self.view_number, tuple(member.address for member in members), primary=primary)
         if primary and primaries and not {*primaries[0].members} <= {*view.members}:
             self._exclude_new_processes(members)
         self._record(members[0], view)
@@ -207,9 +210,10 @@ class Cluster(Entity):
             member.adopt(view)
 
     def _exclude_new_processes(self, members: list[Member]) -> None:
-        """Disconnect restarted nodes whose old processes a primary view removes.
+        """Temporarily exclude restarted nodes when a primary view removes their old processes.
 
-        Only one that has restored its identity from ``gvwstate.dat`` counts as a successor.
+        This applies only to a node that has restored its old identity from ``gvwstate.dat``. The
+        exclusion itself (``gmcast.time_wait``) is in ``time_wait.py``.
         """
         self.primary_view_ns = self.kernel.now
         for peer in self.members.values():
@@ -244,15 +248,15 @@ class Cluster(Entity):
         peers = [peer for peer in self.members.values() if peer.view == view]
         if not peers:
             return
-        self.number += 1
+        self.view_number += 1
         rest = tuple(peer.address for peer in peers)
         primary = view.primary and self.has_quorum(view, rest, [member.address])
         if primary and not _has_data(peers):
             primary = False
             for peer in peers:
-                peer.last_primary = None  # the last node's return does not restore it
+                peer.last_primary = None  # the last node's return does not restore the component
         listed = tuple(address for address in view.members if address != member.address)
-        smaller = View(self.number, listed, primary=primary)
+        smaller = View(self.view_number, listed, primary=primary)
         self._record(peers[0], smaller)
         for peer in peers:
             peer.adopt(smaller)

@@ -104,7 +104,10 @@ def _find_longest_address(deployment: Deployment) -> Directive | None:
 
 
 def _find_arbitrators(deployment: Deployment) -> Iterator[tuple[Directive, Sequence[str]]]:
-    """Yield each ``garbd`` line with its declared host, or else the members without data."""
+    """Yield the ``GALERA_NODES`` line of each ``garbd``, with the hosts that it may run on.
+
+    These are its declared hosts, or else the cluster members that the line does not list.
+    """
     members = cluster_address_hosts(line) if (line := _find_longest_address(deployment)) else []
     for config in deployment.of(GARBD_FILES):
         for child in config.root.everywhere():
@@ -202,7 +205,7 @@ def _locate(inventory: Inventory) -> None:
 
 
 def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    """Yield an edit of each node's provider options, or a new line below its address."""
+    """Yield edits of each node's provider options, adding the line if it is missing."""
     name, wanted = provider_name(path[-1]), _format_option(path[-1], value)
     for node in nodes(deployment):
         line = node.last(_OPTIONS)

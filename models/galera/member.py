@@ -1,8 +1,9 @@
 """A member of Galera's membership protocol (EVS): a node or an arbitrator.
 
 Source: ``evs_proto.cpp``. ``check_inactive`` suspects a member that has been silent for
-``evs.suspect_timeout``. The others then gather, and install a view without it with the next join
-messages, after ``evs.join_retrans_period`` (``handle_retrans_timer``).
+``evs.suspect_timeout``. The others then enter the gather state. They install a view without that
+member when the next join messages arrive, after ``evs.join_retrans_period``
+(``handle_retrans_timer``).
 """
 
 from __future__ import annotations
@@ -27,7 +28,7 @@ _MAX_ROUNDS: Final = 3
 _P_JOIN_ROUND: Final = 0.25
 _P_KEEPALIVE: Final = 0.55
 """Measured probabilities that a new process also waits for the next join messages, and for the next
-keepalive (``tests/fidelity/data/mysql-sheets``). With a single peer it waits for neither.
+keepalive (``tests/fidelity/data/mysql-sheets``). With a single peer, the process waits for neither.
 """
 
 
@@ -43,7 +44,7 @@ class View(NamedTuple):
 
 
 class ClusterState(NamedTuple):
-    """A member's view of the cluster: reachable members, their views, and missing members."""
+    """The cluster as one member sees it: reachable members, their views, and missing members."""
 
     reachable_members: tuple[str, ...] = ()
     views: tuple[View, ...] = ()
@@ -60,13 +61,15 @@ class Member(Entity):
         merging: whether it is merging components, which blocks all writes.
         silent_since: the unresponsive members, each with the start of its silence.
         on_view: called with each new view.
+        time_wait: its temporary exclusion as a new process (``gmcast.time_wait``).
+        timer: schedules the next step of a view change.
     """
 
     process: Final[Process]
     address: Final[str]
     cluster: Final[Cluster]
     checks: Final[Regular]
-    step: Final[Timer]
+    timer: Final[Timer]
     time_wait: Final[TimeWait]
     view: View | None = state(None)
     last_primary: View | None = hidden(None)
@@ -83,7 +86,7 @@ class Member(Entity):
         period_ns = cluster.spec.evs_inactive_check_period
         phase_ns = kernel.stream(path, "checks").between(0, period_ns)
         self.checks = Regular(phase_ns, period_ns)
-        self.step = Timer(kernel, f"{path}/step")
+        self.timer = Timer(kernel, f"{path}/step")
         self.time_wait = TimeWait(self)
 
     def watch(self) -> None:
@@ -100,7 +103,7 @@ class Member(Entity):
 
     @computed
     def reachable_members(self) -> tuple[str, ...]:
-        """The members that the member reaches, directly or by relay, including itself."""
+        """The members that this one can reach, directly or by relay, including itself."""
         return self.cluster.find_component(self)
 
     @computed
@@ -130,14 +133,14 @@ class Member(Entity):
             (peer, known.get(peer, since_ns)) for peer in cluster_state.missing
         )
         self.heard_until_ns, self.suspects, self.merging = 0, (), False
-        self.step.clear()
+        self.timer.clear()
         if (
             not cluster_state.reachable_members
             or cluster_state.reachable_members[0] != self.address
         ):
             return
         if cluster_state.missing:
-            self.step.set(self._suspicion_ns(cluster_state), self._suspect_silent_members)
+            self.timer.set(self._suspicion_ns(cluster_state), self._suspect_silent_members)
         elif len({*cluster_state.views}) > 1:
             self._plan_merge(cluster_state)
 
@@ -159,7 +162,7 @@ class Member(Entity):
         for peer in self.suspects:
             self.process.record("suspects", member=peer)
         period_ns = self.cluster.spec.evs_join_retrans_period
-        self.step.set(self.kernel.now + period_ns, self._install_view)
+        self.timer.set(self.kernel.now + period_ns, self._install_view)
 
     def _plan_merge(self, cluster_state: ClusterState) -> None:
         """Schedule a merge of components or the admission of new processes; writes wait for it."""
@@ -178,7 +181,7 @@ class Member(Entity):
                 self.cluster.primary_view_ns = view_ns
             due_ns = view_ns + CONNECT_LOOP_NS
         self.merging = due_ns > soonest_ns
-        self.step.set(due_ns, self._install_view)
+        self.timer.set(due_ns, self._install_view)
 
     def _install_view(self) -> None:
         self.cluster.install(self.reachable_members)
@@ -207,14 +210,14 @@ class Member(Entity):
     def stopped(self) -> None:
         """Reset the protocol state after the process has ended."""
         self.view = None
-        self.step.clear()
+        self.timer.clear()
         self.time_wait.clear()
         self.silent_since, self.suspects, self.merging = (), (), False
         if not self.cluster.spec.pc_recovery:
             self.last_primary = None
 
     def resumed(self, paused_ns: int) -> None:
-        """Continue after a pause, during which it received no messages."""
+        """Continue after a pause, during which the member received no messages."""
         self.heard_until_ns = self.kernel.now - paused_ns
 
 

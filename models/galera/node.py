@@ -29,8 +29,9 @@ _EXIT_DELAY: Final[Distribution] = Uniform(1.0, 1.2)
 class GaleraNode(ConsensusData):
     """A database node of a Galera cluster.
 
-    ``synced`` is whether it is a full member of the primary view (``wsrep_ready``), and
-    ``synced_view`` the number of the view in which it became one. ``desynced`` is ``wsrep_desync``.
+    ``synced`` is true while the node is a full member of the primary view (``wsrep_ready``), and
+    ``synced_view`` is the number of the view in which it became synced. ``desynced`` is
+    ``wsrep_desync``.
     """
 
     spec: Final[GaleraSpec]
@@ -113,7 +114,7 @@ class GaleraNode(ConsensusData):
     # Membership --------------------------------------------------------------------------------
 
     def receive(self, source: ReplicatedData | None) -> None:
-        """Follow ``source``. Without one, further writes diverge from those of other components."""
+        """Replicate from ``source``. If it is None, later writes diverge from other components'."""
         super().receive(source)
         if source is None:
             self.head = self.branches.fork(self.head)

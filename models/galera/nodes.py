@@ -77,7 +77,7 @@ class GaleraManager(ManagerOf[GaleraStore]):
     def request_switchover(self, replica: Server) -> bool:
         """Desync the other writers, so that clustercheck and ProxySQL route around them.
 
-        A desynced node still accepts writes, and is synced again after its next start.
+        A desynced node still accepts writes. The setting is cleared when the node restarts.
         """
         for node in self.store.writable_masters:
             node.desynced = node.address != replica.address

@@ -1,7 +1,8 @@
 """A Galera cluster as a data store, in which several servers accept writes.
 
-The nodes of one component count as a single master. Its first node represents them, and all their
-writes are counted there. A split brain is two components that both accept writes.
+The nodes of one component count as a single master. The component's first node represents it, and
+all the component's writes are counted on that node. A split brain is two components that both
+accept writes.
 """
 
 from __future__ import annotations
@@ -25,7 +26,8 @@ from sengu.sim.watch import Watch
 class GaleraStore(BranchingStore[GaleraNode]):
     """The nodes of a cluster, without its arbitrators.
 
-    ``writers`` has their hosts in the order in which clients choose them: ProxySQL's, or as listed.
+    ``writers`` lists their hosts in the order in which clients choose them: ProxySQL's order if
+    there is a ProxySQL, and otherwise the order in the design.
     """
 
     lane: ClassVar[str] = "galera"
@@ -101,7 +103,8 @@ class GaleraStore(BranchingStore[GaleraNode]):
     def donor(self, view: View) -> GaleraNode | None:
         """Return the state transfer donor of a view: its first synced node.
 
-        After a restart of all nodes, this is the one with the latest write.
+        After a restart of all nodes, none is synced, so the donor is the node with the latest
+        write.
         """
         nodes = [node for node in self._nodes_in_design_order() if node.address in view.members]
         synced = next((node for node in nodes if node.synced), None)

@@ -1,9 +1,10 @@
 """``gmcast.time_wait``: the temporary exclusion of a process that connects during a view change.
 
 At each primary view the members forget every connected process that is not in the view, and refuse
-it for half of ``gmcast.time_wait`` (``handle_stable_view`` in ``gmcast.cpp``, Galera 26.4.18). That
-affects a node that restarts before its old process is removed, because they drop its messages until
-then (``handle_foreign`` in ``evs_proto.cpp``), and the second of two nodes that start together.
+it for half of ``gmcast.time_wait`` (``handle_stable_view`` in ``gmcast.cpp``, Galera 26.4.18). This
+affects a node that restarts before its old process is removed, because the members drop its
+messages until then (``handle_foreign`` in ``evs_proto.cpp``). It also affects the second of two
+nodes that start together.
 """
 
 from __future__ import annotations
@@ -20,13 +21,15 @@ if TYPE_CHECKING:
 
 CONNECT_LOOP_NS: Final = from_seconds(0.5)
 """The period of the loop in ``PC::connect`` (``pc.cpp``). A new process is seen one period after it
-connects. It sends its state, which all nodes wait for, one period after the view.
+connects. One period after the view is installed, it sends its state, which all nodes wait for.
 """
 _REFUSED_NS: Final = from_seconds(2.5)
 _RECONNECT_DELAY: Final[Distribution] = Uniform(0.25, 1.75)
-"""It retries after 1 s, and both sides check every 0.5 s (``handle_failed``, ``reconnect``)."""
+"""The process retries after 1 s, and both sides check every 0.5 s (``handle_failed``,
+``reconnect``).
+"""
 _REGATHER_TIME: Final[Distribution] = Uniform(1.0, 4.5)
-"""Fitted: from the end of a failed gather to the merge."""
+"""The fitted time from the end of a failed gather phase to the merge."""
 
 
 class TimeWait(Entity):
@@ -60,10 +63,11 @@ class TimeWait(Entity):
     def begin(self, view_ns: int) -> None:
         """Exclude the process because a primary view was installed at ``view_ns``.
 
-        If it gets no answer, it installs a view of its own after ``evs.join_retrans_period``. If it
-        is still connected then, it starts to gather with peers that ignore it. When it reconnects,
-        their join messages contradict each other for ``evs.suspect_timeout``, after which
-        ``asymmetry_elimination`` drops it, and a new attempt can succeed.
+        If the process gets no answer, it installs a view of its own after
+        ``evs.join_retrans_period``. If it is still connected then, it starts a gather phase with
+        peers that ignore it. After it reconnects, the join messages of the two sides contradict
+        each other for ``evs.suspect_timeout``. Then ``asymmetry_elimination`` drops the process,
+        and a new attempt can succeed.
         """
         spec, draws = self.member.cluster.spec, self.kernel.stream(self.path, "reconnect")
         end_ns = view_ns + _REFUSED_NS + _RECONNECT_DELAY.sample_ns(draws)

@@ -74,7 +74,7 @@ def _locate(inventory: Inventory) -> None:
 
 
 def _drop_spares(roster: Roster) -> None:
-    """Drop the servers that a MySQL Shell script does not add, if its member list is complete."""
+    """If a MySQL Shell script lists all members, drop the servers that it does not add."""
     inventory, deployment = roster.inventory, roster.inventory.deployment
     seeds = topology_lines(deployment, "server", "seed")
     lines = (*seeds, *topology_lines(deployment, "server", "added"))

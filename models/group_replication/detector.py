@@ -44,20 +44,20 @@ class Detector(Entity):
     silent_since: tuple[tuple[str, int], ...] = hidden(())
     suspected_at: tuple[tuple[str, int], ...] = hidden(())
     checked_ns: int = hidden(0)
-    suspecting: Final[Timer]
-    checking: Final[Timer]
-    removing: Final[Timer]
-    terminating: Final[Timer]
+    suspect_timer: Final[Timer]
+    check_timer: Final[Timer]
+    removal_timer: Final[Timer]
+    terminate_timer: Final[Timer]
     leave_timer: Final[Timer]
 
     def __init__(self, group: Group, member: GroupMember) -> None:
         kernel, path = member.kernel, f"{member.path}/detector"
         super().__init__(kernel, path)
         self.group, self.member = group, member
-        self.suspecting = Timer(kernel, f"{path}/suspect")
-        self.checking = Timer(kernel, f"{path}/look")
-        self.removing = Timer(kernel, f"{path}/remove")
-        self.terminating = Timer(kernel, f"{path}/learn")
+        self.suspect_timer = Timer(kernel, f"{path}/suspect")
+        self.check_timer = Timer(kernel, f"{path}/look")
+        self.removal_timer = Timer(kernel, f"{path}/remove")
+        self.terminate_timer = Timer(kernel, f"{path}/learn")
         self.leave_timer = Timer(kernel, f"{path}/leave")
         no_peers: tuple[str, ...] = ()
         no_view: View | None = None
@@ -90,11 +90,11 @@ class Detector(Entity):
 
     def _schedule_suspicion(self) -> None:
         """Schedule the next suspicion for the first detector tick after 5 s of silence."""
-        self.suspecting.clear()
+        self.suspect_timer.clear()
         new = [since_ns for peer, since_ns in self.silent_since if peer not in self.member.suspects]
         if new:
             due_ns = self.group.ticks.first_tick_after(min(new) + SUSPECTED_AFTER_NS)
-            self.suspecting.set(max(due_ns, self.kernel.now), self._suspect)
+            self.suspect_timer.set(max(due_ns, self.kernel.now), self._suspect)
 
     def _suspect(self) -> None:
         now, member = self.kernel.now, self.member
@@ -129,21 +129,22 @@ class Detector(Entity):
         first = next(peer for peer in member.view.members if peer not in member.suspects)
         if expired and first == member.address:
             suspects = tuple(peer for peer, _ in self.suspected_at)
-            self.removing.set(now + DETECTOR_NS, partial(self._announce_expulsion, suspects))
+            self.removal_timer.set(now + DETECTOR_NS, partial(self._announce_expulsion, suspects))
         else:
-            self.checking.set(now + EXPEL_PERIOD_NS, self._check_suspects)
+            self.check_timer.set(now + EXPEL_PERIOD_NS, self._check_suspects)
 
     def _announce_expulsion(self, expelled: tuple[str, ...]) -> None:
         """Send the new view at the detector tick after the expulsion.
 
-        If a restarted suspect's join request was accepted in the meantime, the view includes it
-        although it is not reachable yet. The view and the election then wait until it has joined.
+        If a restarted suspect's join request was accepted in the meantime, the view includes that
+        member although it is not reachable yet. The view and the election then wait until the
+        member has joined.
         """
         now, joining = self.kernel.now, self.group.joining[expelled[0]]
         reachable = self.group.is_connected(self.member, joining.member)
         if reachable and joining.sends_request_between(now - DETECTOR_NS, now):
             admitted_ns = max(now, joining.admission_ns(now - DETECTOR_NS))
-            self.removing.set(admitted_ns, partial(self._readmit, expelled))
+            self.removal_timer.set(admitted_ns, partial(self._readmit, expelled))
         else:
             self._remove(expelled)
 
@@ -183,14 +184,14 @@ class Detector(Entity):
 
     def _resume_checks(self) -> None:
         """Resume the expulsion checks, in phase with the real thread's 15 s schedule."""
-        if self.suspected_at and not self.checking.is_pending:
+        if self.suspected_at and not self.check_timer.is_pending:
             checks = Regular(self.checked_ns, EXPEL_PERIOD_NS)
-            self.checking.set(checks.first_tick_after(self.kernel.now), self._check_suspects)
+            self.check_timer.set(checks.first_tick_after(self.kernel.now), self._check_suspects)
 
     # Views from other members ------------------------------------------------------------------
 
     def _find_newer_view(self) -> View | None:
-        """Return the latest view if this member lacks it and can get it from a peer."""
+        """Return the latest view if this member lacks it and a peer can supply it, else None."""
         member, agreed = self.member, self.group.agreed
         if member.view is None or member.view == agreed or not member.process.running:
             return None
@@ -201,12 +202,12 @@ class Detector(Entity):
 
     def _receive_view(self, view: View | None) -> None:
         if view is None:
-            self.terminating.clear()
+            self.terminate_timer.clear()
         elif self.member.address in view.members:
             self.member.adopt(view)
-        elif not self.terminating.is_pending:
+        elif not self.terminate_timer.is_pending:
             leave = partial(self._leave_group, "was-expelled")
-            self.terminating.set(self.kernel.now + TERMINATE_DELAY_NS, leave)
+            self.terminate_timer.set(self.kernel.now + TERMINATE_DELAY_NS, leave)
 
     def _leave_group(self, event: str) -> None:
         self.member.record(event)
@@ -217,6 +218,12 @@ class Detector(Entity):
     def reset(self) -> None:
         """Reset the detector after the process has ended."""
         self.silent_since = self.suspected_at = ()
-        timers = self.suspecting, self.checking, self.removing, self.terminating, self.leave_timer
+        timers = (
+            self.suspect_timer,
+            self.check_timer,
+            self.removal_timer,
+            self.terminate_timer,
+            self.leave_timer,
+        )
         for timer in timers:
             timer.clear()

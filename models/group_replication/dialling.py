@@ -1,12 +1,13 @@
 """Blocking reconnects: each attempt to reach an unresponsive secondary stalls the whole group.
 
 XCom is single-threaded, and ``dial`` in ``xcom_transport.cc`` blocks for up to 1 s. ``sender_task``
-waits 0.1 s before the next attempt, and 1 s longer each time, up to 10 s. A connection is closed
-once its send buffer has been full for 10 s (``tcp_reaper_task``). The attempts continue for as long
-as the host is unresponsive, even after its expulsion (``tests/fidelity/data/mysql-group``,
+waits 0.1 s before the next attempt, and 1 s longer after each failure, up to 10 s. A connection is
+closed once its send buffer has been full for 10 s (``tcp_reaper_task``). The attempts continue for
+as long as the host is unresponsive, even after its expulsion (``tests/fidelity/data/mysql-group``,
 secondary-gone).
 
-Once attempts are 11 s apart they are no longer simulated: a client that waits 1 s gets a response.
+Once attempts are 11 s apart they are no longer simulated, because a client that waits for 1 s then
+gets a response.
 """
 
 from __future__ import annotations
@@ -37,22 +38,22 @@ _ATTEMPTS: Final = 11
 class BlockingReconnect(Entity):
     """The blocking reconnection attempts of one member.
 
-    ``stuck`` is set once its send buffer to an unresponsive member is full. ``busy`` is set during
-    a connection attempt, which blocks all other work.
+    ``is_buffer_full`` is set once its send buffer to an unresponsive member is full.
+    ``is_dialling`` is set during a connection attempt, which blocks all other work.
     """
 
     member: Final[GroupMember]
     group: Final[Group]
-    stuck: bool = state(False)
-    busy: bool = state(False)
+    is_buffer_full: bool = state(False)
+    is_dialling: bool = state(False)
     attempts: int = hidden(0)
-    step: Final[Timer]
+    timer: Final[Timer]
 
     def __init__(self, group: Group, member: GroupMember) -> None:
         kernel, path = member.kernel, f"{member.path}/dialling"
         super().__init__(kernel, path)
         self.group, self.member = group, member
-        self.step = Timer(kernel, f"{path}/step")
+        self.timer = Timer(kernel, f"{path}/step")
         Watch(
             kernel,
             f"{path}/filling",
@@ -60,7 +61,7 @@ class BlockingReconnect(Entity):
             self._on_buffer_filling_change,
             initial=False,
         )
-        Watch(kernel, f"{path}/over", self._should_stop, self._stop, initial=False)
+        Watch(kernel, f"{path}/over", self._should_stop, self._on_stop_change, initial=False)
 
     def _is_any_host_silent(self, addresses: Iterable[str]) -> bool:
         members = self.group.members
@@ -75,35 +76,35 @@ class BlockingReconnect(Entity):
         return primary is not None and group.receives_heartbeats(member, primary)
 
     def _on_buffer_filling_change(self, is_filling: bool) -> None:
-        if is_filling and not self.stuck:
+        if is_filling and not self.is_buffer_full:
             is_primary = self.group.agreed.primary == self.member.address
             wait_ns = _PRIMARY_BUFFER_NS if is_primary else _SECONDARY_BUFFER_NS
-            self.step.set(self.kernel.now + wait_ns, self._on_buffer_full)
-        elif not self.stuck:
-            self.step.clear()
+            self.timer.set(self.kernel.now + wait_ns, self._on_buffer_full)
+        elif not self.is_buffer_full:
+            self.timer.clear()
 
     def _on_buffer_full(self) -> None:
-        self.stuck, self.attempts = True, 0
-        self.step.set(self.kernel.now + IDLE_TIMEOUT_NS, self._dial)
+        self.is_buffer_full, self.attempts = True, 0
+        self.timer.set(self.kernel.now + IDLE_TIMEOUT_NS, self._dial)
 
     def _should_stop(self) -> bool:
         """Return whether all hosts respond again, or this member has died."""
-        return self.stuck and not (
+        return self.is_buffer_full and not (
             self.member.process.alive and self._is_any_host_silent(self.group.members)
         )
 
-    def _stop(self, is_over: bool) -> None:
-        if is_over:
-            self.stuck = self.busy = False
-            self.step.clear()
+    def _on_stop_change(self, should_stop: bool) -> None:
+        if should_stop:
+            self.is_buffer_full = self.is_dialling = False
+            self.timer.clear()
 
     def _dial(self) -> None:
-        self.busy = True
-        self.step.set(self.kernel.now + _CONNECT_TIMEOUT_NS, self._on_connect_timeout)
+        self.is_dialling = True
+        self.timer.set(self.kernel.now + _CONNECT_TIMEOUT_NS, self._on_connect_timeout)
 
     def _on_connect_timeout(self) -> None:
-        self.busy = False
+        self.is_dialling = False
         wait_ns = _FIRST_WAIT_NS + self.attempts * _WAIT_INCREASE_NS
         self.attempts += 1
         if self.attempts < _ATTEMPTS:
-            self.step.set(self.kernel.now + wait_ns, self._dial)
+            self.timer.set(self.kernel.now + wait_ns, self._dial)

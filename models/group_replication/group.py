@@ -37,7 +37,7 @@ XCom replies on another connection, so delayed ACKs inflate it; ``ss`` showed 20
 class Group(Entity):
     """A replication group and its agreed membership.
 
-    ``agreed`` is the newest view. ``links`` has the connections between its members, by pair.
+    ``agreed`` is the newest view. ``links`` holds the connection between each pair of members.
     ``ticks`` is the failure detector's schedule; the first member's detector informs the others.
     """
 
@@ -109,7 +109,11 @@ class Group(Entity):
                 link.reset()
 
     def disconnect(self, member: GroupMember) -> None:
-        """Close the connections to a member whose XCom exits, unless they have timed out."""
+        """Handle the exit of a member's XCom by restarting the peers' reconnect backoff.
+
+        The backoff counts from when the connections to the member closed: now, or earlier if they
+        have already timed out.
+        """
         joining, now = self.joining[member.address], self.kernel.now
         if member.address in self.agreed.members:
             joining.restart_backoff(now, redialled=True)
@@ -154,7 +158,7 @@ class Group(Entity):
 
     def reaches_consensus(self, primary: GroupMember) -> bool:
         """Return whether the primary's writes reach a majority, or all members with ``AFTER``."""
-        if not self.has_quorum(primary) or self.dialling[primary.address].busy:
+        if not self.has_quorum(primary) or self.dialling[primary.address].is_dialling:
             return False
         members = self.agreed.members
         reachable = [
@@ -162,10 +166,10 @@ class Group(Entity):
         ]
         if primary.spec.waits_for_all_members and len(reachable) < len(members):
             return False
-        return 2 * sum(not self.dialling[peer].busy for peer in reachable) > len(members)
+        return 2 * sum(not self.dialling[peer].is_dialling for peer in reachable) > len(members)
 
     def find_quorum_peer(self, member: GroupMember) -> GroupMember | None:
-        """Return a member with quorum that ``member`` can reach, preferring one of its peers."""
+        """Return a member with quorum that ``member`` can reach; ``member`` itself comes last."""
         peers = sorted(self.members.values(), key=lambda peer: peer is member)
         return next(
             filter(partial(self.is_connected, member), filter(self.has_quorum, peers)), None
@@ -189,24 +193,24 @@ class Group(Entity):
 
     # Views -------------------------------------------------------------------------------------
 
-    def install(self, by: GroupMember, members: Iterable[str], primary: str = "") -> None:
-        """Install a new view, which the member ``by`` sends to the others."""
+    def install(self, proposer: GroupMember, members: Iterable[str], primary: str = "") -> None:
+        """Install a new view, which ``proposer`` sends to the other members."""
         listed, old_primary = tuple(members), self.agreed.primary
         new_primary = primary or (old_primary if old_primary in listed else self._elect(listed))
         for address in self.agreed.members:
             if address not in listed and self.members[address].view is not None:
-                # Nothing is sent to it any more, so its connections will time out.
+                # Nothing is sent to the removed member, so its connections will time out.
                 self.joining[address].restart_backoff(self.kernel.now + IDLE_TIMEOUT_NS)
         self.agreed = View(self.agreed.number + 1, listed, new_primary)
         if new_primary != old_primary and new_primary:
-            by.record("primary-elected", member=new_primary)
-        by.adopt(self.agreed)
+            proposer.record("primary-elected", member=new_primary)
+        proposer.adopt(self.agreed)
 
     def _elect(self, members: Iterable[str]) -> str:
         """Return the next primary: the highest weight, then the lowest ``server_uuid``.
 
-        ``sort_members_for_election`` in ``primary_election_utils.cc``; the lowest version ranks
-        first there, but all simulated members run the same version.
+        Source: ``sort_members_for_election`` in ``primary_election_utils.cc``. In MySQL the lowest
+        version ranks first, but all simulated members run the same version.
         """
         eligible = [self.members[peer] for peer in members]
         eligible = [peer for peer in eligible if peer.member_state == "ONLINE"]

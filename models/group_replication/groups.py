@@ -22,7 +22,7 @@ _SWITCHOVER_TIME: Final[Distribution] = Uniform(0.05, 0.6)
 
 
 class GroupManager(ManagerOf[GroupStore]):
-    """The failover manager of a group; ``chosen`` is the target of a manual switchover."""
+    """The failover manager of a group. ``switchover_target`` is the member an operator chose."""
 
     can_switch_to_newer: ClassVar[bool] = False
     """A switchover from 8.0.33 to 8.4.2 fails with error 3910, "not the lowest version in the
@@ -31,13 +31,13 @@ class GroupManager(ManagerOf[GroupStore]):
     title: ClassVar[str] = "the group"
     needs_bootstrap: ClassVar[bool] = True
     group: Final[Group]
-    switching: Final[Timer]
-    chosen: GroupMember | None = hidden(None)
+    switchover_timer: Final[Timer]
+    switchover_target: GroupMember | None = hidden(None)
 
     def __init__(self, infra: Infrastructure, store: GroupStore) -> None:
         super().__init__(infra, store)
         self.group = store.group
-        self.switching = Timer(infra.kernel, f"{self.path}/switch")
+        self.switchover_timer = Timer(infra.kernel, f"{self.path}/switch")
 
     # Measurement -------------------------------------------------------------------------------
 
@@ -108,7 +108,7 @@ class GroupManager(ManagerOf[GroupStore]):
     @property
     def is_promoting(self) -> bool:
         """Whether a switchover is in progress."""
-        return self.switching.is_pending
+        return self.switchover_timer.is_pending
 
     def request_switchover(self, replica: Server) -> bool:
         """Run ``group_replication_set_as_primary()``, which makes the old primary read-only.
@@ -116,19 +116,19 @@ class GroupManager(ManagerOf[GroupStore]):
         It fails while a member is unreachable or recovering (``udf_single_primary.cc``).
         """
         member, servers = self.store.servers[replica.address], self.store.servers.values()
-        recovers = any(server.member_state == "RECOVERING" for server in servers)
-        if member.suspects or recovers or not self.group.has_quorum(member):
+        is_any_recovering = any(server.member_state == "RECOVERING" for server in servers)
+        if member.suspects or is_any_recovering or not self.group.has_quorum(member):
             return True
         old = self.store.servers.get(self.group.agreed.primary)
         if old is not None:
             old.super_read_only = True
-        self.chosen = member
+        self.switchover_target = member
         drawn_ns = _SWITCHOVER_TIME.sample_ns(self.kernel.stream(self.path, "switch"))
-        self.switching.set(self.kernel.now + drawn_ns, self._switch_primary)
+        self.switchover_timer.set(self.kernel.now + drawn_ns, self._switch_primary)
         return True
 
     def _switch_primary(self) -> None:
-        member = self.chosen
+        member = self.switchover_target
         if member is not None and self.group.has_quorum(member):
             self.group.install(member, self.group.agreed.members, member.address)
 

@@ -53,27 +53,27 @@ class JoinProcedure(Entity):
     Attributes:
         tries_left: the remaining auto-rejoin attempts, or -1 for a normal start.
         requesting: whether an attempt is in progress.
-        automatic: whether the member is still trying to join without an operator.
+        is_auto_joining: whether the member is still trying to join without an operator.
         closed_ns: when the peers' connections to it closed.
-        redialled: whether the peers still listed it then, and have been redialling it since.
+        redialled: whether it was still in the view then, so that the peers keep reconnecting.
     """
 
     member: Final[GroupMember]
     group: Final[Group]
     requesting: bool = state(False)
     tries_left: int = hidden(-1)
-    automatic: bool = state(False)
+    is_auto_joining: bool = state(False)
     first_request_ns: int = hidden(0)
     closed_ns: int = hidden(0)
     redialled: bool = hidden(False)
-    step: Final[Timer]
+    timer: Final[Timer]
     timeout: Final[Timer]
 
     def __init__(self, group: Group, member: GroupMember) -> None:
         kernel, path = member.kernel, f"{member.path}/joining"
         super().__init__(kernel, path)
         self.group, self.member = group, member
-        self.step = Timer(kernel, f"{path}/step")
+        self.timer = Timer(kernel, f"{path}/step")
         self.timeout = Timer(kernel, f"{path}/patience")
         Watch(kernel, f"{path}/door", self.is_admissible, self._schedule_join, initial=False)
 
@@ -97,31 +97,31 @@ class JoinProcedure(Entity):
             self._give_up()
 
     def _start_attempt(self) -> None:
-        self.requesting = self.automatic = True
+        self.requesting = self.is_auto_joining = True
         self.first_request_ns = self.kernel.now + _XCOM_START_NS
         self.timeout.set(self.kernel.now + _VIEW_TIMEOUT_NS, self._time_out)
 
     def _time_out(self) -> None:
         """End the attempt, unless the member is already being admitted."""
-        if self.step.is_pending:
+        if self.timer.is_pending:
             return
         self.requesting = False
         if self.tries_left < 0:
-            self.automatic = False
+            self.is_auto_joining = False
             self.member.run_standalone()
         elif self.tries_left:
-            self.step.set(self.kernel.now + _AUTOREJOIN_PERIOD_NS, self._attempt_rejoin)
+            self.timer.set(self.kernel.now + _AUTOREJOIN_PERIOD_NS, self._attempt_rejoin)
         else:
             self._give_up()
 
     def _give_up(self) -> None:
-        self.automatic = False
+        self.is_auto_joining = False
         self.member.run_exit_action()
 
     def reset(self) -> None:
         """Abort the attempt, because the process has ended or replication was stopped."""
-        self.requesting = self.automatic = False
-        self.step.clear()
+        self.requesting = self.is_auto_joining = False
+        self.timer.clear()
         self.timeout.clear()
 
     # Admission ---------------------------------------------------------------------------------
@@ -157,9 +157,9 @@ class JoinProcedure(Entity):
         join_time = self.member.spec.join_time
         if not admissible:
             if self.requesting:
-                self.step.clear()
+                self.timer.clear()
         elif join_time is None:
-            self.step.set(self.admission_ns(self.kernel.now), self.join)
+            self.timer.set(self.admission_ns(self.kernel.now), self.join)
         else:
             self._call_after(join_time, self.join)
 
@@ -187,7 +187,7 @@ class JoinProcedure(Entity):
     def _call_after(self, delay: Distribution, call: Callable[[], object]) -> None:
         drawn_ns = delay.sample_ns(self.kernel.stream(self.path, "takes"))
         wait_ns = round(drawn_ns * self.member.process.host.slow_factor)
-        self.step.set(self.kernel.now + wait_ns, call)
+        self.timer.set(self.kernel.now + wait_ns, call)
 
 
 def _next_poll_ns(closed_ns: int, after_ns: int) -> int:

@@ -27,31 +27,34 @@ _EXIT_DELAY: Final = Uniform(0.9, 2.0)
 
 
 class ShutdownProcedure(Entity):
-    """The shutdown of one member. ``busy`` is whether clients were writing when it began."""
+    """The shutdown of one member.
+
+    ``had_writes`` is true if clients were writing when the shutdown began.
+    """
 
     member: Final[GroupMember]
     group: Final[Group]
-    busy: bool = hidden(False)
-    step: Final[Timer]
+    had_writes: bool = hidden(False)
+    timer: Final[Timer]
     removal: Final[Timer]
 
     def __init__(self, group: Group, member: GroupMember) -> None:
         kernel, path = member.kernel, f"{member.path}/leaving"
         super().__init__(kernel, path)
         self.group, self.member = group, member
-        self.step = Timer(kernel, f"{path}/step")
+        self.timer = Timer(kernel, f"{path}/step")
         self.removal = Timer(kernel, f"{path}/removal")
 
     def begin(self) -> None:
         """Request removal from the group, which then elects a primary without any timeout."""
         now = self.kernel.now
-        self.busy = self.member.write_rate_per_s > 0
+        self.had_writes = self.member.write_rate_per_s > 0
         if self.member.view is None:
             self._exit()
             return
         removal_ns = _REMOVAL_DELAY.sample_ns(self.kernel.stream(self.path, "leaves"))
         self.removal.set(now + removal_ns, self._remove)
-        self.step.set(now + TERMINATE_DELAY_NS, self._stop_xcom)
+        self.timer.set(now + TERMINATE_DELAY_NS, self._stop_xcom)
 
     def _remove(self) -> None:
         proposer, members = self.group.find_quorum_peer(self.member), self.group.agreed.members
@@ -63,20 +66,20 @@ class ShutdownProcedure(Entity):
         self.group.disconnect(self.member)
         self.member.view, self.member.super_read_only = None, True
         self.member.member_state = "OFFLINE"
-        self.step.set(self.kernel.now + _CLIENT_GRACE_NS, self._drop_clients)
+        self.timer.set(self.kernel.now + _CLIENT_GRACE_NS, self._drop_clients)
 
     def _drop_clients(self) -> None:
         self.member.disconnections += 1
-        if self.busy:
-            self.step.set(self.kernel.now + _TRANSACTION_KILL_NS, self._exit)
+        if self.had_writes:
+            self.timer.set(self.kernel.now + _TRANSACTION_KILL_NS, self._exit)
         else:
             self._exit()
 
     def _exit(self) -> None:
         drawn_ns = _EXIT_DELAY.sample_ns(self.kernel.stream(self.path, "ends"))
-        self.step.set(self.kernel.now + drawn_ns, self.member.process.finished)
+        self.timer.set(self.kernel.now + drawn_ns, self.member.process.finished)
 
     def reset(self) -> None:
         """Cancel the remaining steps after the process has ended."""
-        self.step.clear()
+        self.timer.clear()
         self.removal.clear()

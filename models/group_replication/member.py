@@ -26,8 +26,8 @@ _DEFAULT_WEIGHT: Final = 50
 class View(NamedTuple):
     """A membership view that a majority has agreed on.
 
-    ``members`` has their addresses in joining order. ``primary`` is the member that accepts writes,
-    and is empty while no member is ONLINE.
+    ``members`` holds the members' addresses, in the order in which they joined. ``primary`` is the
+    member that accepts writes, and is empty while no member is ONLINE.
     """
 
     number: int
@@ -218,8 +218,8 @@ class GroupMember(ConsensusData):
     def run_standalone(self) -> None:
         """Run outside any group, with ``super_read_only`` as configured.
 
-        ``leave_group_and_terminate_plugin_modules`` in ``plugin.cc``: a start that finds no
-        group restores the old value.
+        If a start finds no group, the plugin restores the configured value
+        (``leave_group_and_terminate_plugin_modules`` in ``plugin.cc``).
         """
         self.member_state = "OFFLINE"
         self.super_read_only = self.spec.super_read_only

@@ -101,8 +101,8 @@ def even_number_in_group(deployment: Deployment) -> Iterator[Breach]:
 def expels_too_late(deployment: Deployment) -> Iterator[Breach]:
     """Find a ``member_expel_timeout`` above 30 s.
 
-    Expelling a member takes up to 6 s of silence, a multiple of 15 s, and 1 s more. A new process
-    needs up to 14 s to join (``tests/fidelity/data/mysql-group``).
+    Expelling a member takes up to 6 s of silence, plus the timeout rounded up to a multiple of 15
+    s, plus 1 s. A new process needs up to 14 s to join (``tests/fidelity/data/mysql-group``).
     """
     for server in group_members(deployment):
         line = _find_explicit_setting(server, "group-replication-member-expel-timeout")
@@ -119,7 +119,7 @@ def expels_too_late(deployment: Deployment) -> Iterator[Breach]:
     source=f"{_MANUAL}/start-group-replication.html",
 )
 def writes_without_a_group(deployment: Deployment) -> Iterator[Breach]:
-    """Find members that start without ``super_read_only``, which is safe even on the primary."""
+    """Find members that start without ``super_read_only``; even the primary can safely set it."""
     for server in group_members(deployment):
         line = server.last("super-read-only")
         if line is None or (is_filled_in(line) and not is_on(line)):

@@ -96,7 +96,9 @@ class GroupRunbook(RunbookOf[GroupStore]):
         return tuple(
             server.address
             for server in self.store.servers.values()
-            if _is_up(server) and server.view is None and not joining[server.address].automatic
+            if _is_up(server)
+            and server.view is None
+            and not joining[server.address].is_auto_joining
         )
 
     def reconfigure(self) -> None:
@@ -107,7 +109,7 @@ class GroupRunbook(RunbookOf[GroupStore]):
             self.restore_service()
 
     def _rejoin_servers(self) -> None:
-        """Add servers back to the group, first cloning those with errant transactions."""
+        """Add servers back to the group. A server with errant transactions is first re-cloned."""
         donor = self.store.servers.get(self.group.agreed.primary)
         if donor is None:
             return

@@ -3,7 +3,8 @@
 The defaults are from the MySQL Reference Manual, "Responses to Failure Detection and Network
 Partitioning"; WL#13773 and WL#13706 (8.0.21); and the MySQL Shell 8.4 manual, "Configuring Failover
 Consistency". The distributions are not MySQL options. Their defaults were measured with MySQL 8.4.2
-and a small database (``tests/fidelity/data/mysql-group``); some take longer with a larger one.
+and a small database (``tests/fidelity/data/mysql-group``); some operations take longer with a
+larger database.
 """
 
 from __future__ import annotations
@@ -89,7 +90,7 @@ class GroupReplicationSpec(StrictModel):
     """
     group_replication_consistency: Consistency | None = None
     """The consistency level of transactions. With `AFTER` and `BEFORE_AND_AFTER`, each write waits
-    for all members, so an unresponsive one blocks writes until it is expelled. Default:
+    for all members, so an unresponsive member blocks writes until it is expelled. Default:
     `BEFORE_ON_PRIMARY_FAILOVER` (`EVENTUAL` in 8.0)
     """
     group_replication_start_on_boot: YesNo = True

@@ -53,7 +53,7 @@ class GroupStore(BranchingStore[GroupMember]):
         return self.group.agreed.primary != server.address
 
     def close(self) -> None:
-        """Record the writes that exist only on servers outside the group as lost."""
+        """Count writes as lost if they exist only on servers outside the group."""
         primary = self.servers.get(self.group.agreed.primary, self.first_master)
         outside = (server for server in self.servers.values() if server.view is None)
         self.branches.count_stranded(

@@ -75,7 +75,7 @@ _PATRONI_PATH: Final = re.compile(
 class ServerLine:
     """A ``server`` or ``server-template``, with the ``default-server`` lines that apply.
 
-    These accumulate: a new server copies the settings that its section has at that point
+    Those lines accumulate: a new server copies the settings that its section has at that point
     (``src/server.c``).
 
     Attributes:
@@ -108,7 +108,7 @@ class ServerLine:
         return min(max(count, 0), _MAX_TEMPLATE_SERVERS)
 
     def option(self, *names: str) -> Directive | None:
-        """Return whichever of these options is in effect, with its value and position."""
+        """Return whichever of ``names`` is in effect, with its value and position, or None."""
         for line in (self.line, *self.above):
             words = line.words
             for index in reversed(range(_FIRST_OPTION[words[0]], len(words))):
@@ -146,13 +146,13 @@ class Check:
     Attributes:
         line: the directive that defines it.
         kind: the option, such as ``httpchk``; ``connect`` if there is none.
-        asks: the HTTP path, or the role that Redis must have; otherwise empty.
+        request: the HTTP path, or the role that Redis must have; otherwise empty.
         passes: the servers that pass it.
     """
 
     line: Directive
     kind: str
-    asks: str
+    request: str
     passes: Passes
 
 
@@ -162,7 +162,7 @@ class Backend:
 
     Attributes:
         store: the kind of data store behind it, if any.
-        proxy: the proxy or pooler behind it instead.
+        proxy: the proxy or pooler behind it, if it routes to one instead of a data store.
     """
 
     section: Directive
@@ -234,7 +234,7 @@ class Backend:
         if sent is not None and "uri" in sent.words[:-1]:
             line, path = sent, sent.words[sent.words.index("uri") + 1]
         expectations = [entry.words[2:] for entry in self._find_lines("http-check", "expect")]
-        refused = any(
+        expects_error = any(
             ("!" in words) != words[-1].startswith("5")
             for words in expectations
             if "status" in words
@@ -247,7 +247,7 @@ class Backend:
                 return Check(line, "httpchk", f"{path} with '{role[0]}'", "leader")
         if path == "/" and self.store != "postgresql":
             return Check(line, "httpchk", path, "unknown")
-        return Check(line, "httpchk", path, _passing_roles(path, refused=refused))
+        return Check(line, "httpchk", path, _passing_roles(path, expects_error=expects_error))
 
     def _parse_tcp_check(self, option: Directive) -> Check:
         """Parse ``option tcp-check``, which may query the role of Redis or a path of Patroni."""
@@ -260,7 +260,7 @@ class Backend:
         return Check(option, "tcp-check", "", "anyone")
 
     def _find_lines(self, *words: str) -> list[Directive]:
-        """Return the lines that start with these words; those of ``defaults`` if there are none."""
+        """Return the section's lines that start with these words, or else those in ``defaults``."""
         lines = [line for line in self.section.each(*words) if len(line.words) > len(words)]
         return lines or ([*self.defaults.each(*words)] if self.defaults else [])
 
@@ -285,18 +285,18 @@ class Backend:
         return {check_port for check_port, server_port in ports if check_port != server_port}
 
 
-def _passing_roles(path: str, *, refused: bool = False) -> Passes:
+def _passing_roles(path: str, *, expects_error: bool = False) -> Passes:
     """Return the roles that pass a check of Patroni's REST API, given the expected status."""
     word = path.partition("?")[0]
     if word == "/" or _LEADER.search(word):
-        return "readers" if refused else "leader"
+        return "readers" if expects_error else "leader"
     if _READERS.search(word):
-        return "leader" if refused else "readers"
-    return "anyone" if _ANYONE.search(word) and not refused else "unknown"
+        return "leader" if expects_error else "readers"
+    return "anyone" if _ANYONE.search(word) and not expects_error else "unknown"
 
 
 def iter_backends(config: Config) -> Iterator[Backend]:
-    """Yield each reachable backend with its ``defaults``: the named or the preceding one."""
+    """Yield each reachable backend, with the ``defaults`` that it names or else follows."""
     last_defaults: Directive | None = None
     named = {
         defaults.words[1]: defaults
@@ -340,7 +340,7 @@ _PROXIES: Final = {
     "PgBouncer": "bouncer",
     "Pgpool": "pgpool",
 }
-"""Patterns of the servers that are other proxies: their names, or their default ports."""
+"""Patterns that identify a server as another proxy, by its name or its default port."""
 
 
 def detect_proxy(backend: Backend, deployment: Deployment) -> str:
@@ -372,12 +372,12 @@ def detect_store(backend: Backend, apis: set[str], deployment: Deployment) -> st
     check_ports = backend.separate_check_ports
     if backend.mode == "http" and not check_ports:
         return None  # a web service
-    if role := _ROLE.fullmatch(check.asks):
+    if role := _ROLE.fullmatch(check.request):
         # KeyDB has more roles, such as `active-replica`, in which every server accepts writes.
         return "redis" if role[1] in ("master", "slave") else None
-    if _PATRONI_PATH.fullmatch(check.asks.partition("?")[0]):
+    if _PATRONI_PATH.fullmatch(check.request.partition("?")[0]):
         return "postgresql"
-    if check.asks and check_ports & apis:
+    if check.request and check_ports & apis:
         return "postgresql"
     for store, addresses in deployment.listening.items():
         if any(

@@ -142,11 +142,11 @@ def _relies_on_failover_manager(deployment: Deployment, backend: Backend) -> boo
 
 
 _BLOCKS: Final = {"mysql": ("mysql", "group-replication", "galera")}
-"""The design blocks of each kind of store that has several."""
+"""The design blocks for each kind of store that can appear in more than one block."""
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add the instances that route to a data store, or else all instances."""
+    """Add the HAProxy instances that route to a data store, or all of them if none does."""
     deployment = inventory.deployment
     files = deployment.of(HAPROXY_FILES)
     if not files:
@@ -163,7 +163,7 @@ def _locate(inventory: Inventory) -> None:
 
 
 def _add(draft: Draft) -> None:
-    """Add the sections that route to a data store, or those of applications if there are none."""
+    """Add the sections that route to a data store or, if none does, the application sections."""
     listen: dict[str, Any] = {}
     limits: dict[str, Sourced] = {}
     sections = _store_sections(draft)

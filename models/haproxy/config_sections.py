@@ -64,13 +64,13 @@ def build_store_section(draft: Draft, backend: Backend, store: str) -> dict[str,
     }
     if check.kind in _CHECKS:
         block["check"] = Sourced(check.kind, draft.origin(check.line))
-    elif check.kind == "tcp-check" and check.asks.startswith("role:"):
+    elif check.kind == "tcp-check" and check.request.startswith("role:"):
         block["check"] = Sourced("tcp-check", draft.origin(check.line))
-        block["expect"] = Sourced(check.asks, draft.origin(check.line))
-    elif check.asks:
+        block["expect"] = Sourced(check.request, draft.origin(check.line))
+    elif check.request:
         block["check"] = Sourced("httpchk", draft.origin(check.line))
-        # Patroni looks for a word such as "master" in it, even if the slash before it is missing.
-        request, _, expected_body = check.asks.partition(" ")
+        # Patroni looks for a word such as "master" in the path, even without a leading slash.
+        request, _, expected_body = check.request.partition(" ")
         page, separator, query = request.partition("?")
         uri = page if page.startswith("/") else f"/{page.rpartition('/')[2]}"
         if expected_body:  # the body of the response decides
@@ -86,7 +86,7 @@ def build_store_section(draft: Draft, backend: Backend, store: str) -> dict[str,
 def route_clients(draft: Draft, sections: Iterable[Section]) -> None:
     """Route each store's clients through the section that best identifies its primary.
 
-    In a design, a section lists all servers, so those that the file omits become backups.
+    In a design, a section lists all servers, so any server that the file omits becomes a backup.
     """
     usable = [section for section in sections if _can_route_writes(draft, section)]
     usable.sort(key=lambda section: section.backend.check.passes != "leader")
@@ -126,7 +126,7 @@ def _unlisted_servers(draft: Draft, backend: Backend, store: str) -> list[str]:
 def build_application_section(draft: Draft, backend: Backend, listen: str) -> dict[str, Any]:
     """Return a ``listen`` block whose servers become an application behind HAProxy.
 
-    They have no files, so their hosts count as assumed.
+    These servers have no configuration files, so their hosts count as assumed.
     """
     name = listen
     while name in (*draft.services, *draft.stores, "app"):
@@ -146,7 +146,7 @@ def build_application_section(draft: Draft, backend: Backend, listen: str) -> di
     lines = [server.line for server in backend.servers]
     section = {"of": Sourced(name, draft.origin(*lines))}
     if backend.check.kind == "httpchk":
-        page = backend.check.asks.partition(" ")[0].partition("?")[0]
+        page = backend.check.request.partition(" ")[0].partition("?")[0]
         uri = page if page.startswith("/") else "/"
         origin = draft.origin(backend.check.line)
         section |= {"check": Sourced("httpchk", origin), "uri": Sourced(uri, origin)}

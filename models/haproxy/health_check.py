@@ -1,4 +1,4 @@
-"""The health check of one server by one HAProxy.
+"""The health check that one HAProxy runs against one server.
 
 Source: HAProxy 2.6, ``process_chk_conn`` and ``set_server_check_status`` of ``src/check.c``,
 ``srv_getinter`` and ``server_recalc_eweight`` of ``src/server.c``, ``tcpcheck_eval_connect`` of
@@ -51,7 +51,7 @@ class HealthCheck(Entity):
         weight: The fraction of its normal share of new connections (``slowstart``).
         down_count: How often the server has been marked down.
         in_progress: Whether a check is waiting: for the connection, for the reply (``connected``),
-        or for the rest of the reply (``has_partial_reply``).
+            or for the rest of the reply (``has_partial_reply``).
     """
 
     process: Final[Process]
@@ -70,8 +70,8 @@ class HealthCheck(Entity):
     started_ns: int = hidden(0)
     ends_ns: int = hidden(0)
     up_since_ns: int = hidden(0)
-    last_finding: CheckResult = hidden("passes")
-    waiting: Final[Timer]
+    last_result: CheckResult = hidden("passes")
+    pending_timer: Final[Timer]
 
     def __init__(
         self,
@@ -88,8 +88,8 @@ class HealthCheck(Entity):
         self.process, self.network = process, network
         self.options, self.spec = options, spec
         self.server, self.port = server, port
-        self.waiting = Timer(kernel, f"{path}/end")
-        self.last_finding = result = self.current_result
+        self.pending_timer = Timer(kernel, f"{path}/end")
+        self.last_result = result = self.current_result
         self.health = self.full_health if result == "passes" else 0
         phase_ns = kernel.stream(path, "phase").between(0, spec.inter)
         grid = Regular(phase_ns, self._interval_ns() + self._duration_ns(result))
@@ -142,12 +142,12 @@ class HealthCheck(Entity):
             return spec.inter
         return (spec.fastinter if self.health else spec.downinter) or spec.inter
 
-    def _duration_ns(self, finding: CheckResult) -> int:
+    def _duration_ns(self, result: CheckResult) -> int:
         """Return the duration of a check with this result. Replies take no time."""
-        if finding not in _TIMEOUTS:
+        if result not in _TIMEOUTS:
             return 0
         inter_ns, options = self.spec.inter, self.options
-        if finding == "unreachable":
+        if result == "unreachable":
             has_limit = options.timeout_check is not None
             return check_connect_timeout(inter_ns, options.timeout_connect, timeout_check=has_limit)
         return inter_ns if options.timeout_check is None else options.timeout_check
@@ -163,27 +163,27 @@ class HealthCheck(Entity):
         return self.health < self.full_health or self.weight < 1.0
 
     def _start_check(self) -> None:
-        finding = self.current_result
-        if self._duration_ns(finding):
-            self._wait(self.kernel.now, finding)
+        result = self.current_result
+        if self._duration_ns(result):
+            self._wait(self.kernel.now, result)
         else:
-            self._finish(finding)
+            self._finish(result)
 
-    def _wait(self, started_ns: int, finding: CheckResult) -> None:
+    def _wait(self, started_ns: int, result: CheckResult) -> None:
         """Wait for the connection or the reply of a check that has started."""
-        self.in_progress, self.connected = True, finding != "unreachable"
-        self.has_partial_reply = finding == "unfinished"
+        self.in_progress, self.connected = True, result != "unreachable"
+        self.has_partial_reply = result == "unfinished"
         self.started_ns = started_ns
-        self.ends_ns = started_ns + self._duration_ns(finding)
-        self.waiting.set(self.ends_ns, self._time_out)
+        self.ends_ns = started_ns + self._duration_ns(result)
+        self.pending_timer.set(self.ends_ns, self._time_out)
 
     def _time_out(self) -> None:
         if self.process.running:
             self._finish("silent" if self.connected else "unreachable")
 
-    def _on_result_change(self, finding: CheckResult) -> None:
+    def _on_result_change(self, result: CheckResult) -> None:
         """Apply a changed result to future checks and to the check in progress."""
-        previous, self.last_finding = self.last_finding, finding
+        previous, self.last_result = self.last_result, result
         now, grid = self.kernel.now, self.ticker.grid
         if not self.in_progress:
             started_ns = grid.last_tick_at_or_before(now)
@@ -196,63 +196,63 @@ class HealthCheck(Entity):
             ):
                 self._schedule(grid.first_tick_after(now))
                 return
-            # A check is in progress that was skipped, because it could only have failed again.
+            # The check in progress was skipped, because it could only have failed again.
             self._wait(started_ns, previous)
-        self._update_pending(finding)
+        self._update_pending(result)
 
-    def _update_pending(self, finding: CheckResult) -> None:
+    def _update_pending(self, result: CheckResult) -> None:
         """Finish a check that is answered now, or schedule its next SYN."""
         if not self.process.running:
             return
         if self.connected:
-            self.has_partial_reply = self.has_partial_reply or finding == "unfinished"
-            if finding == "refused" or not (self.has_partial_reply or finding in _TIMEOUTS):
-                self._finish(finding)
+            self.has_partial_reply = self.has_partial_reply or result == "unfinished"
+            if result == "refused" or not (self.has_partial_reply or result in _TIMEOUTS):
+                self._finish(result)
             return
         source, target = self.process.host.name, self.port.process.host.name
         tries = (
             self.started_ns + after_ns for after_ns in self.network.route(source, target).syns_ns
         )
         next_ns = next((at_ns for at_ns in tries if at_ns > self.kernel.now), self.ends_ns)
-        if finding != "unreachable" and next_ns < self.ends_ns:
-            self.waiting.set(next_ns, self._connect)
+        if result != "unreachable" and next_ns < self.ends_ns:
+            self.pending_timer.set(next_ns, self._connect)
         else:
-            self.waiting.set(self.ends_ns, self._time_out)
+            self.pending_timer.set(self.ends_ns, self._time_out)
 
     def _connect(self) -> None:
         """Handle a retransmitted SYN that gets through."""
-        finding = self.current_result
-        if finding not in _TIMEOUTS:
-            self._finish(finding)
+        result = self.current_result
+        if result not in _TIMEOUTS:
+            self._finish(result)
         elif self.options.timeout_check is None:
-            self.connected, self.has_partial_reply = True, finding == "unfinished"
-            self.waiting.set(self.ends_ns, self._time_out)
+            self.connected, self.has_partial_reply = True, result == "unfinished"
+            self.pending_timer.set(self.ends_ns, self._time_out)
         else:
-            self._wait(self.kernel.now, finding)
+            self._wait(self.kernel.now, result)
 
-    def _finish(self, finding: CheckResult) -> None:
+    def _finish(self, result: CheckResult) -> None:
         """Count the result of a check, and schedule the next one."""
         self._clear_pending()
         was_up = self.is_up
-        if finding == "passes":
+        if result == "passes":
             counted = self.health + 1
             self.health = self.full_health if counted >= self.spec.rise else counted
         else:
             self.health = self.health - 1 if self.health > self.spec.rise else 0
         if self.is_up != was_up:
-            self._on_state_change(finding)
+            self._on_state_change(result)
         elif self.weight < 1.0:
             self._ramp_up_weight()
         self._schedule(self.kernel.now + self._interval_ns())
 
-    def _on_state_change(self, finding: CheckResult) -> None:
+    def _on_state_change(self, result: CheckResult) -> None:
         """Record that the server has been marked up or down."""
         self.up_since_ns = self.kernel.now
         self.weight = 1.0 / _WEIGHT_STEPS if self.is_up and self.spec.slowstart else 1.0
         if not self.is_up:
             self.down_count += 1
         event = "UP" if self.is_up else "DOWN"
-        self.process.record(event, server=self.server, reason=REASONS[finding])
+        self.process.record(event, server=self.server, reason=REASONS[result])
 
     def _ramp_up_weight(self) -> None:
         slowstart_ns = self.spec.slowstart or 1
@@ -267,7 +267,7 @@ class HealthCheck(Entity):
 
     def _clear_pending(self) -> None:
         self.in_progress = False
-        self.waiting.clear()
+        self.pending_timer.clear()
 
     # Process lifecycle -------------------------------------------------------------------------
 
@@ -295,9 +295,9 @@ class HealthCheck(Entity):
         """Read a reply that arrived during the pause, or time the check out."""
         now = self.kernel.now
         if self.in_progress:
-            finding = self.current_result
-            if not (self.has_partial_reply or finding in _TIMEOUTS):
-                self._finish(finding)
+            result = self.current_result
+            if not (self.has_partial_reply or result in _TIMEOUTS):
+                self._finish(result)
             elif now >= self.ends_ns:
                 self._time_out()
         else:

@@ -1,7 +1,7 @@
 """Log message patterns of HAProxy: ``server.c``, ``backend.c`` and ``haproxy.c``, 2.6 and later.
 
-It writes some lines twice: once to syslog, and once with their level to the output that systemd
-captures.
+HAProxy writes some lines twice: once to syslog, and once, with a level prefix, to the output that
+systemd captures.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ HAPROXY_LOG: Final = ProgramLog(
             + _LEFT + " remaining in queue.",
         ),
         LogLine("UP", "Backup Server {backend}/{server} is UP", "published"),
-        # The check got no answer: from the host, or from the program on it.
+        # The check got no answer, either from the host or from the program on it.
         LogLine("DOWN", "Server {backend}/{server} is DOWN, reason: {layer} timeout", "withdrawn"),
         LogLine(
             "DOWN", "Server {backend}/{server} is DOWN", "withdrawn", at="DOWN",

@@ -94,7 +94,7 @@ class Listen(Entity):
 
     @computed
     def shares(self) -> tuple[float, ...]:
-        """The share of new connections that each of the used servers gets."""
+        """The share of new connections that each active server gets."""
         weights = [line.check.weight for line in self.active_servers]
         return tuple(weight / sum(weights) for weight in weights)
 
@@ -128,7 +128,7 @@ class Haproxy:
         self.started()
 
     def stopped(self) -> None:
-        """Drop all connections and the results of the checks."""
+        """Abandon the checks in progress. All connections end with the process."""
         for check in self._checks:
             check.stopped()
 

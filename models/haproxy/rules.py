@@ -130,7 +130,7 @@ def writes_go_to_replicas(deployment: Deployment) -> Iterator[Breach]:
             continue
         check = backend.check
         behaviour = (
-            f"requests {check.asks}" if check.asks else "only checks that the server responds"
+            f"requests {check.request}" if check.request else "only checks that the server responds"
         )
         yield Breach(
             check.line.mark,
@@ -149,10 +149,10 @@ def _leader_check_advice(deployment: Deployment, backend: Backend) -> str:
     """Return a check that only the leader passes, with the options that each server needs."""
     options = _server_options(deployment, backend)
     suffix = f", and on each server: check {options}" if options else ""
-    return f"{_leader_check(deployment, backend)}{suffix}"
+    return f"{_suggest_leader_check(deployment, backend)}{suffix}"
 
 
-def _leader_check(deployment: Deployment, backend: Backend) -> str:
+def _suggest_leader_check(deployment: Deployment, backend: Backend) -> str:
     if backend.store == "postgresql":
         return "option httpchk OPTIONS /primary"
     passwords = [config.root.last("requirepass") for config in deployment.of(REDIS_FILES)]
@@ -166,14 +166,14 @@ _ROLE_CHECK: Final = (
 )
 
 
-def _server_options(deployment: Deployment, backend: Backend, *, leads: bool = True) -> str:
+def _server_options(deployment: Deployment, backend: Backend, *, leader_only: bool = True) -> str:
     """Return the options that a server needs in addition to ``check``.
 
-    An HTTP check must go to Patroni's port. If only the leader passes (``leads``), the sessions of
-    a former leader must be closed.
+    An HTTP check must go to Patroni's port. If only the leader passes (``leader_only``), the
+    sessions of a former leader must be closed.
     """
     needed = []
-    if backend.store == "postgresql" and (leads or backend.check.kind == "httpchk"):
+    if backend.store == "postgresql" and (leader_only or backend.check.kind == "httpchk"):
         ports = rest_api_ports(deployment) or {"8008"}
         if not {backend.port(server) for server in backend.servers} <= ports:
             needed.append(f"port {min(ports)}")
@@ -182,7 +182,7 @@ def _server_options(deployment: Deployment, backend: Backend, *, leads: bool = T
         )
         if has_tls and not any(server.option("check-ssl") for server in backend.servers):
             needed.append("check-ssl verify none")
-    if leads and not all(server.option("on-marked-down") for server in backend.servers):
+    if leader_only and not all(server.option("on-marked-down") for server in backend.servers):
         needed.append("on-marked-down shutdown-sessions")
     return " ".join(needed)
 
@@ -200,8 +200,8 @@ def check_misses_patroni(deployment: Deployment) -> Iterator[Breach]:
         check = backend.check
         if backend.store != "postgresql" or check.kind != "httpchk":
             continue
-        if check.passes == "unknown" and check.asks:
-            values = f"{backend.name} requests {check.asks}"
+        if check.passes == "unknown" and check.request:
+            values = f"{backend.name} requests {check.request}"
             yield Breach(check.line.mark, values, _leader_check_advice(deployment, backend))
         for server in backend.checked_servers:
             port = backend.port(server)
@@ -230,9 +230,13 @@ def servers_not_checked(deployment: Deployment) -> Iterator[Breach]:
         if backend.store and backend.server_count > 1 and unchecked:
             names = ", ".join(server.name for server in unchecked)
             has_leader, passes = backend.store in ("postgresql", "redis"), backend.check.passes
-            leader = _leader_check(deployment, backend) if has_leader and passes == "anyone" else ""
-            leads = passes == "leader" or leader != ""
-            options = _server_options(deployment, backend, leads=leads)
+            leader = (
+                _suggest_leader_check(deployment, backend)
+                if has_leader and passes == "anyone"
+                else ""
+            )
+            leader_only = passes == "leader" or leader != ""
+            options = _server_options(deployment, backend, leader_only=leader_only)
             suffix = f", and for writes {leader}" if leader else ""
             values = f"{backend.name}: no check of {names}"
             instead = f"default-server check {options}".rstrip() + f", above the servers{suffix}"

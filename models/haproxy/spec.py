@@ -68,7 +68,7 @@ class ListenSpec(StrictModel):
     fall: int = Field(default=3, ge=1)
     """The number of consecutive failed checks that mark a server down."""
     rise: int = Field(default=2, ge=1)
-    """The number of consecutive successful checks that mark it up again."""
+    """The number of consecutive successful checks that mark a server up again."""
     init_state: Literal["fully-up", "up", "down", "fully-down"] = "up"
     """The state of a server when HAProxy starts: `up` until one check fails, or `down` until one
     passes. With the prefix `fully-`, the state changes only after `fall` or `rise` checks. Requires

@@ -77,7 +77,7 @@ HAPROXY: Final = System(
         "| grep BACKEND | cut -d, -f1,18'; done   # UP, for each section on each host"
     ),
     upgrade="reload",
-    # "Stopping and restarting HAProxy" in its management guide.
+    # Source: "Stopping and restarting HAProxy" in HAProxy's management guide.
     upgrade_note=(
         "A reload drops no connections: open connections stay with the old process until they "
         "end, or until hard-stop-after expires."

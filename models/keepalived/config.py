@@ -129,7 +129,10 @@ def _add(draft: Draft) -> None:
 
 
 def instances_of_first_address(deployment: Deployment) -> list[Instance]:
-    """Return the instances that share the first address, preferring a database's or proxy's."""
+    """Return the instances that share the first virtual IP.
+
+    An address on a database or proxy host takes precedence over other addresses.
+    """
     hosts = {
         host
         for config in deployment.configs
@@ -241,7 +244,7 @@ def _track_scripts(draft: Draft, instance: Instance, target: str) -> Iterator[tu
 
 
 def _server_lists(deployment: Deployment, store: str) -> Iterator[Iterable[Server]]:
-    """Yield keepalived's hosts as the MySQL servers, since ``my.cnf`` names none."""
+    """Yield keepalived's hosts as the MySQL servers, since ``my.cnf`` does not list servers."""
     if store == "mysql" and _vip_target(deployment) == "store":
         yield (
             server
@@ -251,7 +254,7 @@ def _server_lists(deployment: Deployment, store: str) -> Iterator[Iterable[Serve
 
 
 def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
-    """Yield a file for each host, since the rules compare them."""
+    """Yield a file for each host, because the lint rules compare the hosts' files."""
     if store:
         return
     for name, spec in writer.design.keepalived.items():
@@ -325,7 +328,7 @@ def _iter_commands(values: Values, deployment: Deployment | None) -> Iterator[st
 
 
 def _read_container(container: Container) -> Iterator[Directive]:
-    """Yield the file of osixia/keepalived (``assets/keepalived.conf``, ``default.yaml``)."""
+    """Yield osixia/keepalived's settings (``assets/keepalived.conf``, ``default.yaml``)."""
     if container.image == "osixia/keepalived":
         lines = (
             *container.setting("KEEPALIVED_PRIORITY", "priority", default="150"),

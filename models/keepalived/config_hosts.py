@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.inventory import Inventory
 
 PROXIES: Final = ("haproxy", "proxysql", "mysql-router", "nginx", "maxscale", "pgpool", "envoy")
-"""Proxies that can be behind a virtual IP, by their design block if they have one."""
+"""Proxies that can be behind a virtual IP. A simulated proxy is named after its design block."""
 
 
 def locate(
@@ -44,7 +44,7 @@ def locate(
 
 
 def find_hosts(sharing: Iterable[Instance]) -> list[Server]:
-    """Return the hosts of the instances and of their unicast peers; at least two."""
+    """Return the hosts of the instances and of their unicast peers, padded to at least two."""
     servers: list[Server] = []
     peers: dict[str, Directive] = {}
     for instance in sharing:
@@ -94,7 +94,7 @@ def _match_members(
 def _assign_own_hosts(
     inventory: Inventory, configs: Sequence[Config], sharing: list[Instance]
 ) -> Iterator[Member]:
-    """Yield a host for each instance and peer, even if its file names none."""
+    """Yield a host for each instance and peer, even if no host appears in its file."""
     names, servers = _resolve_host_names(inventory, configs, sharing), find_hosts(sharing)
     rows = zip_longest(names, _directory_names(sharing), servers, sharing)
     for position, (name, directory, server, instance) in enumerate(rows, 1):

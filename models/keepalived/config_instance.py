@@ -11,7 +11,7 @@ from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.base.files.values import read_int
 
 TRACKED: Final = {"vrrp_script": "track_script", "vrrp_track_process": "track_process"}
-"""Each kind of health check, and the block of an instance that tracks it."""
+"""For each kind of health check, the block in which an instance lists the checks it tracks."""
 
 TRACKS: Final = (*TRACKED.values(), "track_file")
 

@@ -9,7 +9,7 @@ from sengu.models.base.log_lines import LogLine, ProgramLog
 KEEPALIVED_LOG: Final = ProgramLog(
     "keepalived",
     tags=("Keepalived_vrrp", "Keepalived"),
-    # Version 1 writes "VRRP_Instance(name)" where later ones write "(name)".
+    # Version 1 writes "VRRP_Instance(name)" where later versions write "(name)".
     form=(
         r"\w{3} \w{3} [ \d]\d \d\d:\d\d:\d\d \d{4}: (?:VRRP_Instance(?=\())?|VRRP_Instance(?=\()"
     ),

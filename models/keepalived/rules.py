@@ -89,8 +89,8 @@ def equal_priority(deployment: Deployment) -> Iterator[Breach]:
 def weight_moves_nothing(deployment: Deployment) -> Iterator[Breach]:
     """Find a weight that is smaller than the gap in priority, or is combined with ``nopreempt``.
 
-    A BACKUP host takes over from one with a lower priority unless ``nopreempt`` is set (``vrrp.c``,
-    ``vrrp_state_backup``).
+    A BACKUP host takes over from a host with a lower priority unless ``nopreempt`` is set
+    (``vrrp.c``, ``vrrp_state_backup``).
     """
     comparable = _comparable_instances(deployment)
     for instance in comparable:
@@ -125,7 +125,7 @@ def weight_moves_nothing(deployment: Deployment) -> Iterator[Breach]:
     source=_MANUAL,
 )
 def nothing_tracked(deployment: Deployment) -> Iterator[Breach]:
-    """Find a ``vrrp_script`` that is untracked or undefined, or HAProxy without one."""
+    """Find an untracked or undefined ``vrrp_script``, or an HAProxy that no script checks."""
     # Scripts may be defined in another file of the same host.
     defined = {
         line.value

@@ -51,7 +51,7 @@ class TrackScriptSpec(StrictModel):
     fall: int = Field(default=1, ge=1)
     """The number of consecutive failures that mark the script as failed."""
     rise: int = Field(default=1, ge=1)
-    """The number of consecutive successes that mark it as passing again."""
+    """The number of consecutive successes that mark the script as passing again."""
     weight: int = Field(default=0, ge=-253, le=253)
     """The amount added to the priority. A positive weight applies while the script passes, a
     negative one while it fails. With 0, a host whose script fails releases the address.
@@ -76,7 +76,7 @@ class VrrpInstanceSpec(StrictModel):
     """The `priority` of each host that runs keepalived, such as `{lb1: 101, lb2: 100}`."""
     state: dict[Name, Literal["MASTER", "BACKUP"]] = Field(default={})
     """The initial `state` of individual hosts. It has no effect: every host waits for three
-    advertisements when keepalived starts. Default: `BACKUP`
+    advertisement intervals when keepalived starts. Default: `BACKUP`
     """
     advert_int: PositiveDuration = from_seconds(1)
     """The time between two advertisements of the master. VRRP version 2 supports only whole

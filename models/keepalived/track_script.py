@@ -38,7 +38,7 @@ class TrackScript(Entity):
         spec: TrackScriptSpec,
         result: Callable[[], bool | None],
     ) -> None:
-        """Create the script. ``result`` returns whether a run succeeds, or None on timeout."""
+        """Create the script. ``result()`` returns whether a run succeeds, or None on timeout."""
         super().__init__(kernel, path)
         self.process = process
         self.spec = spec

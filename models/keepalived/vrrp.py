@@ -33,7 +33,7 @@ class VrrpInstance(Entity):
         others: The same instance on the other hosts.
         announce: Sends gratuitous ARPs.
         resigned: Whether it has advertised priority 0, so that the others need not wait.
-        queued: The masters whose advertisements arrived while the process was stopped.
+        queued: The masters whose advertisements arrived while the process was suspended.
     """
 
     process: Final[Process]
@@ -46,7 +46,7 @@ class VrrpInstance(Entity):
     has_address: bool = state(False)
     others: tuple[VrrpInstance, ...] = state(())
     adverts: Regular = hidden(Regular(0, 1))
-    followed: tuple[VrrpInstance, ...] = hidden(())
+    previous_leaders: tuple[VrrpInstance, ...] = hidden(())
     queued: frozenset[str] = hidden(frozenset())
     rival_advert: ScheduledCall | None = hidden(None)
     ends_ns: int = hidden(0)
@@ -126,9 +126,9 @@ class VrrpInstance(Entity):
     # As a backup -----------------------------------------------------------------------------
 
     def _follow(self, leaders: tuple[VrrpInstance, ...]) -> None:
-        """Start or stop the master-down timer when the set of leaders changes."""
-        now, previous = self.kernel.now, self.followed
-        self.followed = leaders
+        """Start or stop the master-down timer when ``leaders`` changes."""
+        now, previous = self.kernel.now, self.previous_leaders
+        self.previous_leaders = leaders
         if leaders:
             if min(leader.adverts.first_tick_after(now - 1) for leader in leaders) < self.ends_ns:
                 self.master_down.disarm()
@@ -252,9 +252,9 @@ class VrrpInstance(Entity):
     def resumed(self, paused_ns: int) -> None:
         """Read the queued advertisements, and send an advertisement if one is overdue.
 
-        Only a stopped process has any queued. When a paused machine resumes, the rival receives the
-        overdue advertisement first and steps down silently, so nothing corrects the clients' ARP
-        entries.
+        Advertisements are queued only for a suspended process (SIGSTOP). When a paused machine
+        resumes, the rival receives the overdue advertisement first and steps down silently, so
+        nothing corrects the clients' ARP entries.
         """
         queued, self.queued = self.queued, frozenset()
         for host in sorted(queued):
@@ -264,7 +264,7 @@ class VrrpInstance(Entity):
             self.adverts = Regular(now, self.spec.advert_ns)
 
     def _unread_masters(self) -> tuple[VrrpInstance, ...]:
-        """Return the masters whose advertisements the kernel queues for a stopped process."""
+        """Return the masters whose advertisements the kernel queues for a suspended process."""
         return self.masters if self.process.alive and not self.process.running else ()
 
     def _queue(self, masters: tuple[VrrpInstance, ...]) -> None:

@@ -53,7 +53,7 @@ def _server_lists(deployment: Deployment, store: str) -> Iterator[list[Server]]:
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add the Routers of a group; one without settings is assumed to be bootstrapped."""
+    """Add the Routers of a group. A Router without settings is assumed to be bootstrapped."""
     deployment = inventory.deployment
     roots = [config.root.inside for config in deployment.of(ROUTER_FILES)]
     is_routed = routed_groups(deployment) or not any(roots)

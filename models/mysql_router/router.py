@@ -42,8 +42,9 @@ class Refresh(NamedTuple):
 class Router(RoutingProxy):
     """One MySQL Router.
 
-    ``routed_to`` is the primary that it knows now, if any, and ``last_primary`` the last one that
-    it knew. ``is_refreshing`` is set while a refresh waits for an unresponsive member.
+    ``routed_to`` is the primary that the router currently routes to, if any, and ``last_primary``
+    is the most recent primary that it routed to. ``is_refreshing`` is set while a refresh waits for
+    an unresponsive member.
     """
 
     monitor_name: ClassVar[str] = "metadata-cache"
@@ -94,8 +95,8 @@ class Router(RoutingProxy):
 
         Router first looks for a member that has the metadata, and then queries the state of the
         group, so an unresponsive member costs two timeouts. Each refresh opens a new connection
-        (``connect_and_setup_session``), so a member that is leaving the group stalls it until its
-        port closes.
+        (``connect_and_setup_session``), so a member that is leaving the group stalls the refresh
+        until the member's port closes.
         """
         duration_ns = 0
         for member in self.query_order:
@@ -177,7 +178,7 @@ class Router(RoutingProxy):
 
 
 def _find_primary(member: GroupMember) -> str:
-    """Return the primary in a member's view, unless the member cannot reach it."""
+    """Return the primary in a member's view; empty if the member cannot reach that primary."""
     assert member.view is not None
     primary = member.view.primary
     return "" if primary in member.suspects else primary

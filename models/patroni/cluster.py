@@ -81,7 +81,7 @@ class _ByIdentity:
 
 
 def read_cluster(items: Items) -> Cluster:
-    """Parse the DCS keys. All members see the same ones, so the result is cached."""
+    """Parse the DCS keys. The result is cached, because all members see the same keys."""
     return _parse_cluster(_ByIdentity(items))
 
 

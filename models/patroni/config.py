@@ -73,7 +73,7 @@ _UNSUPPORTED: Final = (
     (("standby_cluster",), "a standby cluster"),
     (("bootstrap", "dcs", "standby_cluster"), "a standby cluster"),
 )
-"""Modes of Patroni that are not simulated: the path of the section, and its name."""
+"""Modes of Patroni that are not simulated, as pairs of a section path and a display name."""
 
 
 def dynamic_setting(config: Config, name: str) -> Directive | None:
@@ -142,7 +142,10 @@ def _refuse_unsupported(files: Iterable[Directive]) -> None:
 
 
 def _iter_sections(files: Iterable[Directive], name: str) -> Iterator[Directive]:
-    """Yield the ``postgresql`` sections, or their subsection ``name``; local ones last."""
+    """Yield the ``postgresql`` sections, or their subsection ``name``.
+
+    In each file, the section under ``bootstrap.dcs`` comes before the local one.
+    """
     path = ("postgresql", name) if name else ("postgresql",)
     for root in files:
         for parent in (root.at("bootstrap", "dcs"), root):
@@ -209,7 +212,7 @@ def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
 
 
 def _iter_groups(deployment: Deployment) -> Iterator[dict[str, Address]]:
-    """Yield the servers of each cluster that can be promoted."""
+    """Yield the promotable servers of each cluster."""
     groups: dict[str, dict[str, Address]] = {}
     for config in deployment.of(PATRONI_FILES):
         address = config.root.at("postgresql", "connect_address")

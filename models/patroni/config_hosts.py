@@ -20,12 +20,12 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.inventory import Inventory
 
 SIMULATED_AS_ETCD: Final = {"zookeeper": "ZooKeeper", "raft": "Patroni's Raft"}
-"""Stores that are simulated as etcd. Like it, they need a majority and expire the leader key
+"""Stores that are simulated as etcd. Like etcd, they need a majority and expire the leader key
 after ``ttl``; Patroni's loop (``ha.py``) is the same for all stores."""
 
 
 _MEMBER_KEYS: Final = ("hosts", "host", "url", "endpoints", "partner_addrs")
-"""Keys that list members. Patroni has no ``endpoints``, but the intent is clear."""
+"""Keys that list members. ``endpoints`` is not a Patroni option, but its intent is clear."""
 
 
 def locate(inventory: Inventory, all_configs: Sequence[Config]) -> None:
@@ -49,13 +49,13 @@ def locate(inventory: Inventory, all_configs: Sequence[Config]) -> None:
     if store != "kubernetes" and not is_described:
         _locate_members(inventory, configs, hosts, store)
     if title := SIMULATED_AS_ETCD.get(store):
-        inventory.uncertain.append(f"that {title} fails like etcd, which is simulated instead")
+        inventory.uncertain.append(f"that {title} behaves like etcd (etcd is simulated instead)")
 
 
 def first_cluster(inventory: Inventory, configs: Sequence[Config]) -> list[Config]:
-    """Return the files of the first cluster, and those without a cluster name.
+    """Return the files of the first cluster, plus any files that do not set a cluster name.
 
-    The scope in a container's variables also applies to the files that it reads.
+    The scope in a container's variables also applies to the files that the container reads.
     """
     in_containers = any(config.hosts and _scope(config) for config in configs)
     scopes = [_scope(config) if config.hosts or not in_containers else "" for config in configs]
@@ -84,7 +84,10 @@ def lease_store(configs: Sequence[Config]) -> str:
 
 
 def _members_on_etcd_hosts(inventory: Inventory, configs: Sequence[Config]) -> list[Member]:
-    """Return etcd's hosts as Patroni's, if each runs the same Compose file with both programs."""
+    """Place Patroni on the etcd hosts, if they all run one Compose file with both programs.
+
+    Return the members, or an empty list if that is not the case.
+    """
     instances = [config.instance for config in inventory.deployment.of(ETCD_FILES)]
     files = [instance.mark.source for instance in instances if instance and instance.is_container]
     is_single_pair = len(configs) == len(files) == 1
@@ -102,7 +105,7 @@ def _members_on_etcd_hosts(inventory: Inventory, configs: Sequence[Config]) -> l
 
 
 def _collect_servers(inventory: Inventory, configs: Sequence[Config]) -> Roster:
-    """Collect the server of each file, and those that HAProxy and applications name."""
+    """Collect the server of each file, plus the servers listed by HAProxy and applications."""
     servers = []
     is_bare = not any(config.root.inside for config in configs)
     if configs and is_bare:
@@ -158,11 +161,11 @@ def _member_hosts(entries: list[tuple[Directive, str]]) -> list[tuple[Directive,
 def _locate_members(
     inventory: Inventory, configs: list[Config], hosts: list[str], store: str
 ) -> None:
-    """Add the DCS members listed in Patroni's files; by default, three next to the servers.
+    """Add the DCS members listed in Patroni's files, or else three on the database hosts.
 
     ``host`` names one member, and ``hosts`` all of them. A single member is taken at face value,
-    unless it is local to the only server with a file. A placeholder for a whole list names no
-    member, and other placeholders count only if no file has real names.
+    unless it is on the same host as the only server that has a file. A placeholder for a whole list
+    is ignored. Other placeholders count as members only if no file has real host names.
     """
     lists: list[list[tuple[Directive, str]]] = []
     unnamed, is_local = 0, True
@@ -182,7 +185,7 @@ def _locate_members(
     has_placeholders = any(map(is_placeholder, addresses))
     is_etcd_deployed = any(config.hosts for config in inventory.deployment.of(ETCD_FILES))
     names = [inventory.machine(host_aliases([address])) for address in addresses]
-    if store == "raft":  # each Patroni is a member, and a further partner is a witness
+    if store == "raft":  # each Patroni is a member, and any extra partner is a witness
         origin = origin or inventory.hosts[hosts[0]]
         names = [*hosts, *filter(None, names)]
     elif store == "etcd" and not lines and is_etcd_deployed:
@@ -196,7 +199,7 @@ def _locate_members(
         )
         return
     elif has_placeholders:
-        origin = f"{ASSUMED}, as there are placeholders in {origin}"
+        origin = f"{ASSUMED}, because of placeholders in {origin}"
     members = inventory.name_members(names, store, origin)
     line = None if not lines or (has_placeholders and len(members) == 1) else lines[0]
     inventory.add(Group(store, members, "", line, [member.host for member in members], title))

@@ -29,7 +29,7 @@ def read_container(container: Container) -> Iterator[Directive]:
     starts = [*container.find_commands(r"patroni(?:\.py)?")]
     if "PATRONI_CONFIGURATION" in variables or (runs_other and not any(starts)):
         return
-    for command in starts:  # its entrypoint may export more
+    for command in starts:  # the entrypoint may export more variables
         variables = {
             name: Directive((name, value), variables.get(name, command).mark)
             for name, value in command.variables.items()
@@ -42,7 +42,7 @@ _SPILO_DEFAULTS: Final = """bootstrap:
   dcs: {maximum_lag_on_failover: 33554432, postgresql: {use_pg_rewind: true}}
 restapi: {listen: ':8008'}"""
 _SPILO_VARIABLE: Final = re.compile("SCOPE|(?:ETCD3?|CONSUL|ZOOKEEPER|EXHIBITOR)_(?:HOSTS?|URL)")
-"""Variables of Spilo that mean the same as Patroni's with the prefix ``PATRONI_``."""
+"""Spilo's variables that are equivalent to Patroni's once ``PATRONI_`` is prepended."""
 
 
 def spilo_settings(container: Container) -> Iterator[Directive]:

@@ -3,7 +3,8 @@
 Source: ``dcs/consul.py`` of Patroni 3.0.2 and 4.1.5, which do not differ here. Patroni talks to the
 agent on its own host.
 
-- **The session TTL is half the ttl, and Consul expires it after twice that**, so it lasts one ttl.
+- **The session TTL is half of Patroni's ttl, and Consul expires a session after twice its TTL**, so
+  a session lasts one ttl.
 - Health checks never invalidate a session: Patroni's ``checks`` is empty by default.
 - The lock delay, during which the key of an expired session cannot be acquired, is 1 ms.
 - Each request times out after a third of ``retry_timeout``, and is then retried.
@@ -138,14 +139,14 @@ class ConsulDcs(Dcs):
     # Keys --------------------------------------------------------------------------------------
 
     def get_cluster(self) -> Work[Items]:
-        """Read all keys, or raise DcsError. ``seen`` keeps its old value during the request."""
+        """Read all keys, or raise DcsError. ``last_read`` is unchanged until the request ends."""
         self.refreshed_ns = -1
         try:
-            self.seen = yield from self._request_with_retry(lambda: self.keys.items)
+            self.last_read = yield from self._request_with_retry(lambda: self.keys.items)
         except DcsError:
-            self.seen = ()
+            self.last_read = ()
             raise
-        return self.seen
+        return self.last_read
 
     def attempt_to_acquire_leader(self) -> Work[bool]:
         """Acquire the leader key if it is free; raise DcsError if Consul is unreachable."""
@@ -165,7 +166,7 @@ class ConsulDcs(Dcs):
         """Renew the session of the leader key; raise DcsError if Consul is unreachable."""
         retry = self._new_retry()
         yield from self._refresh(retry, force=True)
-        leader = find(self.seen, LEADER)
+        leader = find(self.last_read, LEADER)
         if leader is None or leader.session != self.session:
 
             def take_over() -> bool:
@@ -178,7 +179,7 @@ class ConsulDcs(Dcs):
 
     def delete_leader(self) -> Work[bool]:
         """Release the leader key if this member holds it."""
-        leader = find(self.seen, LEADER)
+        leader = find(self.last_read, LEADER)
         if leader is None or leader.value != self.name:
             return False
         return (yield from self.delete(LEADER, leader.revision))

@@ -69,8 +69,8 @@ class Dcs(Entity):
     """The DCS client of one Patroni. The value of the ``leader`` key is the leader's name.
 
     A call returns False if the DCS rejects it, because the key is taken or has changed. ``session``
-    is the ID of the lease, or 0. ``seen`` has the keys as the last cycle read them; updates are
-    conditional on these.
+    is the ID of the lease, or 0. ``last_read`` holds the keys as the last cycle read them;
+    conditional updates compare against these values.
     """
 
     process: Final[Process]
@@ -80,7 +80,7 @@ class Dcs(Entity):
     loop_wait_ns: Final[int]
     session: int = state(0)
     refreshed_ns: int = hidden(-1)
-    seen: Items = hidden(())
+    last_read: Items = hidden(())
 
     def __init__(
         self, process: Process, keys: LeasedKeys, name: str, ttl_ns: int, loop_wait_ns: int
@@ -135,7 +135,7 @@ class Dcs(Entity):
     def stopped(self) -> None:
         """Stop renewing the lease after Patroni has died."""
         self.stop_renewing()
-        self.session, self.refreshed_ns, self.seen = 0, -1, ()
+        self.session, self.refreshed_ns, self.last_read = 0, -1, ()
 
     def resumed(self) -> None:
         """Continue after Patroni was suspended."""
@@ -195,7 +195,7 @@ class Dcs(Entity):
             yield from self._refresh()
         except DcsError:
             return False
-        item = find(self.seen, key)
+        item = find(self.last_read, key)
         if item is not None and (item.session, item.value) == (self.session, value):
             return True
         written = yield from self._write(

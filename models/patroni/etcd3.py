@@ -28,7 +28,7 @@ from sengu.sim.grid import Regular
 T = TypeVar("T")
 
 _RETRIED_KEYS: Final = ("sync",)
-"""The keys without a lease whose failed writes Patroni retries."""
+"""The unleased keys for which Patroni retries a failed write."""
 
 
 class Etcd3(Dcs):
@@ -67,7 +67,7 @@ class Etcd3(Dcs):
             member.is_reachable
             and member.process.running
             and member.can_serve("write")
-            and self.cache.watched is member
+            and self.cache.watched_member is member
             and self.cache.stale_items is None
         )
 
@@ -125,7 +125,7 @@ class Etcd3(Dcs):
             raise DcsError from error
 
     def _refresh_lease(self, retry: Retry, *, force: bool = False) -> Work[bool]:
-        """Renew the lease, or get a new one if it has expired; return whether it is new."""
+        """Renew the lease, or replace it if it has expired; return whether it was replaced."""
         if not force and self.session and self.refreshed_ns + self.loop_wait_ns > self.kernel.now:
             return False
         if self.session:
@@ -154,8 +154,8 @@ class Etcd3(Dcs):
         ``loop_wait`` after the last renewal's response (``_do_refresh_lease``).
         """
         leader = find(self.items, LEADER)
-        follows = leader is None or leader.value != self.name
-        if follows and not RENEWS_IN_EACH_CYCLE.applies_to(self.client.version):
+        is_follower = leader is None or leader.value != self.name
+        if is_follower and not RENEWS_IN_EACH_CYCLE.applies_to(self.client.version):
             draw = self.kernel.stream(self.path, "renewals").uniform_at(self.kernel.now)
             first_ns = ticks.phase_ns - (ticks.period_ns if draw < 0.5 else 0)
             ticks = Regular(first_ns, 2 * ticks.period_ns)
@@ -166,12 +166,12 @@ class Etcd3(Dcs):
     def get_cluster(self) -> Work[Items]:
         """Return all keys once the cache is filled; raise DcsError on timeout."""
         limit_ns = self.kernel.now + self.client.retry_timeout_ns
-        yield Wait(limit_ns, lambda: self.cache.watched is not None)
-        if self.cache.watched is None:
-            self.seen = ()
+        yield Wait(limit_ns, lambda: self.cache.watched_member is not None)
+        if self.cache.watched_member is None:
+            self.last_read = ()
             raise DcsError
-        self.seen = self.items
-        return self.seen
+        self.last_read = self.items
+        return self.last_read
 
     def attempt_to_acquire_leader(self) -> Work[bool]:
         """Create the leader key if it is absent; raise DcsError if etcd is unreachable."""
@@ -205,7 +205,7 @@ class Etcd3(Dcs):
         retry = self.client.retry()
         try:
             yield from self._call(lambda limits: self._refresh_lease(limits, force=True), retry)
-            leader = find(self.seen, LEADER)
+            leader = find(self.last_read, LEADER)
             if leader is not None and leader.session == self.session:
                 return True
             self._require_one_second_left(retry)
@@ -219,15 +219,15 @@ class Etcd3(Dcs):
 
         def write() -> bool:
             item = self.keys.get(LEADER)
-            takes_any = not CHECKS_KEY_OWNER.applies_to(self.client.version)
-            may_write = item is None or item.value == self.name or takes_any
+            ignores_owner = not CHECKS_KEY_OWNER.applies_to(self.client.version)
+            may_write = item is None or item.value == self.name or ignores_owner
             return may_write and self.keys.put(LEADER, self.name, self.session) is not None
 
         return (yield from self._request("write", write, retry))
 
     def delete_leader(self) -> Work[bool]:
         """Release the leader key if this member holds it."""
-        leader = find(self.seen, LEADER)
+        leader = find(self.last_read, LEADER)
         by_name = DELETES_KEY_BY_NAME.applies_to(self.client.version)
         if not by_name and (leader is None or leader.value != self.name):
             return False

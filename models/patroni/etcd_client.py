@@ -2,10 +2,10 @@
 
 Source: ``AbstractEtcdClientWithFailover`` in ``dcs/etcd.py`` and ``Retry`` in ``utils.py`` of
 Patroni 3.0.2 and 4.1.5. ``retry_timeout`` is split equally among the members. An unresponsive
-member costs its share, or half of it if no connection is open. **After such a failure the client
-refreshes the member list**, which has no deadline and may cost the same again.
+member uses up its share of that time, or half its share if no connection is open. **After such a
+failure the client refreshes the member list**, which has no deadline and may take as long again.
 
-Simplification: the periodic refresh of the member list, every ten ttl, takes no time.
+Simplification: the periodic refresh of the member list, every ``10 * ttl``, takes no time.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.base.hosts.thread import Wait, Work
 from sengu.models.base.stores.dcs import EtcdConnection, Kind, Limits, Outcome
 from sengu.models.patroni.dcs import Retry, RetryableError
-from sengu.models.patroni.versions import FAILSAFE_OUTLIVES_CACHE, TRIES_NEXT_MEMBER
+from sengu.models.patroni.versions import FAILSAFE_SURVIVES_REFRESH_ERROR, TRIES_NEXT_MEMBER
 from sengu.sim.clock import NS_PER_S, from_seconds
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.streams import Stream
@@ -39,7 +39,7 @@ class AllMembersFailed(RequestFailed):
 
 
 def split_timeout(members: int, timeout_ns: int) -> tuple[int, int, int]:
-    """Return the number of members to try, the timeout for each, and its connection attempts.
+    """Return the number of members to try, the timeout per attempt, and the attempts per member.
 
     Each member gets at least a second. If time is short, fewer members are tried, possibly none
     (``_calculate_timeouts``).
@@ -58,7 +58,9 @@ def split_timeout(members: int, timeout_ns: int) -> tuple[int, int, int]:
 class EtcdClient(Entity):
     """Patroni's etcd client, which fails over between members.
 
-    ``changes`` counts the endpoint selections; each one restarts the key cache's watch.
+    ``selection_count`` counts the endpoint selections; each one restarts the key cache's watch.
+    ``shuffled`` is the order in which requests try the members, and ``in_set_order`` the order in
+    which a refresh of the member list does.
     """
 
     process: Final[Process]
@@ -67,7 +69,7 @@ class EtcdClient(Entity):
     retry_timeout_ns: Final[int]
     draws: Final[Stream]
     endpoint_index: int = state(0)
-    changes: int = state(0)
+    selection_count: int = state(0)
     shuffled: tuple[EtcdConnection, ...] = hidden(())
     in_set_order: tuple[EtcdConnection, ...] = hidden(())
     must_reload: bool = hidden(False)
@@ -106,7 +108,7 @@ class EtcdClient(Entity):
         )
 
     def started(self) -> None:
-        """Start with a random member: Patroni shuffles the list, and its set order is arbitrary."""
+        """Start with a random member: Patroni shuffles its list, and set order is arbitrary."""
         self._close()
         self.shuffled = self.draws.shuffled(self.members)
         self.in_set_order = self.draws.shuffled(self.members)
@@ -116,7 +118,7 @@ class EtcdClient(Entity):
     def choose(self, member: EtcdConnection) -> None:
         """Make this member the endpoint."""
         self.endpoint_index = self.members.index(member)
-        self.changes += 1
+        self.selection_count += 1
 
     def _close(self) -> None:
         """Close all connections, as urllib3's pool does after an error (``http.clear``)."""
@@ -135,7 +137,7 @@ class EtcdClient(Entity):
             try:
                 yield from self._refresh_members(required=True)
             except RequestFailed:
-                if not FAILSAFE_OUTLIVES_CACHE.applies_to(self.version):
+                if not FAILSAFE_SURVIVES_REFRESH_ERROR.applies_to(self.version):
                     raise
                 raise AllMembersFailed from None
             self.must_reload = False

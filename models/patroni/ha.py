@@ -6,8 +6,8 @@ in ``models/patroni/versions.py``.
 **In maintenance mode** (``pause``) Patroni does not promote, demote or restart a server. It still
 follows a new leader, and switches over to a candidate that an operator names.
 
-**A cycle with new work must not be idle.** ``Patroni.is_idle`` duplicates the conditions under
-which a cycle changes something. Idle cycles are skipped in every engine.
+**If you add work to the cycle, update ``Patroni.is_idle`` too.** It duplicates the conditions under
+which a cycle changes something, and idle cycles are never run, whichever engine is used.
 """
 
 from __future__ import annotations
@@ -23,12 +23,12 @@ from sengu.models.patroni.versions import (
     DEMOTES_IN_CYCLE,
     HAS_PRIORITIES,
     KNOWS_LAST_TIMELINE,
-    ONLY_CANDIDATE_IS_AWAITED,
     READS_ARCHIVE_COMMAND,
     RECHECKS_OLD_TIMELINE,
     RESTARTS_AS_PRIMARY,
     SHARES_THREAD_POOL,
     WAITS_FOR_REPLICAS,
+    YIELDS_ONLY_TO_CANDIDATE,
 )
 from sengu.models.postgresql.server import PostgresqlServer, StopMode
 from sengu.sim.clock import NS_PER_S, from_seconds
@@ -40,9 +40,10 @@ if TYPE_CHECKING:
 Demotion = Literal["offline", "graceful", "immediate", "immediate-nolock"]
 
 _YIELD_TO_OTHERS_NS: Final = from_seconds(2)
-# Patroni first runs ``postgres`` to read ``archive_command`` (``get_archive_command`` in
-# ``postgresql/rewind.py``). Measured as ``old_stopping`` after ``demote_decided`` of host-silent
-# and partition in tests/fidelity/data/patroni-real: 0.07 s with 3.0 and 0.5 s with 4.1.
+# Before a demotion, Patroni runs ``postgres`` to read ``archive_command`` (``get_archive_command``
+# in ``postgresql/rewind.py``). Measured from ``demote_decided`` to ``old_stopping`` in the
+# ``host-silent`` and ``partition`` trials of tests/fidelity/data/patroni-real: 0.07 s with 3.0 and
+# 0.5 s with 4.1.
 _READ_ARCHIVE_COMMAND_NS: Final = from_seconds(0.4)
 
 
@@ -103,9 +104,9 @@ class Ha:
         try:
             items = yield from self.patroni.dcs.get_cluster()
         except DcsError:
-            self.patroni.reads_dcs = False
+            self.patroni.last_dcs_read_ok = False
             raise
-        self.patroni.reads_dcs, self.cluster = True, read_cluster(items)
+        self.patroni.last_dcs_read_ok, self.cluster = True, read_cluster(items)
         failsafe = self.patroni.failsafe
         if not self.cluster.leader and failsafe.leader:
             self.cluster = self.cluster._replace(leader=failsafe.leader)
@@ -146,7 +147,7 @@ class Ha:
             return (yield from self.recovery.handle_long_action())
         if patroni.control.check_for_startup() and self.has_lock and not patroni.paused:
             return (yield from self.recovery.wait_for_start())
-        if self.recovery.is_switchover_pending:
+        if self.recovery.is_start_pending:
             message = yield from self.recovery.check_start_result()
             if message:
                 return message
@@ -235,8 +236,8 @@ class Ha:
 
     def _process_unhealthy_cluster(self) -> Work[str]:
         patroni = self.patroni
-        known = sorted(set(self.last_healthy.members) | set(self.cluster.members))
-        if (yield from self.race.is_winner(self.cluster, known, self.last_healthy.leader)):
+        known_members = sorted(set(self.last_healthy.members) | set(self.cluster.members))
+        if (yield from self.race.is_winner(self.cluster, known_members, self.last_healthy.leader)):
             taken = yield from patroni.dcs.attempt_to_acquire_leader()
             if not taken:
                 return (yield from self._follow("following new leader: failed to obtain lock"))
@@ -263,9 +264,9 @@ class Ha:
     def _should_yield(self) -> bool:
         """Return whether another member should get the first chance at the free key."""
         patroni, request = self.patroni, self.cluster.switchover
-        only_candidate = ONLY_CANDIDATE_IS_AWAITED.applies_to(patroni.spec.version)
-        awaits = request is not None and (bool(request.candidate) or not only_candidate)
-        return awaits or (patroni.tags.is_barred and not patroni.paused)
+        only_candidate = YIELDS_ONLY_TO_CANDIDATE.applies_to(patroni.spec.version)
+        has_request = request is not None and (bool(request.candidate) or not only_candidate)
+        return has_request or (patroni.tags.is_unpromotable and not patroni.paused)
 
     def _follow(self, message: str) -> Work[str]:
         """Run as a standby of the leader, or without a primary if there is no leader."""
@@ -303,7 +304,7 @@ class Ha:
         )
 
     def leader_server(self) -> PostgresqlServer | None:
-        """Return the server to follow, if any."""
+        """Return the leader's server, or None unless another member is the leader."""
         leader = self.cluster.leader
         return self.patroni.members[leader].server if leader and not self.has_lock else None
 
@@ -364,10 +365,10 @@ class Ha:
         return started if DEMOTES_IN_CYCLE.applies_to(patroni.spec.version) else None
 
     def _stop_gracefully(self, *, checkpoint: bool) -> Work[bool]:
-        """Stop a primary; return whether its key was released early (``on_shutdown``).
+        """Stop a primary; return whether the leader key was released early (``on_shutdown``).
 
         The key is released as soon as one replica has all the WAL, even if the server is still
-        waiting for an unresponsive one.
+        waiting for an unresponsive replica.
         """
         patroni, released = self.patroni, False
 
@@ -393,18 +394,18 @@ class Ha:
     def _stop_server(self) -> Work[None]:
         patroni = self.patroni
         # Use the state that the skipped cycles would have read.
-        leads, self.cluster, patroni.dcs.seen = (
+        was_leader, self.cluster, patroni.dcs.last_read = (
             patroni.is_leader,
             patroni.cached_cluster,
             patroni.dcs.items,
         )
         released = False
-        if leads:
+        if was_leader:
             released = yield from self._stop_gracefully(checkpoint=False)
         else:
             yield from patroni.synchronous.leave()
             yield from patroni.control.stop("fast")
-        if leads and not released:
+        if was_leader and not released:
             yield from self.release_lock()
         else:
             yield from self._touch_member()
@@ -437,7 +438,7 @@ class Recovery:
 
     def reset(self) -> None:
         """Reset the state to that of a newly started process."""
-        self.is_switchover_pending = False
+        self.is_start_pending = False
         self._crash_recovery_ns = -1
 
     # During a background action ----------------------------------------------------------------
@@ -480,7 +481,7 @@ class Recovery:
     def check_start_result(self) -> Work[str]:
         """Check the outcome of a start; return a message if it failed."""
         patroni, ha = self.patroni, self.ha
-        self.is_switchover_pending = False
+        self.is_start_pending = False
         if not patroni.rewind.is_needed and not patroni.server.process.alive:
             patroni.watchdog.disable()
             if not ha.has_lock:
@@ -507,7 +508,7 @@ class Recovery:
         was_primary = control.phase == "crashed" and control.role == "primary"
         if timeout_ns and was_primary and RESTARTS_AS_PRIMARY.applies_to(spec.version):
             start = control.start(standby=False, primary=None, timeout_ns=timeout_ns)
-            self.is_switchover_pending = patroni.executor.try_run(
+            self.is_start_pending = patroni.executor.try_run(
                 "starting primary after failure", start
             )
             return "starting primary after failure"
@@ -531,7 +532,7 @@ class Recovery:
             message = "starting as a secondary"
             patroni.server.set_synchronous_standby_names(())
         follow = control.follow(leader, timeout_ns=timeout_ns)
-        self.is_switchover_pending = patroni.executor.try_run("restarting after failure", follow)
+        self.is_start_pending = patroni.executor.try_run("restarting after failure", follow)
         return message
 
     def _start_crash_recovery(self) -> bool:
@@ -551,7 +552,7 @@ class Recovery:
     # Diverged timelines ------------------------------------------------------------------------
 
     def rewind_or_reinitialize(self) -> str:
-        """Start a rewind or reinitialisation if the server has diverged; return its message."""
+        """Start a rewind or reinitialisation if the server has diverged; return the log message."""
         patroni, ha = self.patroni, self.ha
         leader: PostgresqlServer | None = ha.leader_server()
         if (
@@ -582,13 +583,14 @@ class Recovery:
 _POLL_TIMEOUT_NS: Final = from_seconds(2)
 
 # The time to read the responses of healthy members. Measured from ``key_gone`` to ``key_taken`` of
-# ``patroni-killed`` in tests/fidelity/data/patroni-real (medians 0.17 s with 3.0, 0.145 s with
-# 4.1), minus 0.043 s to write the key and the delay below.
+# the ``patroni-killed`` trials in tests/fidelity/data/patroni-real (medians 0.17 s with 3.0, 0.145
+# s with 4.1), minus 0.043 s to write the key and the delay below.
 _READ_RESPONSES_NS: Final = from_seconds(0.09)
 
-# The delay between reading its own position and another member's. Estimated from how often both
-# replicas yielded to each other at 20 writes a second: 19 of 26 trials with 3.0.2, 0 of 12 with
-# 4.1.5 (tests/fidelity/data/patroni-real). Older versions start a thread pool for each race.
+# The delay between a replica's reading of its own WAL position and of another member's. Estimated
+# from how often both replicas yielded to each other at 20 writes a second: 19 of 26 trials with
+# 3.0.2, 0 of 12 with 4.1.5 (tests/fidelity/data/patroni-real). Older versions start a thread pool
+# for each race.
 _POLL_DELAY_NS: Final = from_seconds(0.002)
 _POLL_DELAY_WITHOUT_POOL_NS: Final = from_seconds(0.036)
 
@@ -612,7 +614,7 @@ class Race:
     # Polling other members ---------------------------------------------------------------------
 
     def poll(self, members: Iterable[str]) -> Work[list[MemberStatus]]:
-        """Poll members in parallel; return the status of those that can take part in a race."""
+        """Poll members in parallel; return the status of each one whose server is available."""
         patroni = self.patroni
         started_ns = patroni.kernel.now
         others = [patroni.members[name] for name in members if name != patroni.name]
@@ -638,7 +640,8 @@ class Race:
     ) -> Work[bool]:
         """Return whether any member could take over, and has reached ``position`` if given.
 
-        If an operator has named a candidate, only it is polled (``get_failover_candidates``).
+        If an operator has named a candidate, only that member is polled
+        (``get_failover_candidates``).
         """
         cluster = self.patroni.ha.cluster
         candidate = cluster.switchover.candidate if cluster.switchover is not None else ""
@@ -663,7 +666,7 @@ class Race:
         return any(not self._is_lagging(status.position) for status in statuses)
 
     def _promotable_members(self, names: Iterable[str]) -> list[str]:
-        return [name for name in names if not self.patroni.members[name].tags.is_barred]
+        return [name for name in names if not self.patroni.members[name].tags.is_unpromotable]
 
     def _is_lagging(self, position: float) -> bool:
         spec, server = self.patroni.spec, self.patroni.server
@@ -672,11 +675,13 @@ class Race:
 
     # The race ----------------------------------------------------------------------------------
 
-    def is_winner(self, cluster: Cluster, known: Iterable[str], last_leader: str) -> Work[bool]:
+    def is_winner(
+        self, cluster: Cluster, known_members: Iterable[str], last_leader: str
+    ) -> Work[bool]:
         """Return whether this member should take the free key (``is_healthiest_node``)."""
         patroni = self.patroni
         request = cluster.switchover
-        if patroni.paused and request is not None and not patroni.tags.is_barred:
+        if patroni.paused and request is not None and not patroni.tags.is_unpromotable:
             # An operator's choice of candidate applies in maintenance mode too.
             return request.candidate == patroni.name
         if patroni.control.phase == "starting":
@@ -686,13 +691,13 @@ class Race:
                 KNOWS_LAST_TIMELINE.applies_to(patroni.spec.version) and not patroni.paused
             )
             return not checks_timeline or self._is_on_latest_timeline(cluster)
-        if patroni.paused or patroni.tags.is_barred:
+        if patroni.paused or patroni.tags.is_unpromotable:
             return False
         if cluster.switchover is not None:
             return (yield from self._is_switchover_target(cluster))
         if patroni.spec.watchdog.mode == "required" and not patroni.spec.watchdog.is_usable:
             return False
-        names = set(known) | set(cluster.members)
+        names = set(known_members) | set(cluster.members)
         if patroni.spec.synchronous_mode and cluster.sync.leader:
             if not (self._is_quorum_commit_active(cluster) or cluster.sync.includes(patroni.name)):
                 return False
@@ -725,8 +730,8 @@ class Race:
                 patroni.spec.version
             ):
                 preferred = status.priority > patroni.tags.failover_priority
-                counts = not by_quorum or sync.includes(status.name)
-                if preferred and counts and status.name != last_leader:
+                is_eligible = not by_quorum or sync.includes(status.name)
+                if preferred and is_eligible and status.name != last_leader:
                     return False
         return not by_quorum or votes >= sync.quorum or sync.leader == patroni.name
 
@@ -784,7 +789,7 @@ class Failsafe:
         return self._claimant if self.patroni.kernel.now < ends_ns else ""
 
     def acknowledge(self, leader: str) -> bool:
-        """Accept a primary's claim to leadership, unless this member is a primary itself."""
+        """Accept a primary's claim to leadership; return False if this member is a primary too."""
         if self.patroni.control.is_primary:
             return False
         self._claimant, self._claimed_ns = leader, self.patroni.kernel.now
@@ -793,12 +798,12 @@ class Failsafe:
     def is_acknowledged_by_all(self) -> Work[bool]:
         """Send ``POST /failsafe`` to all other members; return whether all acknowledge it.
 
-        The members come from the ``failsafe`` key, which the leader writes in each cycle. It omits
-        a member that has been dead for a ttl (``_failsafe_config``).
+        The members come from the ``failsafe`` key, which the leader writes in each cycle. That key
+        omits any member that has been dead for one ttl (``_failsafe_config``).
         """
         patroni, started_ns = self.patroni, self.patroni.kernel.now
-        known = patroni.ha.last_healthy.members
-        others = [patroni.members[name] for name in known if name != patroni.name]
+        known_members = patroni.ha.last_healthy.members
+        others = [patroni.members[name] for name in known_members if name != patroni.name]
         outcomes = [patroni.call_outcome(other) for other in others]
         acknowledgements = [
             outcome == "answered" and other.failsafe.acknowledge(patroni.name)
@@ -828,7 +833,9 @@ class Requests:
         """Whether a switchover to this member would be accepted (``is_eligible``)."""
         patroni, sync = self.patroni, self.patroni.cached_cluster.sync
         is_synchronous = patroni.spec.synchronous_mode and bool(sync.leader)
-        return not patroni.tags.is_barred and (not is_synchronous or sync.includes(patroni.name))
+        return not patroni.tags.is_unpromotable and (
+            not is_synchronous or sync.includes(patroni.name)
+        )
 
     @property
     def is_switchover_pending(self) -> bool:

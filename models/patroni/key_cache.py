@@ -1,8 +1,8 @@
 """Patroni's cache of the keys, and the thread that watches etcd for changes.
 
 Source: ``KVCache`` in ``dcs/etcd3.py`` of Patroni 3.0.2 and 4.1.5. One request reads all keys, and
-a second stays open to stream changes. If its member stops responding, the cache silently goes stale
-until the client switches members, or TCP keepalive closes the connection after the ttl
+a second stays open to stream changes. If the watched member stops responding, the cache silently
+goes stale until the client switches members, or TCP keepalive closes the connection after the ttl
 (``enable_keepalive`` in ``utils.py``).
 """
 
@@ -23,15 +23,16 @@ from sengu.sim.state import Entity, computed, state
 class KeyCache(Entity):
     """One Patroni's cached copy of the DCS keys.
 
-    ``watched`` is the member that streams changes; None while the cache is being rebuilt.
-    ``stale_items`` is the content when the stream stalled; None while the stream is live.
+    ``watched_member`` is the etcd member that streams changes, or None while the cache is being
+    rebuilt. ``stale_items`` is the content at the time the stream stalled, or None while the stream
+    is live.
     """
 
     client: Final[EtcdClient]
     ttl_ns: Final[int]
     thread: Final[Thread]
     attempts: Final[RetrySkipper]
-    watched: EtcdConnection | None = state(None)
+    watched_member: EtcdConnection | None = state(None)
     stale_items: Items | None = state(None)
 
     def __init__(self, client: EtcdClient, ttl_ns: int) -> None:
@@ -47,12 +48,12 @@ class KeyCache(Entity):
         """The current content of the cache."""
         if self.stale_items is not None:
             return self.stale_items
-        return () if self.watched is None else self.watched.items
+        return () if self.watched_member is None else self.watched_member.items
 
     @computed
     def is_watch_live(self) -> bool:
         """Whether the watch is delivering changes."""
-        member = self.watched
+        member = self.watched_member
         return member is not None and member.process.running and member.is_reachable
 
     def started(self) -> None:
@@ -61,13 +62,13 @@ class KeyCache(Entity):
 
     def settle(self) -> None:
         """Start in the steady state, with a filled cache and a live watch."""
-        self.watched, self.stale_items = self.client.endpoint, None
+        self.watched_member, self.stale_items = self.client.endpoint, None
         self._watch(self._make_end_check())
 
     def stopped(self) -> None:
         """Clear the cache."""
         self.thread.stop()
-        self.watched = self.stale_items = None
+        self.watched_member = self.stale_items = None
 
     def _run(self) -> Work[None]:
         while True:
@@ -86,17 +87,17 @@ class KeyCache(Entity):
         yield from retry.repeat(
             self.kernel, lambda: self.client.execute("read", lambda: None, retry)
         )
-        self.watched, self.stale_items = self.client.endpoint, None
+        self.watched_member, self.stale_items = self.client.endpoint, None
 
     def _make_end_check(self) -> Callable[[], bool]:
         """Return a predicate for whether the current watch connection has ended."""
-        member, changes = self.watched, self.client.changes
+        member, selection_count = self.watched_member, self.client.selection_count
         assert member is not None
         incarnation = member.process.incarnation
 
         def has_ended() -> bool:
             return (
-                self.client.changes != changes
+                self.client.selection_count != selection_count
                 or member.process.incarnation != incarnation
                 or member.is_refused
             )
@@ -110,13 +111,13 @@ class KeyCache(Entity):
         )
 
     def _recover(self, ended: Callable[[], bool]) -> Work[None]:
-        if not ended() and self.watched is not None:
-            self.stale_items = self.watched.items
+        if not ended() and self.watched_member is not None:
+            self.stale_items = self.watched_member.items
             yield Wait(self.kernel.now + self.ttl_ns, lambda: ended() or self.is_watch_live)
             if self.is_watch_live:
                 self.stale_items = None
                 if not ended():
                     self._watch(ended)
                     return
-        self.stale_items, self.watched = self.items, None
+        self.stale_items, self.watched_member = self.items, None
         yield from self._run()

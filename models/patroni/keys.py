@@ -22,14 +22,14 @@ from sengu.models.patroni.spec import PatroniSpec
 class PatroniKeys(NamedTuple):
     """The DCS of one Patroni cluster.
 
-    ``servers`` are the DCS server processes by host, and ``voters`` is their name in messages.
-    ``client`` creates the DCS client for a Patroni process.
+    ``servers`` are the DCS server processes by host, and ``servers_label`` is what messages call
+    them. ``client`` creates the DCS client for a Patroni process.
     """
 
     keys: LeasedKeys
     servers: Mapping[str, Process]
     client: Callable[[Process], Dcs]
-    voters: str
+    servers_label: str
 
     def survives_loss_of(self, host: str) -> bool:
         """Return whether the servers would keep a quorum without this host."""

@@ -1,7 +1,8 @@
 """Patroni's Kubernetes backend: annotations, and each member's own lease timer.
 
-Source: ``Kubernetes`` and ``ObjectCache`` in ``dcs/kubernetes.py`` of Patroni 4.1.4. Its client has
-the same retries and timeouts as the etcd client, so that model is reused.
+Source: ``Kubernetes`` and ``ObjectCache`` in ``dcs/kubernetes.py`` of Patroni 4.1.4. The Kubernetes
+client has the same retries and timeouts as the etcd client, so the model of the etcd client is
+reused.
 
 **Nothing expires in the API server.** Each member counts the ttl from when it saw the leader's
 annotations change (``_cluster_from_nodes``). After an API server outage the old primary sees its
@@ -27,7 +28,7 @@ from sengu.sim.state import Entity, hidden, state
 from sengu.sim.watch import Watch
 
 _REPLICA_OFFSET_NS: Final = from_seconds(0.5)
-"""The delay of a replica's cycle after the leader's renewal (``watch``)."""
+"""The delay from the leader's renewal to a replica's cycle (``watch``)."""
 _RETRY_NS: Final = from_seconds(1)
 """The delay between attempts to list the objects (``max_delay`` of its ``Retry``)."""
 
@@ -35,11 +36,12 @@ _RETRY_NS: Final = from_seconds(1)
 class Renewals(Entity):
     """The times at which a cluster's leader renews its annotations.
 
-    ``ticks`` has the renewals of skipped cycles; ``number`` counts the explicit ones.
+    ``ticks`` is the schedule of the implicit renewals, which skipped cycles make.
+    ``explicit_count`` counts the renewals of simulated cycles.
     """
 
     ticks: Regular | None = state(None)
-    number: int = state(0)
+    explicit_count: int = state(0)
     last_ns: int = hidden(0)
 
     def latest_ns(self) -> int:
@@ -49,10 +51,10 @@ class Renewals(Entity):
 
     def record_renewal(self) -> None:
         """Record a renewal now."""
-        self.last_ns, self.number = self.kernel.now, self.number + 1
+        self.last_ns, self.explicit_count = self.kernel.now, self.explicit_count + 1
 
     def renew_at(self, ticks: Regular | None) -> None:
-        """Renew implicitly at these ticks from now on; None stops that."""
+        """Renew implicitly at these ticks from now on, or stop if ``ticks`` is None."""
         self.last_ns, self.ticks = self.latest_ns(), ticks
 
 
@@ -67,8 +69,8 @@ class Kubernetes(Etcd3):
     """The Kubernetes backend of one Patroni.
 
     ``expiry`` is due when, by this member's clock, the leader's annotations are older than the ttl.
-    ``seen_renewal_ns`` is the latest renewal that it has seen, and ``read_renewal_ns`` the latest
-    as of its last read.
+    ``seen_renewal_ns`` is the latest renewal that this member has seen, and ``read_renewal_ns`` is
+    the value that ``seen_renewal_ns`` had when the member last read the keys.
     """
 
     client_class: ClassVar[type[EtcdClient]] = ApiClient
@@ -106,10 +108,10 @@ class Kubernetes(Etcd3):
 
     def _renewal_state(self) -> tuple[bool, int]:
         """Return whether implicit renewals are visible, and the number of explicit ones."""
-        is_connected = self.cache.watched is not None and self.cache.stale_items is None
+        is_connected = self.cache.watched_member is not None and self.cache.stale_items is None
         return (
             is_connected and self.renewals.ticks is not None,
-            self.renewals.number if is_connected else 0,
+            self.renewals.explicit_count if is_connected else 0,
         )
 
     def _on_renewal(self, renewal_state: tuple[bool, int]) -> None:
@@ -140,17 +142,17 @@ class Kubernetes(Etcd3):
 
     def get_cluster(self) -> Work[Items]:
         """Return all keys once the cache is filled; raise DcsError on timeout."""
-        is_lost = self.cache.watched is None
+        was_disconnected = self.cache.watched_member is None
         yield from super().get_cluster()
-        if is_lost:
-            # Pods and Endpoints have separate caches that retry independently, so the race is
-            # random.
+        if was_disconnected:
+            # Pods and Endpoints have separate caches that retry independently, so the winner of the
+            # leader race is random.
             draws = self.kernel.stream(self.path, "copies")
             yield Wait(self.kernel.now + max(draws.between(0, _RETRY_NS) for _ in range(2)))
         if self._is_leader():
             self._observe_renewal(self.renewals.latest_ns(), at_ns=self.kernel.now)
-        self.read_renewal_ns, self.seen = self.seen_renewal_ns, self.items
-        return self.seen
+        self.read_renewal_ns, self.last_read = self.seen_renewal_ns, self.items
+        return self.last_read
 
     # The leader's annotations ------------------------------------------------------------------
 

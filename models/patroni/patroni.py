@@ -1,8 +1,9 @@
 """The Patroni process. Idle cycles of its HA loop are skipped; the others run in full.
 
 Model card: ``docs/models/patroni.md``. In a healthy cluster a cycle only renews the leader key.
-These cycles are skipped ticks, whose times the DCS knows. From the first tick at which something is
-unusual, the loop runs step by step in simulated time (``ha.py``) until it is idle again.
+Such cycles are skipped: the DCS is given their schedule, and renews the lease implicitly. From the
+first tick at which something is unusual, the loop runs step by step in simulated time (``ha.py``)
+until it is idle again.
 
 A replica wakes when the leader writes its status, so its cycles follow the leader's (``KVCache`` in
 ``dcs/etcd3.py``).
@@ -46,14 +47,14 @@ _ADOPT_SERVER_NS: Final = from_seconds(0.3)
 
 
 class Patroni(Entity):
-    """One Patroni process. ``members`` has all Patronis of the cluster, by host.
+    """One Patroni process. ``members`` maps each host of the cluster to its Patroni.
 
     Attributes:
-        serves: whether its REST API is listening.
-        busy: whether its cycles are simulated individually.
-        woken: whether the next cycle starts immediately.
+        is_api_up: whether its REST API is listening.
+        busy: whether its cycles are being simulated one by one instead of skipped.
+        woken: whether it has been woken, so that the next cycle starts immediately.
         holds_lock: whether it has renewed the leader key within the last ttl.
-        reads_dcs: whether its last read of the DCS succeeded.
+        last_dcs_read_ok: whether its last read of the DCS succeeded.
     """
 
     name: Final[str]
@@ -77,12 +78,12 @@ class Patroni(Entity):
     lock_expiry: Final[Alarm]
     ticker: Final[Ticker]
     checkpoint_rank: Final[int]
-    serves: bool = state(False)
+    is_api_up: bool = state(False)
     paused: bool = state(False)
     busy: bool = state(True)
     woken: bool = state(False)
     holds_lock: bool = state(False)
-    reads_dcs: bool = state(True)
+    last_dcs_read_ok: bool = state(True)
     grid: Regular | None = hidden(None)
     next_run_ns: int = hidden(0)
     settled_ns: int = hidden(-1)
@@ -170,12 +171,12 @@ class Patroni(Entity):
 
     def _is_idle_replica(self, cluster: Cluster) -> bool:
         if self.paused and not self.server.in_recovery:
-            # It was promoted manually, and takes the key if that is free.
+            # The server was promoted manually, so this member takes the key if it is free.
             return bool(cluster.leader)
         leader = self.members.get(cluster.leader)
         follows = leader is not None and self.server.primary is leader.server
-        barred = self.tags.is_barred and self.server.primary is None
-        waits = leader is None and (self.paused or barred)
+        is_excluded = self.tags.is_unpromotable and self.server.primary is None
+        waits = leader is None and (self.paused or is_excluded)
         return (follows or waits) and self.server.in_recovery and self.control.role == "replica"
 
     def _is_idle_leader(self, cluster: Cluster) -> bool:
@@ -241,13 +242,13 @@ class Patroni(Entity):
 
     def _run(self) -> Work[None]:
         """Start up, connect to the DCS and enter the HA loop."""
-        takes_ns = self.spec.start.sample_ns(self.kernel.stream(self.path, "start"))
-        yield Wait(self.kernel.now + takes_ns)
+        startup_ns = self.spec.start.sample_ns(self.kernel.stream(self.path, "start"))
+        yield Wait(self.kernel.now + startup_ns)
         yield from self.dcs.connect()
         self.control.adopt()
         self.synchronous.on_restart()
         yield self.control.scaled_wait(_ADOPT_SERVER_NS)
-        self.serves = True
+        self.is_api_up = True
         self.next_run_ns = self.kernel.now
         yield from self._run_cycles()
 
@@ -304,7 +305,7 @@ class Patroni(Entity):
         return cluster.leader, None if cluster.leader == self.name else cluster.status
 
     def _on_cluster_change(self, conditions: tuple[object, object]) -> None:
-        if self.process.alive and self.serves and self.kernel.now > self.settled_ns:
+        if self.process.alive and self.is_api_up and self.kernel.now > self.settled_ns:
             self.wake_up()
 
     # Skipping idle cycles ----------------------------------------------------------------------
@@ -340,18 +341,18 @@ class Patroni(Entity):
         if self.holds_lock and last_ns is not None:
             self.lock_expiry.arm(last_ns + self.spec.timers.ttl_ns)
         if last_ns is not None:
-            # Also if Patroni has just died: the watchdog keeps counting.
+            # This also applies if Patroni has just died: the watchdog keeps counting.
             self.watchdog.keep_alive(last_ns)
 
     def settle(self, next_run_ns: int) -> None:
         """Start in the steady state, with the next cycle at ``next_run_ns``.
 
-        Call this at the start of a run, once the server is in its role, and for the leader last.
+        Call this at the start of a run, once the server is in its role. Settle the leader last.
         """
         self.thread.stop()
         self.settled_ns = self.kernel.now
         self.control.adopt()
-        self.serves = True
+        self.is_api_up = True
         self.holds_lock = not self.server.in_recovery
         self.rewind.status = "checkpoint" if self.holds_lock else "not-need"
         others = self.synchronous.settle() if self.holds_lock else {}
@@ -386,7 +387,7 @@ class Patroni(Entity):
 
     def stopped(self) -> None:
         """Handle the death of the process. PostgreSQL and an active watchdog keep running."""
-        self.busy, self.serves, self.woken = True, False, False
+        self.busy, self.is_api_up, self.woken = True, False, False
         self.thread.stop()
         self.requests.thread.stop()
         self.executor.stop()

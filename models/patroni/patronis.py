@@ -89,7 +89,9 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
             return "no Patroni is running"
         if self.dcs_cluster.keys.can_commit():
             return ""
-        lost = describe_lost_majority(self.dcs_cluster.servers.values(), self.dcs_cluster.voters)
+        lost = describe_lost_majority(
+            self.dcs_cluster.servers.values(), self.dcs_cluster.servers_label
+        )
         return f"{lost}, so no Patroni can hold the leader key"
 
     @property
@@ -100,8 +102,8 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         reachable = sum(patroni.network.route(host, other).open for other in servers)
         if not patroni.process.running or 2 * reachable > len(servers):
             return ""
-        voters = f"a majority of the {self.dcs_cluster.voters}"
-        return f"Patroni on {host} cannot reach {voters}, and demotes the primary"
+        majority = f"a majority of the {self.dcs_cluster.servers_label}"
+        return f"Patroni on {host} cannot reach {majority}, and demotes the primary"
 
     @property
     def stall_option(self) -> str:
@@ -144,7 +146,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         return "" if leader_key is None else str(leader_key.value)
 
     def health_port(self, address: str, check: CheckOption) -> Port:
-        """Return Patroni's REST API for an HTTP check, and the server for any other."""
+        """Return Patroni's REST API for an HTTP check, and the server for any other check."""
         if check == "httpchk":
             return self.of(self.store.servers[address]).api
         return super().health_port(address, check)
@@ -174,7 +176,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
     def reports_all_healthy(self) -> bool:
         """Whether ``patronictl list`` shows every member as healthy.
 
-        It reads the member keys, which are written at the end of each cycle.
+        That command reads the member keys, which are written at the end of each cycle.
         """
         for patroni in self.patronis.values():
             listed = (
@@ -186,12 +188,12 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
                 return False
         # No failover is possible until there is a synchronous standby again.
         running = [patroni for patroni in self.patronis.values() if patroni.process.running]
-        waits = bool(self.spec.synchronous_mode) and len(running) > 1
-        return not waits or all(patroni.cached_cluster.sync.standbys for patroni in running)
+        must_wait = bool(self.spec.synchronous_mode) and len(running) > 1
+        return not must_wait or all(patroni.cached_cluster.sync.standbys for patroni in running)
 
     def may_promote(self, server: Server) -> bool:
         """Return whether the member's tags allow its promotion."""
-        return not self.of(server).tags.is_barred
+        return not self.of(server).tags.is_unpromotable
 
     def accepts(self, replica: Server) -> bool:
         """Return whether a switchover to ``replica`` would be accepted."""
@@ -206,7 +208,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         return True
 
     def switchover_commands(self, replica: Server) -> tuple[str, ...]:
-        """Return the switchover command, run on the replica because its host stays up."""
+        """Return the switchover command. It runs on the replica's host, which stays up."""
         host, store = replica.process.host.name, self.store.name
         return (f"ssh {host} {PATRONICTL} switchover {store} --candidate {host} --force",)
 
@@ -264,7 +266,7 @@ def _build_lane(patroni: Patroni) -> Lane:
     """Return the timeline lane of a Patroni, which shows its role or its activity."""
 
     def state() -> str:
-        if not patroni.serves:
+        if not patroni.is_api_up:
             return "starting"
         if patroni.executor.action:
             return "acting"

@@ -3,8 +3,8 @@
 Source: ``do_GET``, ``_readiness`` and ``get_postgresql_status`` in ``api.py``. Every endpoint
 queries PostgreSQL first, so **none responds while PostgreSQL hangs**. ``/primary`` returns 200 as
 soon as the leader key is acquired, before the promotion has finished. It returns 503 as soon as the
-key's ttl expires, whatever PostgreSQL does. PostgreSQL's own role counts only in maintenance mode
-without the DCS. An unknown path returns 503.
+key's ttl expires, whatever PostgreSQL does. PostgreSQL's own role matters only in maintenance mode,
+while the DCS is unreachable. An unknown path returns 503.
 """
 
 from __future__ import annotations
@@ -42,8 +42,8 @@ class RestApi(Entity):
 
     @property
     def listening(self) -> bool:
-        """Whether the port is open, which it is shortly after the start."""
-        return self.process.alive and self.patroni.serves
+        """Whether the port is open. It opens shortly after Patroni starts."""
+        return self.process.alive and self.patroni.is_api_up
 
     @property
     def is_blocked(self) -> bool:
@@ -71,7 +71,7 @@ class RestApi(Entity):
     def _reports_primary(self) -> bool:
         """Whether ``/primary`` returns 200."""
         patroni = self.patroni
-        if patroni.paused and not patroni.reads_dcs:
+        if patroni.paused and not patroni.last_dcs_read_ok:
             return patroni.server.is_ready and not patroni.server.in_recovery
         return patroni.is_leader
 
@@ -91,7 +91,7 @@ class RestApi(Entity):
             return (self._reports_primary or self._is_replica(options)) and self._has_tags(options)
         if path == "/patroni" or "health" in path:
             return running or path == "/patroni"
-        has_role = patroni.reads_dcs and self._has_synchronous_role(path, options)
+        has_role = patroni.last_dcs_read_ok and self._has_synchronous_role(path, options)
         return has_role and self._has_tags(options)
 
     def _has_synchronous_role(self, path: str, options: dict[str, list[str]]) -> bool:
@@ -119,14 +119,15 @@ class RestApi(Entity):
         return eligible and ("lag" not in options or self._is_caught_up(options))
 
     def _is_caught_up(self, options: dict[str, list[str]]) -> bool:
-        """Return whether the server streams from the leader, if version and request check that.
+        """Return whether the server passes the lag check, by streaming from the leader.
 
+        The check applies to requests with a ``lag`` parameter and, since 4.1.0, to ``/readiness``.
         In the model, a streaming standby lags only by what is in flight.
         """
         patroni = self.patroni
         if "lag" not in options and not READINESS_NEEDS_STREAM.applies_to(patroni.spec.version):
             return True
-        return patroni.server.streams
+        return patroni.server.is_streaming
 
     def _has_tags(self, options: dict[str, list[str]]) -> bool:
         """Return whether the member's tags match those in the query (``?tag_nosync=true``)."""

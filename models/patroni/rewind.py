@@ -1,7 +1,8 @@
 """Patroni's check for a diverged server, and its repair by rewind or reinitialisation.
 
-Source: ``postgresql/rewind.py``. ``pg_rewind`` needs a checkpoint on the new primary. Its Patroni
-requests one after the promotion, and announces it in its member key.
+Source: ``postgresql/rewind.py``. ``pg_rewind`` needs a checkpoint on the new primary. The new
+leader's Patroni requests a checkpoint after the promotion, and announces its completion in the
+member key.
 """
 
 from __future__ import annotations
@@ -23,26 +24,30 @@ RewindStatus = Literal["initial", "checkpoint", "check", "need", "not-need", "su
 class Rewind(Entity):
     """Patroni's decision to run ``pg_rewind``.
 
-    ``status`` is Patroni's own state machine, and ``reaches`` tests whether a server can be
-    queried. ``pg_rewind`` keeps failing while the disk is full; ``failed_with`` records the
-    conditions after many failures, so that identical attempts can be skipped.
+    ``status`` is Patroni's own state machine, and ``can_query`` tests whether a server can be
+    queried. ``pg_rewind`` keeps failing while the disk is full. After many failures,
+    ``failure_conditions`` records the conditions under which it failed, so that identical attempts
+    can be skipped.
     """
 
     spec: Final[RewindSpec]
     control: Final[ServerControl]
-    reaches: Final[Callable[[PostgresqlServer], bool]]
+    can_query: Final[Callable[[PostgresqlServer], bool]]
     attempts: Final[RetrySkipper]
     next_attempt: Final[Alarm]
     status: RewindStatus = state("initial")
-    failed_with: Hashable = state(None)
+    failure_conditions: Hashable = state(None)
 
     def __init__(
-        self, spec: RewindSpec, control: ServerControl, reaches: Callable[[PostgresqlServer], bool]
+        self,
+        spec: RewindSpec,
+        control: ServerControl,
+        can_query: Callable[[PostgresqlServer], bool],
     ) -> None:
         super().__init__(control.kernel, f"{control.path}/rewind")
         self.spec = spec
         self.control = control
-        self.reaches = reaches
+        self.can_query = can_query
         draws = self.kernel.stream(self.path, "attempts")
         self.attempts = RetrySkipper(self.kernel, draws, self._retry_conditions)
         self.next_attempt = Alarm(self.kernel, f"{self.path}/next-attempt")
@@ -54,7 +59,7 @@ class Rewind(Entity):
     @property
     def is_backing_off(self) -> bool:
         """Whether attempts are being skipped after many identical failures."""
-        return self.failed_with == self._retry_conditions() and not self.next_attempt.due
+        return self.failure_conditions == self._retry_conditions() and not self.next_attempt.due
 
     @property
     def is_needed(self) -> bool:
@@ -63,7 +68,7 @@ class Rewind(Entity):
 
     @property
     def starts_server(self) -> bool:
-        """Whether a paused Patroni starts the server, as a rewind is pending or has succeeded."""
+        """Whether even a paused Patroni starts the server: a rewind is pending or has succeeded."""
         return self.is_needed or self.status == "success"
 
     @property
@@ -86,7 +91,7 @@ class Rewind(Entity):
         """Run the divergence check if it is due; return whether a repair is needed."""
         if leader is None or leader is self.control.server:
             return False
-        if self.status == "check" and self.reaches(leader) and not leader.in_recovery:
+        if self.status == "check" and self.can_query(leader) and not leader.in_recovery:
             diverged = self.control.server.has_diverged_from(leader)
             self.status = "need" if diverged else "not-need"
             if not diverged:
@@ -97,16 +102,16 @@ class Rewind(Entity):
         """Stop the server and rewind it; return None if the leader is not ready."""
         control = self.control
         yield from control.stop("fast")
-        if not after_checkpoint or not self.reaches(leader) or leader.in_recovery:
+        if not after_checkpoint or not self.can_query(leader) or leader.in_recovery:
             return None
         yield Wait(control.kernel.now + control.server.rewind(leader))
-        if not self.reaches(leader):
+        if not self.can_query(leader):
             self.status = "need"
         elif control.server.has_diverged_from(leader):
             self.status = "failed"
             if wait_ns := self.attempts.record_failure():
                 self.next_attempt.arm(self.kernel.now + wait_ns)
-                self.failed_with = self._retry_conditions()
+                self.failure_conditions = self._retry_conditions()
         else:
             self.status = "success"
             self.attempts.record_success()

@@ -28,7 +28,7 @@ _MINIMUM_S: Final = {
 
 
 def _minimum_ttl(deployment: Deployment, config: Config, **changed_s: float) -> str:
-    """Return the shortest ``ttl`` that passes all rules, given these other timers."""
+    """Format the shortest ``ttl`` that passes all rules; ``changed_s`` overrides other timers."""
     loop_s, retry_s = (
         changed_s.get(name, timer(config, name).value_s) for name in ("loop_wait", "retry_timeout")
     )
@@ -159,7 +159,7 @@ _OR_WATCHDOG: Final = (
 def crashed_primary_keeps_role(deployment: Deployment) -> Iterator[Breach]:
     """Find a ``primary_start_timeout + 2 * loop_wait`` that is longer than the default."""
     default_s = DEFAULTS_S["primary_start_timeout"]
-    usual_s = default_s + 2 * DEFAULTS_S["loop_wait"]
+    limit_s = default_s + 2 * DEFAULTS_S["loop_wait"]
     # Patroni 3.0.0 introduced the new name, and still accepts the old one (``config.py``).
     old, new = "master_start_timeout", "primary_start_timeout"
     names = (old,) if deployment.older("patroni", "3") else (new, old)
@@ -168,9 +168,9 @@ def crashed_primary_keeps_role(deployment: Deployment) -> Iterator[Breach]:
         name = line.words[0] if line else names[0]
         start, loop = time_setting(name, line, default_s), timer(config, "loop_wait")
         longest_s = start.value_s + 2 * loop.value_s
-        if start.value_s and longest_s > usual_s:
+        if start.value_s and longest_s > limit_s:
             values = (
-                f"{start} + 2 × {loop} = {format_seconds(longest_s)} > {format_seconds(usual_s)}"
+                f"{start} + 2 × {loop} = {format_seconds(longest_s)} > {format_seconds(limit_s)}"
             )
             instead = format_setting_advice(config, f"{name}: 60")
             yield Breach(_first_mark(config, start, loop), values, instead)

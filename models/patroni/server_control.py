@@ -1,7 +1,7 @@
 """Patroni's control of its PostgreSQL server: start, stop, promote and follow.
 
-Source: ``start``, ``stop``, ``promote`` and ``follow`` in ``postgresql/__init__.py``. Patroni polls
-once a second for the end of a start.
+Source: ``start``, ``stop``, ``promote`` and ``follow`` in ``postgresql/__init__.py``. While the
+server starts, Patroni polls it once a second.
 """
 
 from __future__ import annotations
@@ -21,15 +21,15 @@ Phase = Literal["starting", "running", "stopping", "stopped", "crashed", "start 
 
 # ``pg_ctl_timeout`` of Patroni's configuration.
 _START_TIMEOUT_NS: Final = 60 * NS_PER_S
-# A new Python process starts the postmaster. Measured, 0.6 to 2 s on the busy machine of
+# A new Python process starts the postmaster. This took 0.6 to 2 s on the busy machine of
 # tests/fidelity/data/patroni-real.
 _SPAWN_NS: Final = from_seconds(0.6)
-# The time until it answers ``pg_isready``, if there is nothing to recover.
+# The time until the server answers ``pg_isready``, if there is nothing to recover.
 _PORT_OPENS_NS: Final = from_seconds(0.4)
 # A CHECKPOINT of a small database, before a clean shutdown.
 _CHECKPOINT_NS: Final = from_seconds(0.3)
-# The time until ``pg_ctl promote`` returns and the promotion starts. Measured as the median of
-# ``promoted`` after ``key_taken`` in tests/fidelity/data/patroni-real.
+# The time until ``pg_ctl promote`` returns and the promotion starts. Measured as the median time
+# from ``key_taken`` to ``promoted`` in tests/fidelity/data/patroni-real.
 _PG_CTL_NS: Final = from_seconds(0.08)
 
 
@@ -147,7 +147,7 @@ class ServerControl(Entity):
         """Shut the server down and wait for it to exit; with ``checkpoint``, checkpoint first.
 
         ``on_shutdown`` runs once the server has written its last record but is still waiting for a
-        standby (``on_shutdown`` of ``_do_stop``). This is polled once a second.
+        standby (``on_shutdown`` of ``_do_stop``). Patroni checks for that state once a second.
         """
         process = self.server.process
         if process.alive:

@@ -60,8 +60,8 @@ class WatchdogSpec(StrictModel):
     mode: Literal["off", "automatic", "required"] = "automatic"
     """With `required`, a server without a watchdog is never promoted."""
     device: str = ""
-    """The watchdog device, such as `/dev/watchdog`, if Patroni can use one. Debian has none until
-    you load `softdog` and give the user postgres access to it.
+    """The watchdog device, such as `/dev/watchdog`, if Patroni can use one. On Debian, first load
+    `softdog` and give the postgres user access to the device.
     """
     safety_margin: Duration = from_seconds(5)
     """The watchdog resets the host this long before the ttl expires."""
@@ -96,7 +96,7 @@ class TagsSpec(StrictModel):
         return {name: "true" for name, is_on in on.items() if is_on} | priority
 
     @property
-    def is_barred(self) -> bool:
+    def is_unpromotable(self) -> bool:
         """Whether the member is excluded from the leader race."""
         return self.nofailover or self.failover_priority == 0
 
@@ -151,8 +151,8 @@ class PatroniSpec(StrictModel):
     """How long a crashed primary may take to restart before a failover; 0s fails over immediately.
     """
     synchronous_mode: SynchronousModeField = False
-    """Maintain a synchronous standby, and promote only that one. With `quorum` (requires 4.0.0), a
-    commit waits for any standby, and one that has every commit is promoted.
+    """Maintain a synchronous standby, and promote only that standby. With `quorum` (requires
+    4.0.0), a commit waits for any standby, and a failover promotes a standby that has every commit.
     """
     synchronous_node_count: int = Field(default=1, ge=1)
     """The number of standbys that a commit waits for in synchronous mode."""
@@ -167,8 +167,9 @@ class PatroniSpec(StrictModel):
     watchdog: WatchdogSpec = WatchdogSpec()
     """The watchdog, which fences a primary whose Patroni has died or hangs."""
     start: DistributionField = distribution_from_mapping(_START_4_1)
-    """Time from Patroni's startup to its first HA cycle. The default is an assumption; on the
-    busy machine of `tests/fidelity/data/patroni-real` it was 3 s with 3.0 and 9 s with 4.1.
+    """Time from Patroni's startup to its first HA cycle. The default is an assumption; on the busy
+    machine of `tests/fidelity/data/patroni-real`, startup took 3 s with Patroni 3.0 and 9 s with
+    4.1.
     """
     other_names: ClassVar[Mapping[str, str]] = dict.fromkeys(
         ("primary", "master", "replicas", "hosts"),
@@ -183,17 +184,17 @@ class PatroniSpec(StrictModel):
     @property
     def timers(self) -> Timers:
         """The effective timers, after Patroni's adjustments."""
-        written = Timers(self.ttl, self.loop_wait, self.retry_timeout)
-        return effective_timers(self.version, written)
+        configured = Timers(self.ttl, self.loop_wait, self.retry_timeout)
+        return effective_timers(self.version, configured)
 
     @model_validator(mode="after")
     def _validate_options(self) -> PatroniSpec:
-        written = Timers(self.ttl, self.loop_wait, self.retry_timeout)
-        if any(time_ns % NS_PER_S for time_ns in written):
+        configured = Timers(self.ttl, self.loop_wait, self.retry_timeout)
+        if any(time_ns % NS_PER_S for time_ns in configured):
             raise FieldError(
                 (), "ttl, loop-wait and retry-timeout must be whole seconds in Patroni"
             )
-        if self.timers != written:
+        if self.timers != configured:
             ttl, loop_wait, retry_timeout = (format_duration(time_ns) for time_ns in self.timers)
             warn_once(
                 "Patroni requires loop-wait + 2 * retry-timeout <= ttl, with minimums of 1s, 3s "

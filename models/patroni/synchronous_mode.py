@@ -29,7 +29,8 @@ _ANY: Final = ("*",)
 class SynchronousMode:
     """Synchronous mode in one Patroni.
 
-    ``opted_out`` is set while the member shuts down, so that the leader does not choose it.
+    ``opted_out`` is set while this member shuts down, so that the leader does not choose it as a
+    synchronous standby.
     """
 
     def __init__(self, patroni: Patroni) -> None:
@@ -73,7 +74,7 @@ class SynchronousMode:
         return self._select_standbys(eligible, cluster.sync.standbys)
 
     def _select_standbys(
-        self, eligible: Iterable[str], present: Collection[str] = ()
+        self, eligible: Iterable[str], current_standbys: Collection[str] = ()
     ) -> tuple[str, ...]:
         """Return the best standbys, preferring promotable ones and then the current ones.
 
@@ -81,7 +82,8 @@ class SynchronousMode:
         """
         tags = {name: member.tags for name, member in self.patroni.members.items()}
         ranked = sorted(
-            eligible, key=lambda name: (tags[name].is_barred, name not in present, name)
+            eligible,
+            key=lambda name: (tags[name].is_unpromotable, name not in current_standbys, name),
         )
         return tuple(sorted(ranked[: self.patroni.spec.synchronous_node_count]))
 
@@ -159,8 +161,9 @@ class SynchronousMode:
 #
 # Source: ``_process_quorum_replication`` in ``ha.py``, and ``quorum.py``, since 4.0.0. If a commit
 # waits for ``number`` of the ``voters``, a candidate needs ``voters - number`` other votes, so that
-# every commit is on at least one of them. The invariant must also hold during changes: a standby is
-# added as a voter before commits wait for it, and removed in the opposite order.
+# every commit is on the candidate or on one of its voters. The invariant must also hold during
+# changes: a standby is added as a voter before commits wait for it, and removed in the opposite
+# order.
 
 
 def create_synchronous_mode(patroni: Patroni) -> SynchronousMode:
@@ -177,15 +180,15 @@ class QuorumCommit(SynchronousMode):
         return Sync(self.patroni.name, names, len(names) - number)
 
     def _select_standbys(
-        self, eligible: Iterable[str], present: Collection[str] = ()
+        self, eligible: Iterable[str], current_standbys: Collection[str] = ()
     ) -> tuple[str, ...]:
-        """Return all promotable standbys, and others only if there are too few."""
+        """Return all promotable standbys; use unpromotable ones only if there are too few."""
         names = sorted(eligible)
         can_become_master = tuple(
-            name for name in names if not self.patroni.members[name].tags.is_barred
+            name for name in names if not self.patroni.members[name].tags.is_unpromotable
         )
         enough = len(can_become_master) >= self.patroni.spec.synchronous_node_count
-        return can_become_master if enough else super()._select_standbys(names, present)
+        return can_become_master if enough else super()._select_standbys(names, current_standbys)
 
     def _apply(self, sync: Sync) -> None:
         """Configure PostgreSQL to wait for the required number of voters."""

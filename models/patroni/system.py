@@ -28,7 +28,10 @@ PATRONICTL: Final = f"patronictl -c {CONFIG_FILE}"
 
 
 def propose_synchronous_mode(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose synchronous commit; with several replicas, `quorum` waits for the fastest."""
+    """Propose synchronous commit.
+
+    With several replicas, propose `quorum` mode, in which a commit waits only for the fastest.
+    """
     for name, group in design.patroni.items():
         servers = design.postgresql[name]
         if group.synchronous_mode or not servers.replicas:
@@ -45,7 +48,7 @@ def propose_synchronous_mode(design: DesignSpec, system: System) -> Iterator[Pro
 
 
 def propose_default_lease(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose Patroni's default timeouts where a manifest has longer ones."""
+    """Propose Patroni's default timeouts if a Kubernetes manifest sets a longer ttl."""
     for name, group in design.patroni.items():
         if design.kubernetes is not None and group.ttl > 30 * NS_PER_S:
             text = (
@@ -86,8 +89,8 @@ PATRONI: Final = System(
     evidence=Evidence(
         "Patroni",
         Level.PREDICTED,
-        "Chains of faults on 4.1.5 were simulated first, then measured. Failovers were also "
-        "compared with 3.0.2 and 4.1.5.",
+        "Fault sequences were simulated first, then measured on Patroni 4.1.5. Failovers were also "
+        "validated against versions 3.0.2 and 4.1.5.",
     ),
     omits="Standby clusters, cascading replicas, replication slots and callbacks are left out.",
     process="patroni",
@@ -119,7 +122,7 @@ PATRONI: Final = System(
         "promoted": "promoted",
     },
     log=PATRONI_LOG,
-    # Its docs/releases.rst, "Version 3.0.0".
+    # Source: Patroni's docs/releases.rst, "Version 3.0.0".
     option_releases={"failsafe-mode": RELEASES.since("3.0.0")},
     changes=(
         propose_default_lease,

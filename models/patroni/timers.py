@@ -1,4 +1,4 @@
-"""Patroni's timers: their defaults, and its adjustment of the configured values.
+"""Patroni's timers: their defaults, and how Patroni adjusts the configured values.
 
 Source: ``config.py`` (``__DEFAULT_CONFIG``) and ``global_config.py`` of Patroni 3.0.2 and 4.1.5.
 """
@@ -28,10 +28,10 @@ MIN_TIMERS: Final = Timers(20 * NS_PER_S, NS_PER_S, 3 * NS_PER_S)
 
 @cache
 def effective_timers(version: str, configured: Timers) -> Timers:
-    """Return the timers that Patroni uses for the configured ones.
+    """Return the timers that Patroni actually uses, given the configured values.
 
-    Since 3.2.0 it raises each to its minimum. It then shortens ``loop_wait`` and, if necessary,
-    ``retry_timeout`` until ``loop_wait + 2 * retry_timeout <= ttl``
+    Since 3.2.0, Patroni raises each timer to its minimum. It then shortens ``loop_wait`` and, if
+    necessary, ``retry_timeout`` until ``loop_wait + 2 * retry_timeout <= ttl``
     (``_validate_and_adjust_timeouts`` in ``config.py``). Earlier versions use them unchanged.
     """
     if not CORRECTS_TIMERS.applies_to(version):

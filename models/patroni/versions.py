@@ -38,8 +38,8 @@ HAS_PRIORITIES: Final = RELEASES.since("3.2.0")
 """``failover_priority`` is supported (``ha.py``, ``_is_healthiest_node``)."""
 
 WAITS_FOR_REPLICAS: Final = RELEASES.since("3.2.1")
-"""A server that still waits for a standby releases the key one second later (``ha.py``,
-``on_shutdown``).
+"""If a stopping primary is still waiting for a standby, the key is released one second later
+(``ha.py``, ``on_shutdown``).
 """
 
 RENEWS_IN_EACH_CYCLE: Final = RELEASES.since("3.3.7", "4.0.6")
@@ -51,10 +51,10 @@ TRIES_NEXT_MEMBER: Final = RELEASES.since("3.3.7", "4.0.6")
 DEMOTES_IN_CYCLE: Final = RELEASES.since("3.3.7", "4.0.6")
 """A primary without the DCS demotes in the cycle, not in the background (``_handle_dcs_error``)."""
 
-FAILSAFE_OUTLIVES_CACHE: Final = RELEASES.since("3.3.8", "4.0.7")
+FAILSAFE_SURVIVES_REFRESH_ERROR: Final = RELEASES.since("3.3.8", "4.0.7")
 """``failsafe_mode`` also works when etcd's member list cannot be refreshed (``api_execute``)."""
 
-ONLY_CANDIDATE_IS_AWAITED: Final = RELEASES.since("3.3.9", "4.0.8", "4.1.1")
+YIELDS_ONLY_TO_CANDIDATE: Final = RELEASES.since("3.3.9", "4.0.8", "4.1.1")
 """In a switchover without a candidate, replicas do not wait 2 s (``process_unhealthy_cluster``)."""
 
 RECHECKS_OLD_TIMELINE: Final = RELEASES.since("3.3.9", "4.0.8", "4.1.1")
@@ -71,7 +71,7 @@ READS_ARCHIVE_COMMAND: Final = RELEASES.since("4.1.0")
 """
 
 WAITS_FOR_CLOSED_CONNECTION: Final = RELEASES.since("4.1.2")
-"""Every stop of PostgreSQL takes at least a second, not only that of the leader
+"""Stopping PostgreSQL takes at least a second on every member, not only on the leader
 (``postgresql/__init__.py``, ``_do_stop`` and ``_wait_for_connection_close``).
 """
 

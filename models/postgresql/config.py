@@ -1,7 +1,8 @@
 """Read ``postgresql.conf``, for streaming replication without a failover manager.
 
-Where Patroni or an operator manages PostgreSQL, their files are used instead. Source: "Parameter
-Interaction via the Configuration File" and "Setting Up a Standby Server" in the manual.
+If Patroni or a Kubernetes operator manages PostgreSQL, that manager's files are used instead.
+Source: "Parameter Interaction via the Configuration File" and "Setting Up a Standby Server" in the
+manual.
 """
 
 from __future__ import annotations

@@ -12,8 +12,8 @@ from sengu.models.base.log_lines import LogLine, ProgramLog
 POSTGRESQL_LOG: Final = ProgramLog(
     "postgresql",
     tags=("postgres", "postgresql"),
-    # After any log_line_prefix, and the SQLSTATE if log_error_verbosity is verbose; csvlog has the
-    # message after the SQLSTATE.
+    # The message follows any log_line_prefix, and also the SQLSTATE if log_error_verbosity is
+    # verbose. In csvlog, it always follows the SQLSTATE.
     form=(
         r".*?(?:\b(?:LOG|ERROR|FATAL|PANIC|WARNING|DETAIL):  (?:[0-9A-Z]{5}: )?"
         r"|,(?:LOG|ERROR|FATAL|PANIC),\w{5},\"+)"
@@ -57,7 +57,7 @@ POSTGRESQL_LOG: Final = ProgramLog(
         LogLine("stopped", "database system is shut down", at="exited"),
         # After a PANIC, the process calls abort().
         LogLine("aborts", "{process...} (PID {pid}) was terminated by signal 6: ", "crashed"),
-        # The crash of a backend, a parallel worker or the checkpointer ends all others.
+        # The crash of a backend, a parallel worker or the checkpointer ends all other processes.
         LogLine(
             "killed", "{process...} (PID {pid}) was terminated by signal {signal}", "killed",
             at="crashed", suffix=": Killed",

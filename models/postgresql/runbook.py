@@ -1,4 +1,4 @@
-"""Operator actions on a PostgreSQL cluster: through its manager if it has one, else ``pg_ctl``."""
+"""Operator actions on a PostgreSQL cluster, through its manager or else with ``pg_ctl``."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from sengu.models.base.stores.runbook import RunbookOf
 from sengu.models.base.stores.store import Clusters
 from sengu.models.postgresql.server import PostgresqlServer
 from sengu.models.postgresql.store import PostgresqlStore
-from sengu.models.postgresql.system import STOPS
+from sengu.models.postgresql.system import SERVER_UNITS
 from sengu.sim.state import state
 from sengu.sim.watch import Watch
 
@@ -73,7 +73,8 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
     def stop_writes(self) -> None:
         """Set ``default_transaction_read_only`` on the primary, until it becomes a standby.
 
-        A manager does not need this, but operators use the ``takes`` period for their checks.
+        A failover manager does not need this step, but operators run their checks while writes are
+        stopped (for the ``takes`` time of a planned swap).
         """
         for server in self.store.servers.values():
             if server.accepts_writes:
@@ -90,14 +91,14 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
         return self.successor is not None or self.manager.is_promoting
 
     def promote(self, server: Server) -> None:
-        """Have the manager switch over to this server, or stop the old primary and promote it."""
+        """Have the manager switch over to this server, or else switch over manually."""
         if self.request_switchover(server):
             return
         for other in self.store.servers.values():
             if other.process.running and not other.in_recovery:
                 ssh = f"ssh {other.process.host.name}"
                 stop_command, undo_command = (
-                    f'{ssh} "systemctl stop {STOPS}"',
+                    f'{ssh} "systemctl stop {SERVER_UNITS}"',
                     f"{ssh} systemctl start postgresql",
                 )
                 self.execute(partial(other.stop, "fast"), stop_command, undo=undo_command)
@@ -134,7 +135,8 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
     def _surviving_primary(self) -> PostgresqlServer | None:
         """Return the primary to keep: the one that was promoted last.
 
-        If none accepts writes, consider those that are only waiting for a synchronous standby.
+        If no primary accepts writes, consider primaries that are only waiting for a synchronous
+        standby.
         """
         servers = [*self.store.writable_masters] or [
             server
@@ -148,7 +150,8 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
     def misconfigured_servers(self) -> tuple[str, ...]:
         """Return the running servers that cannot follow the primary.
 
-        Without a manager that repoints servers, this includes any that follows a different one.
+        Without a manager that repoints servers, this includes every server that does not follow the
+        primary now.
         """
         primary = self._surviving_primary()
         if primary is None:
@@ -158,7 +161,8 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
             server.address
             for server in self.store.servers.values()
             if server is not primary and server.process.running
-            if server.receiver.refused_by is not None or not (demotes or server.primary is primary)
+            if server.receiver.diverged_from is not None
+            or not (demotes or server.primary is primary)
         )
 
     def reconfigure(self) -> None:
@@ -184,7 +188,7 @@ def _psql(host: str) -> str:
 
 
 def _follow_commands(server: PostgresqlServer, primary: str) -> tuple[str, ...]:
-    """Return the commands that make a server a standby of that host, with Debian's paths.
+    """Return the commands that make ``server`` a standby of the host ``primary``, on Debian.
 
     Source: "Setting Up a Standby Server" in the manual of PostgreSQL 12 and later. A running server
     is already a standby, and only reloads its settings (since 13).

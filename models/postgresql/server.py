@@ -52,7 +52,7 @@ class PostgresqlServer(ReplicatedData):
         own_timeline: its timeline while it is not streaming.
         synchronous_standby_names: the addresses of standbys, or ``("*",)`` for any.
         synchronous_number: how many of them a commit waits for.
-        to_promote: whether a promotion was requested while it was starting.
+        is_promotion_pending: whether a promotion was requested while it was starting.
         behind_ns: its replication lag, excluding network delay.
     """
 
@@ -71,7 +71,7 @@ class PostgresqlServer(ReplicatedData):
     synchronous_standby_names: tuple[str, ...] = state(())
     synchronous_number: int = state(0)
     senders: tuple[WalSender, ...] = state(())
-    to_promote: bool = hidden(False)
+    is_promotion_pending: bool = hidden(False)
     behind_ns: int = hidden(0)
 
     def __init__(
@@ -127,8 +127,8 @@ class PostgresqlServer(ReplicatedData):
     def accepts_writes(self) -> bool:
         """Whether a write that reaches it is acknowledged.
 
-        A standby rejects writes (error 25006). A primary blocks them while its synchronous standby
-        is unresponsive.
+        A standby rejects writes (error 25006). A primary blocks writes while its synchronous
+        standby is unresponsive.
         """
         return (
             self.process.running
@@ -152,7 +152,7 @@ class PostgresqlServer(ReplicatedData):
 
     @property
     def display_state(self) -> str:
-        """The server's phase while it is not open, and its role otherwise."""
+        """The server's role while it accepts connections, and its phase otherwise."""
         if self.phase != "open":
             return self.phase
         return "standby" if self.in_recovery else "primary"
@@ -178,7 +178,7 @@ class PostgresqlServer(ReplicatedData):
         return len(counted) >= self.synchronous_number
 
     @property
-    def streams(self) -> bool:
+    def is_streaming(self) -> bool:
         """Whether the server is streaming from its primary (``pg_stat_wal_receiver``)."""
         return self.receiver.is_streaming
 
@@ -193,7 +193,7 @@ class PostgresqlServer(ReplicatedData):
         return float(self.spec.wal_per_write)
 
     def replication_source(self) -> PostgresqlServer | None:
-        """Return the server that it replicates from."""
+        """Return this server's upstream primary, or None."""
         return self.primary
 
     # Commands ----------------------------------------------------------------------------------
@@ -210,7 +210,7 @@ class PostgresqlServer(ReplicatedData):
         """Begin a shutdown: disconnect the clients now, and exit when it is complete.
 
         A fast shutdown waits until every standby has all the WAL, or for ``wal_sender_timeout`` if
-        one is unresponsive (``WalSndDone`` in ``walsender.c``).
+        a standby is unresponsive (``WalSndDone`` in ``walsender.c``).
         """
         if self.phase == "down" or (self.phase == "stopping" and mode == "fast"):
             return
@@ -265,7 +265,7 @@ class PostgresqlServer(ReplicatedData):
         A server that is still starting does so as soon as it is consistent (``process_pm_pmsignal``
         in ``postmaster.c``).
         """
-        self.to_promote = self.phase == "starting"
+        self.is_promotion_pending = self.phase == "starting"
         if self.in_recovery and self.phase == "open":
             self._schedule(self.spec.promotion_time, self._finish_promotion)
 
@@ -291,7 +291,7 @@ class PostgresqlServer(ReplicatedData):
     def set_synchronous_standby_names(
         self, names: tuple[str, ...], number: int | None = None
     ) -> None:
-        """Set and reload the option; a commit waits for all names, or any ``number``."""
+        """Set and reload the option; a commit waits for ``number`` standbys (default: all)."""
         self.synchronous_standby_names = names
         self.synchronous_number = len(names) if number is None else number
 
@@ -309,7 +309,7 @@ class PostgresqlServer(ReplicatedData):
         return self.draw_duration_ns(self.spec.crash_recovery)
 
     def _switch_segment(self) -> None:
-        """Skip to the next WAL segment, which puts its position up to 16 MB ahead.
+        """Skip to the next WAL segment, which advances the WAL position by up to 16 MB.
 
         Patroni recovers with ``archive_mode=on`` (``ensure_clean_shutdown`` in its
         ``postgresql/rewind.py``). Such a server switches segments before its shutdown checkpoint
@@ -330,7 +330,7 @@ class PostgresqlServer(ReplicatedData):
         return self.draw_duration_ns(self.spec.rewind_time)
 
     def copy(self, primary: PostgresqlServer) -> int:
-        """Replace its data with a base backup; return the duration in ns."""
+        """Replace the server's data with a base backup; return the duration in ns."""
         self._copy_data_from(primary)
         return self.draw_duration_ns(self.spec.copy_time)
 
@@ -347,7 +347,7 @@ class PostgresqlServer(ReplicatedData):
         old_head = self.current_head()
         self.head, self.head_since_ns = primary.current_head(), self.kernel.now
         self.clean, self.in_recovery, self.own_timeline = False, True, primary.timeline
-        self.receiver.refused_by = None
+        self.receiver.diverged_from = None
         self._discard(old_head)
 
     def _discard(self, old_head: Head) -> None:
@@ -357,8 +357,8 @@ class PostgresqlServer(ReplicatedData):
             self.record("writes-lost", count=round(lost))
 
     # The data ----------------------------------------------------------------------------------
-    # Physical replication keeps the WAL identical byte for byte. A server therefore also diverges
-    # by records that it writes on its own, without any client.
+    # Physical replication keeps the WAL identical byte for byte. A server can therefore diverge
+    # even without clients, through records that it writes on its own.
 
     def position(self) -> float:
         """Return the server's WAL position, in writes; for a standby, the received position."""
@@ -421,11 +421,11 @@ class PostgresqlServer(ReplicatedData):
         """Freeze the WAL position at the last received write."""
         if self.follows and self.primary is not None:
             self.own_timeline = self.primary.timeline
-            began_with, lag = self.head.offset, self.spec.write_lag
+            start_offset, lag = self.head.offset, self.spec.write_lag
             # The median lag applied while streaming; the final lag is sampled.
             self.behind_ns = lag.sample_ns(self.kernel.stream(self.path, "write-lag"))
             self.snapshot_position()
-            self.head = self.head._replace(offset=max(began_with, self.head.offset))
+            self.head = self.head._replace(offset=max(start_offset, self.head.offset))
             self.behind_ns = from_seconds(lag.median_s)
         else:
             self.snapshot_position()
@@ -435,7 +435,7 @@ class PostgresqlServer(ReplicatedData):
 
     def started(self) -> None:
         """Read the control file, run crash recovery if needed, and open the port."""
-        self.phase, self.checkpointed, self.to_promote = "starting", False, False
+        self.phase, self.checkpointed, self.is_promotion_pending = "starting", False, False
         duration = self.spec.start_time if self.clean else self.spec.crash_recovery
         self._schedule(duration, self._open)
 
@@ -454,7 +454,7 @@ class PostgresqlServer(ReplicatedData):
         self.record("ready-for-connections")
         self.receiver.reconnect()
         self.notify_role_listeners()
-        if self.to_promote:
+        if self.is_promotion_pending:
             self.promote()
 
     def resumed(self, paused_ns: int) -> None:
@@ -474,7 +474,7 @@ class PostgresqlServer(ReplicatedData):
             self.discard_unflushed()
 
     def notify_role_listeners(self) -> None:
-        """Trace its role, and notify its followers."""
+        """Record the server's role in the trace, and notify the role listeners."""
         role = "standby" if self.in_recovery else "primary"
         self.record("role", role=role, timeline=self.timeline)
         super().notify_role_listeners()

@@ -2,7 +2,8 @@
 
 The defaults are from the PostgreSQL 15 documentation, chapter 20. The distributions are not
 PostgreSQL options. Their defaults were measured with PostgreSQL 15.18 and a 30 MB database
-(``tests/fidelity/data/own/postgresql_times.csv``); some take longer with a larger one.
+(``tests/fidelity/data/own/postgresql_times.csv``); some operations take longer with a larger
+database.
 """
 
 from __future__ import annotations
@@ -52,8 +53,8 @@ class PostgresqlSpec(StrictModel):
         "standbys": "replicas",
     }
     synchronous_commit: Literal["on", "remote_apply", "remote_write", "local", "off"] = "on"
-    """`off`: a commit does not wait for a flush. `local`: it waits for the local disk. Any other
-    value: it also waits for the synchronous standby, if there is one.
+    """With `off`, a commit does not wait for a flush. With `local`, it waits for the local disk.
+    With any other value, it also waits for the synchronous standby, if there is one.
     """
     wal_sender_timeout: PositiveDuration = from_seconds(60)
     """How long a standby may be unresponsive before the primary drops the connection."""
@@ -66,8 +67,8 @@ class PostgresqlSpec(StrictModel):
     wal_per_write: int = Field(default=105, gt=0)
     """Bytes of WAL per client write. The default is for a row with one number."""
     write_lag: DistributionField = WRITE_LAG
-    """The time from a commit until a standby has it, excluding network delay. To measure it, query
-    `write_lag` in `pg_stat_replication`. The default is for lightly loaded servers.
+    """The time from a commit until a standby has received it, excluding network delay. To measure
+    this lag, query `write_lag` in `pg_stat_replication`. The default is for lightly loaded servers.
     """
     start_time: DistributionField = Uniform(0.2, 0.5)
     """How long the server takes to accept connections after a clean restart."""

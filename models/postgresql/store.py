@@ -73,7 +73,7 @@ class PostgresqlStore(BranchingStore[PostgresqlServer]):
         return tuple(
             server.address
             for server in servers
-            if server.process.running and server.receiver.refused_by
+            if server.process.running and server.receiver.diverged_from
         )
 
     def was_promoted(self, address: str) -> bool:
@@ -92,7 +92,7 @@ class PostgresqlStore(BranchingStore[PostgresqlServer]):
         return max(server.timeline for server in self.servers.values())
 
     def close(self) -> None:
-        """Record the writes that exist only on old, never rewound primaries as lost.
+        """Count writes as lost if they exist only on old primaries that were never rewound.
 
         Two servers can have the same timeline ID, if one was promoted while the other was down.
         """

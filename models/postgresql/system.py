@@ -22,11 +22,11 @@ def propose_restart_without_patroni(design: DesignSpec, system: System) -> Itera
     )
 
 
-STOPS: Final = "'postgresql@*'"
+SERVER_UNITS: Final = "'postgresql@*'"
 """The units to stop. Debian's postgresql.service is only a wrapper, and does not wait for them.
 
-A replica that was promoted after stopping the wrapper lacked the end of the log, and no other
-replica could follow it.
+In a trial that stopped only the wrapper, the promoted replica lacked the end of the WAL, and no
+other replica could follow it.
 """
 
 POSTGRESQL: Final = System(
@@ -38,14 +38,15 @@ POSTGRESQL: Final = System(
     evidence=Evidence(
         "PostgreSQL",
         Level.PREDICTED,
-        "Lost writes in chains of faults on 15.18 were simulated first, then measured.",
+        "Writes lost in fault sequences were simulated first, then measured on PostgreSQL 15.18.",
     ),
     omits="WAL archives, logical replication, load and locks are left out.",
     process="postgresql",
     selector="postgresql",
     package='"postgresql-*"',
-    stops=STOPS,
-    # "Upgrading a PostgreSQL Cluster" in its manual; "Major upgrade" in Patroni's.
+    stops=SERVER_UNITS,
+    # Sources: "Upgrading a PostgreSQL Cluster" in PostgreSQL's manual; "Major upgrade" in
+    # Patroni's.
     upgrade_note=(
         "These steps are for a minor upgrade, such as 15.3 to 15.7. A standby cannot follow a "
         "primary of another major release, so a major upgrade stops all servers and converts the "

@@ -28,8 +28,9 @@ _HANDSHAKE_NS: Final = from_seconds(0.02)
 class WalReceiver(Entity):
     """The WAL receiver of a standby.
 
-    ``primary_incarnation`` identifies the primary process that it is connected to, or is 0.
-    ``refused_by`` is the primary and timeline from which this standby has diverged, if any.
+    ``primary_incarnation`` identifies the primary process that it is connected to, and is 0 while
+    it is disconnected. ``diverged_from`` is the primary and timeline from which this standby has
+    diverged, if any.
     """
 
     server: Final[PostgresqlServer]
@@ -37,7 +38,7 @@ class WalReceiver(Entity):
     attempts: Final[Ticker]
     stream: Final[WalStream]
     primary_incarnation: int = state(0)
-    refused_by: tuple[PostgresqlServer, int] | None = state(None)
+    diverged_from: tuple[PostgresqlServer, int] | None = state(None)
 
     def __init__(self, server: PostgresqlServer) -> None:
         kernel = server.kernel
@@ -101,9 +102,9 @@ class WalReceiver(Entity):
         same = primary.process.alive and self.primary_incarnation == primary.process.incarnation
         return not same and self._is_reachable(primary) and primary.process.host.running
 
-    def _on_flow_change(self, flows: bool) -> None:
+    def _on_flow_change(self, is_flowing: bool) -> None:
         # A Patroni that was blocked on this hung server may have repointed it in the meantime.
-        if flows and self.is_streaming:
+        if is_flowing and self.is_streaming:
             self.silence.disarm()
             self.server.start_receiving()
         else:
@@ -117,7 +118,7 @@ class WalReceiver(Entity):
 
     def reconnect(self) -> None:
         """Drop the connection, and retry immediately."""
-        self.primary_incarnation, self.refused_by = 0, None
+        self.primary_incarnation, self.diverged_from = 0, None
         self.silence.disarm()
         self.stream.renew()
         self.attempts.regrid(self._retry_schedule())
@@ -134,14 +135,14 @@ class WalReceiver(Entity):
             and primary.process.running
             and primary.phase == "open"
             and self._is_reachable(primary)
-            and self.refused_by != (primary, primary.timeline)
+            and self.diverged_from != (primary, primary.timeline)
         )
 
     def _connect(self) -> None:
         primary = self.server.primary
         assert primary is not None
         if self.server.has_diverged_from(primary):
-            self.refused_by = (primary, primary.timeline)
+            self.diverged_from = (primary, primary.timeline)
             self.server.record("diverged", primary=primary.address)
         else:
             self.primary_incarnation = primary.process.incarnation

@@ -21,15 +21,15 @@ if TYPE_CHECKING:
 class WalSender(Entity):
     """The primary's WAL sender for one standby.
 
-    ``connected`` is whether the primary considers the standby connected. ``answered`` is due while
-    its packets get a response, even a reset; after a partition, that waits for a TCP
-    retransmission.
+    ``connected`` is whether the primary considers the standby connected. The alarm
+    ``responses_resume`` is due while the primary's packets get a response, even a reset. After a
+    partition, it becomes due only at the next TCP retransmission.
     """
 
     primary: Final[PostgresqlServer]
     standby: Final[PostgresqlServer]
     silence: Final[Alarm]
-    answered: Final[Alarm]
+    responses_resume: Final[Alarm]
     cut_ns: int = hidden(0)
     connected: bool = state(False)
 
@@ -39,8 +39,8 @@ class WalSender(Entity):
         self.primary = primary
         self.standby = standby
         self.silence = Alarm(kernel, f"{self.path}/wal-sender-timeout")
-        self.answered = Alarm(kernel, f"{self.path}/answered")
-        self.answered.arm(0)
+        self.responses_resume = Alarm(kernel, f"{self.path}/answered")
+        self.responses_resume.arm(0)
         Watch(
             kernel,
             f"{self.path}/path",
@@ -80,7 +80,7 @@ class WalSender(Entity):
             and standby.receiver.primary_incarnation
         )
         # At the instant when the standby's host loses power, the alarm is not yet disarmed.
-        return self.answered.due and self._is_standby_reachable and not is_open
+        return self.responses_resume.due and self._is_standby_reachable and not is_open
 
     @property
     def _is_standby_reachable(self) -> bool:
@@ -90,13 +90,13 @@ class WalSender(Entity):
 
     def _on_path_change(self, reached: bool) -> None:
         if reached:
-            self.answered.arm(compute_resume_time(self.kernel.now, self.cut_ns, None))
+            self.responses_resume.arm(compute_resume_time(self.kernel.now, self.cut_ns, None))
         else:
             self.cut_ns = self.kernel.now
-            self.answered.disarm()
+            self.responses_resume.disarm()
 
-    def _on_flow_change(self, flows: bool) -> None:
-        if flows:
+    def _on_flow_change(self, is_flowing: bool) -> None:
+        if is_flowing:
             self.connected = True
             self.silence.disarm()
         else:

@@ -72,7 +72,10 @@ def _hostgroups(config: Config) -> Directive | None:
 
 
 def _writers(config: Config) -> list[Directive]:
-    """Return the servers that can become writers: current ones first, by descending weight."""
+    """Return the servers that can become writers.
+
+    The current writers come first. Within a hostgroup, the order is by descending weight.
+    """
     groups = _hostgroups(config)
     kinds = ("writer", "backup_writer", "reader")
     numbers = [groups.text(f"{kind}_hostgroup") for kind in kinds] if groups else []
@@ -99,7 +102,7 @@ def _server_lists(deployment: Deployment, store: str) -> Iterator[list[Server]]:
 
 
 def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
-    """Yield the ports of ``interfaces``; the shipped file has 6033."""
+    """Yield the ports in ``interfaces``; the default is 6033, as in ProxySQL's sample file."""
     for config in deployment.of(PROXYSQL_FILES):
         interfaces = config.root.text("mysql_variables", "interfaces") or ":6033"
         yield from (Address("", port) for port in re.findall(r":(\d+)", interfaces))

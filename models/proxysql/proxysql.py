@@ -31,7 +31,7 @@ CheckResult = Literal["fit", "unfit", "silent"]
 
 
 class Monitor(NamedTuple):
-    """The monitor's options for one kind of store. ``max_writers`` is None without a limit."""
+    """The monitor's options for one kind of store. ``max_writers`` is None if unlimited."""
 
     interval_ns: int
     timeout_ns: int
@@ -72,7 +72,7 @@ class ProxySql(RoutingProxy):
     """One ProxySQL process and its monitor.
 
     ``writers`` are the nodes that it routes clients to, and ``offline`` those that failed their
-    checks. ``unanswered`` counts each node's consecutive timeouts.
+    checks. ``timeout_counts`` counts each node's consecutive timeouts.
     """
 
     monitor_name: ClassVar[str] = "monitor"
@@ -82,7 +82,7 @@ class ProxySql(RoutingProxy):
     check_timeout: Final[Timer]
     writers: tuple[str, ...] = state(())
     offline: frozenset[str] = state(frozenset())
-    unanswered: tuple[tuple[str, int], ...] = state(())
+    timeout_counts: tuple[tuple[str, int], ...] = state(())
 
     def __init__(
         self, process: Process, spec: ProxySqlSpec, store: Store, network: Network
@@ -115,7 +115,7 @@ class ProxySql(RoutingProxy):
         """Return whether a check would change anything."""
         if not self.process.running:
             return False
-        offline, timeouts = self.offline, dict(self.unanswered)
+        offline, timeouts = self.offline, dict(self.timeout_counts)
         for address, node in self.store.servers.items():
             result = self._check_node(node)
             has_changed = address in offline if result == "fit" else address not in offline
@@ -124,7 +124,7 @@ class ProxySql(RoutingProxy):
         return False
 
     def _check(self) -> None:
-        timeouts, was_offline, offline = dict(self.unanswered), self.offline, set(self.offline)
+        timeouts, was_offline, offline = dict(self.timeout_counts), self.offline, set(self.offline)
         max_timeouts = self.monitor.max_timeout_count
         for address, node in self.store.servers.items():
             result = self._check_node(node)
@@ -135,7 +135,7 @@ class ProxySql(RoutingProxy):
                 offline.add(address)
             elif address not in offline:
                 timeouts[address] = silent
-        self.offline, self.unanswered = frozenset(offline), tuple(sorted(timeouts.items()))
+        self.offline, self.timeout_counts = frozenset(offline), tuple(sorted(timeouts.items()))
         newly_offline = [self.store.servers[address] for address in self.offline - was_offline]
         if any(self._check_node(node) == "silent" for node in newly_offline):
             self.check_timeout.set(self.kernel.now + self.monitor.timeout_ns, self._update_routes)
@@ -179,7 +179,7 @@ class ProxySql(RoutingProxy):
         self.offline = frozenset(
             server.address for server in others if self._check_node(server) != "fit"
         )
-        self.unanswered = ()
+        self.timeout_counts = ()
         self.writers = self._choose_writers()
 
     def stopped(self) -> None:

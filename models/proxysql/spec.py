@@ -55,14 +55,14 @@ class ProxySqlSpec(StrictModel):
     weights: dict[Name, Weight] = Field(default={}, examples=[{"a": 1000}])
     """The weight of each node in `mysql_servers`. The node with the highest weight receives the
     writes, and gets them back as soon as it returns. Default: 1 for each node; among equal weights,
-    the last name in alphabetical order wins
+    the host that sorts last alphabetically wins
     """
     monitor_galera_healthcheck_interval: PositiveDuration = from_seconds(5)
     """How often ProxySQL checks each Galera node."""
     monitor_galera_healthcheck_timeout: PositiveDuration = from_seconds(0.8)
     """How long a Galera node may take to respond."""
     monitor_galera_healthcheck_max_timeout_count: int = Field(default=3, ge=1, le=10)
-    """The number of consecutive timeouts after which a Galera node is taken offline. One that
+    """The number of consecutive timeouts after which a Galera node is taken offline. A node that
     refuses connections is taken offline immediately.
     """
     monitor_groupreplication_healthcheck_interval: PositiveDuration = from_seconds(5)

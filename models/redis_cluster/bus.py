@@ -52,7 +52,7 @@ class Bus(Entity):
     Attributes:
         is_active: whether a node's view is outdated, or an election is possible.
         applied_contacts: the contacts that the nodes' views reflect.
-        pending_contacts: the contacts since a loss that has not been applied yet.
+        pending_contacts: the contacts that remain after a loss that has not been applied yet.
         silent_ns: the time of that loss.
         suspicion_call: the call that applies the loss, once a node can first be suspected.
     """
@@ -107,7 +107,7 @@ class Bus(Entity):
             node.meet_nodes(self.nodes, owners)
             node.link.links = links
             count_good_replicas(node.server, links)
-            node.server.covered = True
+            node.server.is_cluster_ok = True
             node.server.reads_when_down = spec.cluster_allow_reads_when_down
         self.applied_contacts = self.contacts
         self.cron_rank = kernel.claim_rank(f"{self.path}/cron")
@@ -137,7 +137,7 @@ class Bus(Entity):
         """Handle a node that has become unresponsive or has recovered.
 
         No node is suspected until a PING has waited for ``cluster-node-timeout``. A silence has no
-        effect before that, and most end sooner.
+        effect before then, and most silences end sooner.
         """
         if self.suspicion_call is not None:
             self.suspicion_call.cancel()
@@ -203,7 +203,7 @@ class Bus(Entity):
         return not self.pings_only_linked and process.host.running and not process.alive
 
     def _catch_up(self, until_ns: int) -> None:
-        """Replay the PINGs since the bus became idle, or only the most recent ones."""
+        """Replay the PINGs since the bus became idle; after a long idle period, only the latest."""
         length = (self.spec.cluster_node_timeout // 2 + _CONVERGENCE_NS) // TICK_NS
         last, idle_tick = until_ns // TICK_NS, self.idle_since_ns // TICK_NS
         first = max(idle_tick + 1, last - length)
@@ -230,7 +230,7 @@ class Bus(Entity):
         ]
 
     def _migrate(self, node: Node, now: int) -> bool:
-        """Migrate a replica to an orphaned master after the delay; return whether one is due."""
+        """Migrate a replica to an orphaned master after a delay; return whether it is migrating."""
         shard_index = node.orphaned_shard
         if shard_index is None:
             node.orphan_seen_ns = -1

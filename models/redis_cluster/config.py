@@ -42,7 +42,7 @@ _FIRST_SLOTS: Final = 8
 
 @dataclass(frozen=True)
 class ShardLines:
-    """The lines of a master with slots and of its replicas."""
+    """The CLUSTER NODES lines of one shard: a master that has slots, and its replicas."""
 
     master: Directive
     replicas: tuple[Directive, ...]

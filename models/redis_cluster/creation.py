@@ -37,7 +37,7 @@ def parse_create_command(command: Command) -> Iterator[Directive]:
 
 
 def parse_bitnami_creation(container: Container) -> Iterator[Directive]:
-    """Yield a ``create`` line for the Bitnami ``redis-cluster`` container that creates one."""
+    """Yield a ``create`` line if this Bitnami ``redis-cluster`` container creates the cluster."""
     creator, nodes = map(container.variables.get, ("REDIS_CLUSTER_CREATOR", "REDIS_NODES"))
     if nodes and creator and is_enabled(creator):
         replicas = container.setting("REDIS_CLUSTER_REPLICAS", default="1")[0].words
@@ -75,8 +75,8 @@ def node_files(deployment: Deployment) -> list[Config]:
 def find_created_nodes(deployment: Deployment, command: Directive | None) -> Directive | None:
     """Return the nodes that a ``create`` line joins; None if there are fewer than three.
 
-    Without such a line, all nodes in the files join. With six or more, half are replicas, as in the
-    Redis Cluster tutorial.
+    Without such a line, all nodes in the files join. With six or more nodes, half are replicas, as
+    in the Redis Cluster tutorial.
     """
     files = node_files(deployment)
     if command and not files and not (command.words[4:] and all(map(is_known, command.words))):

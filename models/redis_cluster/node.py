@@ -62,8 +62,8 @@ class Request(NamedTuple):
 
     Attributes:
         epoch: the epoch that it has incremented for this election.
-        known_epoch: the ``configEpoch`` that it knows for its slots.
-        forced: whether an operator requested it, although the master has not failed.
+        known_epoch: the ``configEpoch`` of its shard's slots, as far as it knows.
+        forced: whether an operator requested the failover, although the master has not failed.
     """
 
     candidate: Node
@@ -78,8 +78,8 @@ class View:
     Attributes:
         ping_ns: when the unanswered PING was sent, or -1.
         heard_ns: when data last arrived from the other node.
-        reports: the masters that report it as failing, each with the time of its report.
-        in_touch: whether the two can communicate now.
+        reports: the masters that report the other node as failing, each with the report's time.
+        is_reachable: whether the two nodes can communicate now.
     """
 
     __slots__ = (
@@ -114,11 +114,11 @@ class Node(Entity):
     Attributes:
         failure_summary: a summary of its flags for the other nodes.
         is_candidate: whether it is requesting votes, or is about to.
-        place: the index of its shard.
+        shard_index: the index of its shard.
         owners: the owner of each shard's slots, as it knows them.
-        orphan_seen_ns: since when it would migrate to an orphaned master, or -1.
+        orphan_seen_ns: when it first saw an orphaned master that it should migrate to, or -1.
         election_ns: the start of its last or next election.
-        asked_epoch: the epoch of that election.
+        election_epoch: the epoch of that election.
         votes: the votes received in that election.
         phase_ns: the offset of its ticks from the bus's.
     """
@@ -145,8 +145,8 @@ class Node(Entity):
     minority_ns: int = hidden(_LONG_AGO_NS)
     election_ns: int = hidden(_LONG_AGO_NS)
     rank: int = hidden(0)
-    asked: bool = hidden(False)
-    asked_epoch: int = hidden(0)
+    has_requested_votes: bool = hidden(False)
+    election_epoch: int = hidden(0)
     votes: int = hidden(0)
     phase_ns: Final[int]
     bus_rank: Final[int]
@@ -226,7 +226,7 @@ class Node(Entity):
         """Whether this node's state is stable as long as the other nodes do not change."""
         return (
             all(self._has_settled(view) for view in self.others)
-            and all(self.coverage_and_quorum()) == self.server.covered
+            and all(self.coverage_and_quorum()) == self.server.is_cluster_ok
             and not (self.may_campaign and self._could_win)
         )
 
@@ -345,7 +345,7 @@ class Node(Entity):
             view = self._random_view()
             if view is None or view in entries:
                 continue
-            # Before 4.0 the first draws accept only failing nodes, and no others are appended.
+            # Before 4.0 the first draws accept only failing nodes, and suspects are not appended.
             if (
                 view.flag == "pfail"
                 if self.gossips_all_suspects
@@ -360,7 +360,7 @@ class Node(Entity):
         return entries + [view for view in self.others if view.flag == "pfail"]
 
     def _process_gossip(self, entry: View, sender: Node, now: int) -> None:
-        """Process a node's report on a third one (``clusterProcessGossipSection``)."""
+        """Process a node's report about a third node (``clusterProcessGossipSection``)."""
         view = self.views[entry.node]
         if sender.server.is_master:
             if entry.flag == "ok":
@@ -374,7 +374,7 @@ class Node(Entity):
             and view.ping_ns < 0
             and not view.reports
         ):
-            # In whole seconds.
+            # Gossip carries the time in whole seconds.
             view.pong_ns = max(view.pong_ns, entry.pong_ns // NS_PER_S * NS_PER_S)
 
     def _mark_failing_if_needed(self, view: View, now: int) -> None:
@@ -419,19 +419,23 @@ class Node(Entity):
         self.failure_summary = (
             "a node fails" if "fail" in flags else "a node may fail" if "pfail" in flags else "ok"
         )
-        if server.is_master and not server.covered and now - self.started_ns < _WRITABLE_DELAY_NS:
+        if (
+            server.is_master
+            and not server.is_cluster_ok
+            and now - self.started_ns < _WRITABLE_DELAY_NS
+        ):
             return
         covered, in_majority = self.coverage_and_quorum()
         if not in_majority:
             self.minority_ns = now
         is_ok = covered and in_majority
-        if is_ok == server.covered:
+        if is_ok == server.is_cluster_ok:
             return
         min_ns, max_ns = _REJOIN_DELAY_NS
         rejoin_ns = min(max(self.spec.cluster_node_timeout, min_ns), max_ns)
         if is_ok and server.is_master and now - self.minority_ns < rejoin_ns:
             return
-        server.covered = is_ok
+        server.is_cluster_ok = is_ok
         server.record("cluster-state-ok" if is_ok else "cluster-state-fail")
 
     # Migration ---------------------------------------------------------------------------------
@@ -444,7 +448,11 @@ class Node(Entity):
         replica with the lowest ID migrates.
         """
         master = self.owners[self.shard_index].node
-        if self.server.is_master or not self.server.covered or self.get_flag(master) == "fail":
+        if (
+            self.server.is_master
+            or not self.server.is_cluster_ok
+            or self.get_flag(master) == "fail"
+        ):
             return None
         shards = [self._live_replicas(shard_index) for shard_index in range(len(self.owners))]
         fails = [self.get_flag(owner.node) == "fail" for owner in self.owners]
@@ -516,10 +524,10 @@ class Node(Entity):
         owner = self.owners[self.shard_index].node
         if self.server.is_master or self.spec.cluster_replica_no_failover:
             return False
-        return self.get_flag(owner) == "fail" and self._is_fresh
+        return self.get_flag(owner) == "fail" and self._has_fresh_data
 
     @property
-    def _is_fresh(self) -> bool:
+    def _has_fresh_data(self) -> bool:
         """Whether the node's data is recent enough (``cluster-replica-validity-factor``)."""
         factor, timeout_ns = (
             self.spec.cluster_replica_validity_factor,
@@ -546,7 +554,11 @@ class Node(Entity):
         if self.views[self.owners[self.shard_index].node].failed_ns == now:
             return  # it learned of the failure after its last tick
         if now - self.election_ns > 2 * self.election_timeout_ns:
-            self.rank, self.asked, self.is_candidate = self._compute_rank(), False, True
+            self.rank, self.has_requested_votes, self.is_candidate = (
+                self._compute_rank(),
+                False,
+                True,
+            )
             random_ns = int(
                 self.kernel.stream(self.path, "election").uniform() * _ELECTION_DELAY_NS
             )
@@ -554,17 +566,17 @@ class Node(Entity):
             delay_ms = (self.election_ns - now) // 10**6
             self.server.record("election-delayed", rank=self.rank, delay_ms=delay_ms)
             return
-        rank = self.rank if self.asked else self._compute_rank()
+        rank = self.rank if self.has_requested_votes else self._compute_rank()
         if rank > self.rank or RANKS_BY_ID.applies_to(self.spec.version):
             self.election_ns += (rank - self.rank) * _RANK_DELAY_NS
             self.rank = rank
-        if now < self.election_ns or self.asked:
+        if now < self.election_ns or self.has_requested_votes:
             self.is_candidate = (
                 self.is_candidate and now - self.election_ns <= self.election_timeout_ns
             )
             return
         if now - self.election_ns <= self.election_timeout_ns:
-            self.asked = True
+            self.has_requested_votes = True
             at_ns = now + self.phase_ns
             self.kernel.call_at(at_ns, self.bus_rank, lambda: self.ask_for_votes(forced=False))
 
@@ -594,7 +606,7 @@ class Node(Entity):
         if not self.is_responsive or self.server.is_master:
             return
         self.epoch += 1
-        self.asked, self.asked_epoch, self.votes = True, self.epoch, 0
+        self.has_requested_votes, self.election_epoch, self.votes = True, self.epoch, 0
         self.server.record("election-started", epoch=self.epoch)
         request = Request(self, self.epoch, self.owners[self.shard_index].epoch, forced)
         host, path = self.server.process.host, self.server.network.path
@@ -622,8 +634,8 @@ class Node(Entity):
         self.kernel.call_at(at_ns, self.bus_rank, deliver)
 
     def _count_votes(self, request: Request, votes: int) -> None:
-        """Count votes, and become the master with a majority."""
-        if request.epoch != self.asked_epoch:
+        """Count votes, and become the master once they form a majority."""
+        if request.epoch != self.election_epoch:
             return
         before, self.votes = self.votes, self.votes + votes
         if before < self.majority <= self.votes:
@@ -651,7 +663,7 @@ class Node(Entity):
         return True
 
     def _become_master(self, owner: Owner) -> None:
-        """Take the slots, and broadcast that (``clusterFailoverReplaceYourMaster``)."""
+        """Take the slots, and broadcast the change (``clusterFailoverReplaceYourMaster``)."""
         if not self.is_responsive or self.server.is_master:
             return
         self.server.record("election-won", epoch=owner.epoch)

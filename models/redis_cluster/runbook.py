@@ -26,7 +26,7 @@ class ShardRunbook(RedisRunbook):
         self.nodes = manager
 
     def misconfigured_servers(self) -> tuple[str, ...]:
-        """Return the master if it shares a host, and the original master can take over."""
+        """Return the master if it shares a host with another master and a failback is possible."""
         master, first = self.nodes.elected_owner.node.server, self.store.first_master
         can_fail_back = first is not master and self.store.links[first.address].is_receiving
         return (master.address,) if can_fail_back and self.nodes.master_shares_host else ()

@@ -21,37 +21,37 @@ from sengu.sim.state import hidden, state
 class ClusterServer(RedisServer):
     """A Redis server in cluster mode.
 
-    ``covered`` is whether INFO shows ``cluster_state:ok``. Otherwise the server rejects all
-    commands, except for reads if ``reads_when_down`` is set. On a role change it keeps its clients,
-    and redirects them with MOVED.
+    ``is_cluster_ok`` is true while INFO shows ``cluster_state:ok``. Otherwise the server rejects
+    all commands, except for reads if ``reads_when_down`` is set. On a role change the server keeps
+    its clients, and redirects them with MOVED.
     """
 
     drops_clients: ClassVar[bool] = False
-    covered: bool = state(True)
+    is_cluster_ok: bool = state(True)
     reads_when_down: bool = state(False)
 
     @property
     def accepts_writes(self) -> bool:
         """Whether the server executes writes, which it does not while it returns CLUSTERDOWN."""
-        return self.covered and super().accepts_writes
+        return self.is_cluster_ok and super().accepts_writes
 
     @property
     def answers_reads(self) -> bool:
         """Whether the server executes a read (``cluster-allow-reads-when-down``)."""
-        return (self.covered or self.reads_when_down) and super().answers_reads
+        return (self.is_cluster_ok or self.reads_when_down) and super().answers_reads
 
     @property
     def refusal(self) -> tuple[str, str]:
         """The reason why a running master acknowledges no writes, and the option responsible."""
-        return super().refusal if self.covered else ("replies with CLUSTERDOWN", "")
+        return super().refusal if self.is_cluster_ok else ("replies with CLUSTERDOWN", "")
 
     def started(self) -> None:
         """Start with the cluster state down, until it has seen the other nodes."""
-        self.covered = False
+        self.is_cluster_ok = False
         super().started()
 
     def discard_data(self, history: History) -> None:
-        """Drop all data, before replicating another shard with this history."""
+        """Drop all data before replicating another shard, and adopt that shard's ``history``."""
         self.stop_receiving()
         self.discard(EMPTY)
         self.history, self.resumable = history, False

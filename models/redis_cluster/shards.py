@@ -101,7 +101,7 @@ class ShardManager(ManagerOf[Shard]):
         return {
             node.server.process.path: (
                 node.is_responsive,
-                node.server.covered,
+                node.server.is_cluster_ok,
                 node.failure_summary,
             )
             for node in self.nodes.values()
@@ -165,7 +165,7 @@ class ShardManager(ManagerOf[Shard]):
 def start_clusters(
     infra: Infrastructure, stores: Mapping[str, Shard], clusters: Clusters
 ) -> Iterator[ShardManager]:
-    """Start the bus of each cluster, and yield it as the manager of each of its shards."""
+    """Start the bus of each cluster, and yield a manager for each shard."""
     for name, spec in sorted(infra.design.redis_cluster.items()):
         shards = {shard: stores[shard] for shard in spec.shard_specs(name)}
         bus = Bus(infra.kernel, name, spec, shards, infra.network)
@@ -180,6 +180,6 @@ def _build_lane(node: Node) -> Lane:
             return "down"
         if node.is_candidate:
             return "election"
-        return node.failure_summary if node.server.covered else "cluster down"
+        return node.failure_summary if node.server.is_cluster_ok else "cluster down"
 
     return Lane(f"bus of {node.name}", "cluster-bus", lane_state, node.shard)

@@ -25,10 +25,13 @@ if TYPE_CHECKING:
 
 
 class ShardGroupSpec(RedisGroupSpec):
-    """One shard as a Redis group. Its servers are named after it, since a host may run several."""
+    """One shard as a Redis group.
+
+    The servers are named after the shard, because a host may run several of them.
+    """
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield its servers, such as ``cache-1@a``; a second on that host is ``cache-1.2@a``."""
+        """Yield its servers, such as ``cache-1@a``; a second one there is ``cache-1.2@a``."""
         per_host: Counter[str] = Counter()
         for program in super().programs(name, hosts):
             per_host[program.host] += 1
@@ -61,13 +64,13 @@ class RedisClusterSpec(RedisSpec):
     """
     version: RedisVersion = "7.0"
     """The release, such as `6.2.14` or `valkey-8.0.1`. `7.0` means 7.0.15, and `2015` means 3.0.
-    The model card lists how it affects failovers.
+    The model card lists how the release affects failovers.
     """
     cluster_node_timeout: PositiveDuration = from_seconds(15)
     """How long a PING may go unanswered before the node is suspected of having failed."""
     cluster_replica_validity_factor: int = Field(default=10, ge=0)
     """A replica is not promoted if it has been disconnected from its master for longer than this
-    many times `cluster-node-timeout`, plus 10 s. 0 disables the check.
+    factor times `cluster-node-timeout`, plus 10 s. 0 disables the check.
     """
     cluster_require_full_coverage: YesNo = True
     """Reject all commands while any shard has no master. With `no`, the other shards keep serving.

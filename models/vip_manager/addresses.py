@@ -42,7 +42,7 @@ def start_vip_manager(infra: Infrastructure, context: BuildContext) -> Addresses
 
 
 def find_stale_daemons(addresses: Front | None, store: Store) -> list[Process]:
-    """Return the running vip-managers whose address state is wrong; a restart fixes them."""
+    """Return the running vip-managers that wrongly hold or lack the address until restarted."""
     masters = [server.process.host for server in store.writable_masters]
     if not isinstance(addresses, Addresses) or len(masters) != 1:
         return []

@@ -1,15 +1,16 @@
 """Leader checks of vip-manager, and their delays.
 
-Source: ``checker/*_leader_checker.go`` of vip-manager 1.0.2 to 5.0.0. It watches the key in etcd,
-and polls Consul or Patroni.
+Source: ``checker/*_leader_checker.go`` of vip-manager 1.0.2 to 5.0.0. vip-manager watches the key
+in etcd; with Consul or Patroni, it polls.
 
 - **An etcd member cancels a watch only if the client requires a leader**, as vip-manager does since
   5.0. This happens after three consecutive checks without a leader, one per election timeout
   (``monitorLeader`` in ``etcdserver/api/v3rpc/interceptor.go`` of etcd 3.4.23).
 - **5.0 reads the key once per watch**, with a timeout of ``interval`` but at least 1 s. If that
-  fails, it sees only the next change, and Patroni does not rewrite the key for the same leader.
+  read fails, vip-manager sees only the next change, and Patroni does not rewrite the key for the
+  same leader.
 - **2.0 to 2.2 poll the members in turn, without a timeout.** An unreachable member blocks them
-  until TCP gives up, and a frozen one for as long as it is frozen.
+  until TCP gives up, and a frozen member blocks them until it resumes.
 - **A dead member sends no events**, and the client reconnects with exponential backoff
   (``backoff/backoff.go`` of gRPC). Events may resume up to two minutes after the member is back.
 """
@@ -56,11 +57,11 @@ class Reading(NamedTuple):
 class Checker(Protocol):
     """A leader checker for etcd, Consul or Patroni.
 
-    ``backs_off`` is whether it reconnects with gRPC's backoff. ``read_timeout_ns`` is the timeout
-    of its single read of the key at the start of a watch; None means no timeout.
+    ``uses_backoff`` is true if the checker reconnects with gRPC's backoff. ``read_timeout_ns`` is
+    the timeout for the initial read of the key when a watch starts; None means no timeout.
     """
 
-    backs_off: bool
+    uses_backoff: bool
     read_timeout_ns: int | None
 
     @property
@@ -74,7 +75,7 @@ class Checker(Protocol):
     def reading(self) -> Reading:
         """The value that the checker would read now. Observable."""
 
-    def delay_ns(self, reading: Reading, draws: Stream) -> int | None:
+    def delay_ns(self, reading: Reading, stream: Stream) -> int | None:
         """Return the delay until vip-manager reacts to a change; None if it never does."""
 
 
@@ -84,19 +85,19 @@ def leader_value(items: Items) -> str:
     return "" if item is None else str(item.value)
 
 
-def next_attempt_ns(outage_ns: int, draws: Stream) -> int:
+def next_attempt_ns(outage_ns: int, stream: Stream) -> int:
     """Return the delay until gRPC reconnects to a server that was down for ``outage_ns``."""
-    tried_ns, wait_s = 0, 1.0
-    while tried_ns < outage_ns:
-        tried_ns += round(wait_s * (0.8 + 0.4 * draws.uniform()) * NS_PER_S)
+    elapsed_ns, wait_s = 0, 1.0
+    while elapsed_ns < outage_ns:
+        elapsed_ns += round(wait_s * (0.8 + 0.4 * stream.uniform()) * NS_PER_S)
         wait_s = min(1.6 * wait_s, _MAX_BACKOFF_S)
-    return tried_ns - outage_ns
+    return elapsed_ns - outage_ns
 
 
 class PollingChecker:
     """Base class of the checkers that poll, and never block for long."""
 
-    backs_off = False
+    uses_backoff = False
     read_timeout_ns: int | None = None
     is_blocked = False
 
@@ -107,7 +108,7 @@ class PollingChecker:
 class EtcdPoller(Entity):
     """The etcd polling of 2.0 to 2.2, which blocks when it reaches an unresponsive member.
 
-    ``lost`` has the unresponsive members whose connections have already timed out.
+    ``timed_out`` holds the unresponsive members whose connections have already timed out.
     """
 
     process: Final[Process]
@@ -116,7 +117,7 @@ class EtcdPoller(Entity):
     unblock: Final[Alarm]
     is_blocked: bool = state(False)
     blocked_since_ns: int = hidden(0)
-    lost: frozenset[str] = hidden(frozenset())
+    timed_out: frozenset[str] = hidden(frozenset())
 
     def __init__(
         self, process: Process, members: tuple[EtcdConnection, ...], interval_ns: int
@@ -147,8 +148,8 @@ class EtcdPoller(Entity):
 
     def _on_silent_members_change(self, silent: tuple[str, ...]) -> None:
         now = self.kernel.now
-        self.lost &= frozenset(silent)
-        if not self.is_blocked and set(silent) - self.lost:
+        self.timed_out &= frozenset(silent)
+        if not self.is_blocked and set(silent) - self.timed_out:
             self.is_blocked = True
             self.blocked_since_ns = now + self.kernel.stream(self.path, "turn").between(
                 0, self.round_ns
@@ -170,7 +171,7 @@ class EtcdPoller(Entity):
     def started(self) -> None:
         """Resume polling the responsive members, over new connections."""
         self.unblock.disarm()
-        self.lost, self.is_blocked = frozenset(self._silent_members), False
+        self.timed_out, self.is_blocked = frozenset(self._silent_members), False
 
 
 class EtcdChecker:
@@ -186,7 +187,7 @@ class EtcdChecker:
         self.spec = spec
         self.members = members
         self.election_ns = election_ns
-        self.backs_off = self.watches = WATCHES_ETCD.applies_to(spec.version)
+        self.uses_backoff = self.watches = WATCHES_ETCD.applies_to(spec.version)
         self.needs_leader = NOTICES_SILENCE.applies_to(spec.version) or not self.watches
         reads_once = NOTICES_SILENCE.applies_to(spec.version)
         self.read_timeout_ns = max(spec.interval, NS_PER_S) if reads_once else None
@@ -218,21 +219,21 @@ class EtcdChecker:
                 return Reading(str(item.value), connected=True, revision=revision)
         return Reading(connected=bool(reachable))
 
-    def delay_ns(self, reading: Reading, draws: Stream) -> int | None:
+    def delay_ns(self, reading: Reading, stream: Stream) -> int | None:
         """Return the delay until it acts on a change, which is 0 with a live watch."""
         if not self.watches:
             if self.poller is not None:
-                # A response without the key changes nothing, and without a leader none arrives.
-                return draws.between(0, self.spec.interval) if reading.answer else None
+                # A response without the key is ignored, and a leaderless member never responds.
+                return stream.between(0, self.spec.interval) if reading.answer else None
             waits_ns = 0 if reading.answer is not None else len(self.members) * NS_PER_S
-            return draws.between(0, self.spec.interval) + waits_ns
+            return stream.between(0, self.spec.interval) + waits_ns
         if reading.answer is not None:
             return 0
         if not reading.connected:
             return None
-        first_ns = draws.between(0, self.election_ns)
+        first_ns = stream.between(0, self.election_ns)
         ended_ns = first_ns + (_CHECKS_WITHOUT_LEADER - 1) * self.election_ns
-        # It sleeps for a second, and then its read of the key times out.
+        # vip-manager sleeps for a second, and then its read of the key times out.
         return ended_ns + NS_PER_S + max(self.spec.interval, NS_PER_S)
 
 
@@ -249,15 +250,15 @@ class ConsulChecker(PollingChecker):
         items = self.read()
         return Reading() if items is None else Reading(leader_value(items), connected=True)
 
-    def delay_ns(self, reading: Reading, draws: Stream) -> int:
+    def delay_ns(self, reading: Reading, stream: Stream) -> int:
         """Return the delay of a loop that blocks for a second, and then sleeps for ``interval``."""
-        return max(0, draws.between(0, NS_PER_S + self.spec.interval) - NS_PER_S)
+        return max(0, stream.between(0, NS_PER_S + self.spec.interval) - NS_PER_S)
 
 
 class PatroniChecker(PollingChecker):
     """A checker that polls an endpoint of the local Patroni's REST API."""
 
-    backs_off = False
+    uses_backoff = False
 
     def __init__(self, spec: VipManagerSpec, api: RestApi) -> None:
         self.spec = spec
@@ -265,14 +266,14 @@ class PatroniChecker(PollingChecker):
 
     @property
     def reading(self) -> Reading:
-        """The status code."""
+        """The status code of the endpoint."""
         if not (self.api.listening and self.api.process.running):
             return Reading()
         code = self.api.status_code(self.spec.trigger_key or "/leader")
         return Reading(None if code is None else str(code), connected=True)
 
-    def delay_ns(self, reading: Reading, draws: Stream) -> int | None:
+    def delay_ns(self, reading: Reading, stream: Stream) -> int | None:
         """Return the delay until the next poll; 4.2 and older ignore a missing response."""
         if reading.answer is None and not NOTICES_SILENCE.applies_to(self.spec.version):
             return None
-        return draws.between(0, self.spec.interval)
+        return stream.between(0, self.spec.interval)

@@ -60,7 +60,7 @@ def _add(draft: Draft) -> None:
 
 
 def _endpoints(draft: Draft, roots: list[Directive]) -> dict[str, Sourced]:
-    """Return the etcd members that vip-manager queries, unless it queries only the local one."""
+    """Return the ``dcs-endpoints`` option; empty if vip-manager queries only the local member."""
     members = draft.blocks["etcd"]["members"].value if "etcd" in draft.blocks else []
     endpoints: dict[str, None] = {}
     for root in roots:

@@ -24,10 +24,11 @@ class VipManager(Entity):
     Attributes:
         has_address: whether the address is on the interface.
         peers: all vip-managers of this address.
-        since_ns: when it last connected or disconnected.
+        connectivity_changed_ns: when it last connected or disconnected.
         reconnect_ns: when gRPC's backoff lets it reconnect.
         read_deadline_ns: the deadline of a pending read of the key, if there is one.
-        missed: the revision of the key that it failed to read.
+        missed_revision: the key's revision if the initial read timed out, else None. The daemon
+            never learns that value, because a watch reports only later changes.
         watch_ended: whether etcd has cancelled its watch, so that it is opening a new one.
     """
 
@@ -36,14 +37,14 @@ class VipManager(Entity):
     checker: Final[Checker]
     announce: Final[Callable[[VipManager], object]]
     peers: Final[list[VipManager]]
-    draws: Final[Stream]
+    delay_stream: Final[Stream]
     decision: Final[Alarm]
     has_address: bool = state(False)
     last_reading: Reading = state(Reading())
-    since_ns: int = hidden(0)
+    connectivity_changed_ns: int = hidden(0)
     reconnect_ns: int = hidden(0)
     read_deadline_ns: int | None = hidden(None)
-    missed: int | None = hidden(None)
+    missed_revision: int | None = hidden(None)
     watch_ended: bool = hidden(False)
 
     def __init__(
@@ -60,7 +61,7 @@ class VipManager(Entity):
         super().__init__(kernel, path)
         self.process, self.value, self.checker, self.announce = process, value, checker, announce
         self.peers = peers
-        self.draws = kernel.stream(path, "delay")
+        self.delay_stream = kernel.stream(path, "delay")
         self.decision = Alarm(kernel, f"{path}/decision")
         process.program = self
         Watch(kernel, f"{path}/told", lambda: self.reading, self._on_reading, initial=Reading())
@@ -82,13 +83,15 @@ class VipManager(Entity):
     def _on_reading(self, reading: Reading) -> None:
         now = self.kernel.now
         if reading.connected != self.last_reading.connected:
-            if reading.connected and self.checker.backs_off:
-                self.reconnect_ns = now + next_attempt_ns(now - self.since_ns, self.draws)
+            if reading.connected and self.checker.uses_backoff:
+                self.reconnect_ns = now + next_attempt_ns(
+                    now - self.connectivity_changed_ns, self.delay_stream
+                )
             elif self.watch_ended:
                 self._start_read()
-            self.since_ns = now
+            self.connectivity_changed_ns = now
         self.last_reading = reading
-        delay_ns = self.checker.delay_ns(reading, self.draws)
+        delay_ns = self.checker.delay_ns(reading, self.delay_stream)
         self.decision.disarm()
         if delay_ns is None or (reading.answer is not None and self._is_missed(reading)):
             return
@@ -99,16 +102,24 @@ class VipManager(Entity):
             self._decide()
 
     def _start_read(self) -> None:
-        """Start the initial read of the key while no server is reachable."""
+        """Set the deadline for the initial read of the key.
+
+        This is called when a watch starts while no server is reachable, so the read must wait.
+        """
         timeout_ns = self.checker.read_timeout_ns
         self.read_deadline_ns = None if timeout_ns is None else self.kernel.now + timeout_ns
 
     def _is_missed(self, reading: Reading) -> bool:
-        """Return whether the key has not changed since the attempt to read it timed out."""
+        """Return whether the daemon misses this value because its initial read timed out.
+
+        A watch reports only changes, so the daemon sees nothing until the key has a new revision.
+        """
         if self.read_deadline_ns is not None:
-            self.missed = reading.revision if self.kernel.now > self.read_deadline_ns else None
+            self.missed_revision = (
+                reading.revision if self.kernel.now > self.read_deadline_ns else None
+            )
             self.read_deadline_ns = None
-        return reading.revision == self.missed
+        return reading.revision == self.missed_revision
 
     def _is_decision_due(self) -> bool:
         return self.decision.due and self.process.running
@@ -121,26 +132,26 @@ class VipManager(Entity):
         self.decision.disarm()
         self.watch_ended = self.last_reading.answer is None
         if self.watch_ended:
-            self.read_deadline_ns = self.missed = None
+            self.read_deadline_ns = self.missed_revision = None
         self._set_address(self.last_reading.answer == self.value)
 
-    def _set_address(self, holds: bool) -> None:
-        if holds == self.has_address:
+    def _set_address(self, should_hold: bool) -> None:
+        if should_hold == self.has_address:
             return
-        self.has_address = holds
-        self.process.record("Configuring address" if holds else "Removing address")
-        if holds:
+        self.has_address = should_hold
+        self.process.record("Configuring address" if should_hold else "Removing address")
+        if should_hold:
             self.announce(self)
 
     def started(self) -> None:
         """Check the leader, and remove the address if this host should not have it."""
         self.checker.started()
-        self.last_reading, self.since_ns, self.reconnect_ns = (
+        self.last_reading, self.connectivity_changed_ns, self.reconnect_ns = (
             self.checker.reading,
             self.kernel.now,
             0,
         )
-        self.missed, self.read_deadline_ns, self.watch_ended = None, None, False
+        self.missed_revision, self.read_deadline_ns, self.watch_ended = None, None, False
         if not self.last_reading.connected:
             self._start_read()
         self._set_address(self.last_reading.answer == self.value)

@@ -31,16 +31,16 @@ if TYPE_CHECKING:
 RELEASES: Final = Releases("vip-manager", {}, "1.0.2", "5.0.0")
 
 WAITS_FOR_ETCD: Final = RELEASES.since("2.0.0")
-"""Its requests to etcd have no timeout."""
+"""Requests to etcd have no timeout."""
 
 WATCHES_ETCD: Final = RELEASES.since("2.3.0")
-"""It watches etcd for changes, instead of polling every ``interval``."""
+"""vip-manager watches etcd for changes, instead of polling every ``interval``."""
 
 HAS_PATRONI_CHECKER: Final = RELEASES.since("2.8.0")
-"""It supports ``dcs-type: patroni`` (``checker/patroni_leader_checker.go``)."""
+"""``dcs-type: patroni`` is supported (``checker/patroni_leader_checker.go``)."""
 
 NOTICES_SILENCE: Final = RELEASES.since("5.0.0")
-"""It releases the address when etcd has no leader, or Patroni's REST API does not respond."""
+"""The address is released when etcd has no leader, or when Patroni's REST API does not respond."""
 
 
 class VipManagerSpec(StrictModel):
@@ -66,7 +66,7 @@ class VipManagerSpec(StrictModel):
     Default: `/leader`
     """
     trigger_value: str | None = Field(default=None, examples=["a"])
-    """The value of the key at which a host takes the address. Default: the host's own name, or
+    """A host takes the address while the key has this value. Default: the host's own name, or
     `200` with `dcs-type: patroni`
     """
     interval: PositiveDuration = from_seconds(1)
@@ -120,7 +120,7 @@ class VipManagerSpec(StrictModel):
                 raise FieldError(host_place, f"'{host}' already has a vip-manager")
         tags = design.patroni[cluster].tags
         for host in design.postgresql[cluster].hosts:
-            is_promotable = host not in tags or not tags[host].is_barred
+            is_promotable = host not in tags or not tags[host].is_unpromotable
             if is_promotable and not any(
                 host in spec.hosts for spec in design.vip_manager.values()
             ):

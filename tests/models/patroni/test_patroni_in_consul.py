@@ -84,10 +84,10 @@ def test_session_ends_when_its_consul_server_is_deregistered() -> None:
 def test_leader_key_stays_known_during_a_read() -> None:
     """If this fails, a switchover may keep the key, and the leader demotes itself forever."""
     dcs = PatroniTrial("kill patroni@a at 0s", also=IN_CONSUL, until_s=60).cluster.patronis["a"].dcs
-    known = find(dcs.seen, "leader")
+    known = find(dcs.last_read, "leader")
     assert known is not None
     next(dcs.get_cluster())
-    assert find(dcs.seen, "leader") is known
+    assert find(dcs.last_read, "leader") is known
 
 
 @pytest.mark.parametrize("store", [IN_CONSUL, ("patroni.pg.version=3.0.2",)])
