@@ -13,8 +13,8 @@ class Board(Answer):
 
     Attributes:
         text: the design that the page showed last.
-        kept: the file to which its unsaved changes were written; None if there were none.
-        variants: the files of further unsaved variants.
+        kept: the file to which unsaved changes were written; None if there were none.
+        variants: the files to which any other unsaved variants were written.
     """
 
     def __init__(self, text: str, kept: Path | None, *variants: Path) -> None:

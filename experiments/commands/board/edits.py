@@ -35,14 +35,14 @@ NEW_STORES: Final = {
     "PostgreSQL with Patroni": ("postgresql.{name}={servers}", "patroni.{name}={{}}"),
     "MySQL Group Replication": ("group-replication.{name}={servers}", "mysql-router.{name}={apps}"),
 }
-"""The data stores that can be added, each with its settings."""
+"""The data stores that the user can add, each with the settings that create it."""
 
 _FIXED_BLOCKS: Final = ("hosts", "network", "applications", "title", "description", "provenance")
 """The top-level blocks whose host references are never updated when a program moves."""
 
 
 def apply_edit(text: str, edit: Mapping[str, Any], parse: Parse = parse_design) -> str:
-    """Return the text of a design after an edit; the result may still be an invalid design.
+    """Return the text of a design after an edit. The result is not guaranteed to be valid.
 
     Raises SpecError or ValueError, with a message for the user, if the edit is impossible.
     """
@@ -118,7 +118,7 @@ def _rename_host(text: str, old: str, new: str) -> str:
 
 
 def _add_store(text: str, kind: str, design: DesignSpec) -> str:
-    """Put a new store on three new hosts, spread over the sites, and let an application use it."""
+    """Add a store on three new hosts, spread over the sites, for the first application to use."""
     name = _pick_unused_name("store", design.stores)
     servers = [_require_unused(f"{name}-{letter}", design) for letter in "abc"]
     for host, site in zip(servers, cycle(design.sites)):
@@ -128,7 +128,7 @@ def _add_store(text: str, kind: str, design: DesignSpec) -> str:
     settings = [line.format(name=name, servers=servers, apps=apps) for line in NEW_STORES[kind]]
 
     def use(tree: Tree) -> None:
-        # An application without the key uses all stores, so it must now list the old ones too.
+        # Without a ``stores`` key, an application uses all stores; the new key must list them all.
         implied: dict[str, object] = {store: {} for store in block.stores}
         tree["applications"][application].setdefault("stores", implied)[name] = {}
 
@@ -203,7 +203,7 @@ def _remove_hosts(text: str, hosts: Sequence[str], parse: Parse) -> str:
         tree.clear()
         tree.update(remaining)
 
-    for host in reversed(hosts):  # From the end, so that a range shrinks and does not split.
+    for host in reversed(hosts):  # Last first, so that a host range shrinks instead of splitting.
         for program in parse(text).spec.programs():
             if program.host == host and (_is_master(program) or program.place[-1] == "host"):
                 text = _remove_program(text, program, parse)
@@ -253,7 +253,7 @@ def _change_with_references(
         change(tree)
         tree.update({key: update_references(tree[key]) for key in keys})
 
-    # Try the fewest blocks first: updating one unnecessarily would remove a host that it needs.
+    # Try the fewest blocks first: an unnecessary update would remove a host that a block needs.
     for keys in (*combinations(other_blocks, 1), *combinations(other_blocks, 2), other_blocks):
         with suppress(SpecError):
             parse(result := edit_tree(text, partial(apply_change, keys)))

@@ -64,7 +64,7 @@ def record_playback(
 
 
 def _select_main_steps(scenes: Sequence[Scene]) -> list[dict[str, Any]]:
-    """Return the most important changes in time order, each with its resulting frame."""
+    """Return the most important changes in time order, each with the frame that shows it."""
     ends = [
         index
         for index, scene in enumerate(scenes[1:], 1)

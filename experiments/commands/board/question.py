@@ -34,13 +34,13 @@ def board(
 ) -> Board:
     """Edit a design in the browser, and watch it fail.
 
-    Drag a program or a host, and a table shows the impact of each fault before and after. Click a
-    row, a host or a link to play a failure in the drawing. Only this machine can reach the page.
-    Ctrl-C closes it.
+    Drag a program or a host, and a table shows the impact of each fault before and after the
+    change. Click a row, a host or a link to play a failure in the drawing. Only this machine can
+    reach the page. Ctrl-C closes the board.
 
     Args:
-        files: a design, or configuration files. *Save* writes the design's file, or
-            ``my-design.yaml`` if it has none. Without an existing file, the page offers designs
+        files: a design, or configuration files. *Save* writes to the design's file, or to
+            ``my-design.yaml`` if there is none. Without an existing file, the page offers designs
             to start from.
         port: the port on 127.0.0.1; 0 selects a free one.
         browser: open the page in a browser. The address is printed in either case.
@@ -51,7 +51,7 @@ def board(
             be entered on the page.
         minute_costs: the cost of a minute of downtime.
 
-    Raises SpecError for a design that cannot be read, ValueError for any other argument.
+    Raises SpecError if the design cannot be read, and ValueError if another argument is invalid.
     """
     from sengu.experiments.api.prices import read_prices
     from sengu.experiments.commands.board.server import open_board, serve

@@ -71,7 +71,7 @@ def edit_tree(text: str, change: Callable[[Tree], object]) -> str:
 
 
 def locate_in_tree(tree: Tree, place: Path) -> tuple[Any, str | int]:
-    """Return the container of a path and the key in it; raises ValueError if there is none."""
+    """Return the container and key that a path refers to; raise ValueError if it is missing."""
     *parents, last = (str(place[0]).replace("_", "-"), *place[1:])
     container: Any = tree
     try:
@@ -130,7 +130,7 @@ def _normalise(tree: Any) -> Any:
 
 
 def _is_numbered(tree: Any) -> bool:
-    """Return whether this is an expanded list of hosts: ``{s1: a, s2: b}``."""
+    """Return whether a value is an expanded list of hosts, such as ``{s1: a, s2: b}``."""
     return (
         isinstance(tree, dict)
         and all(key[-1:].isdecimal() and isinstance(item, str) for key, item in tree.items())
@@ -195,7 +195,7 @@ def _merge(node: Any, before: Any, after: Any, shape: Shape) -> Any:
         [*_list_host_names(after)],
     )
     if _is_numbered(before) and sorted(actual) == sorted(names):
-        # Expansion sorts the hosts. In the text, a new one takes the position of a removed one.
+        # Expansion sorts the hosts. In the text, a new host takes the position of a removed host.
         new = [item for item in new_names if item not in actual]
         new_names = [
             item if item in new_names else new.pop(0) if new else "" for item in actual

@@ -54,7 +54,7 @@ STARTERS: Final = (
 """The shipped designs that an empty board offers."""
 
 _REVIEW_YEARS: Final = 30
-"""The years of an exported review: the smallest default of `sengu review`, to keep it quick."""
+"""The years simulated for an exported review; for speed, the smallest default of `sengu review`."""
 
 
 def _handle_open(board: BoardState, body: Body, send: Send) -> None:
@@ -151,7 +151,7 @@ def _handle_remedy(board: BoardState, body: Body, send: Send) -> None:
 
 
 def _handle_year(board: BoardState, body: Body, send: Send) -> None:
-    """Send the annual figures of the design and its baseline, at the page's rates and prices."""
+    """Send the annual figures of the design and its baseline, using the page's rates and prices."""
     prices = read_prices(*(price or 0 for price in body["prices"]))
     design, *baseline = _load_designs(board, body)
     profile = board.select_profile(design)

@@ -1,7 +1,7 @@
-"""The board's loopback HTTP server; each request must carry its random token.
+"""The board's loopback HTTP server; each request must carry the server's random token.
 
 Other local programs and pages of other origins do not know the token in the page's address. The
-``Host`` and ``Origin`` headers are checked too, against DNS rebinding and cross-site requests.
+``Host`` and ``Origin`` headers are also checked, to block DNS rebinding and cross-site requests.
 """
 
 from __future__ import annotations
@@ -100,7 +100,7 @@ def serve(board: BoardState, port: int, *, browser: bool) -> Board:
         server = Server((LOOPBACK, read_integer("port", port, 0, 65_535)), board)
     except OSError as error:
         raise ArgumentError("port", f"{port}: {str(error.strerror).lower()}") from None
-    with suspend_lock():  # Each request takes the lock, as do other threads of the caller.
+    with suspend_lock():  # Release the lock: requests and the caller's other threads need it.
         return _serve_until_interrupted(server, browser=browser)
 
 
@@ -123,7 +123,7 @@ def _serve_until_interrupted(server: Server, *, browser: bool) -> Board:
 
 
 class Server(ThreadingHTTPServer):
-    """Loopback HTTP server; each request must carry its random token."""
+    """Loopback HTTP server; each request must carry the server's random token."""
 
     daemon_threads = True
     request_queue_size = 32  # A browser asks for all modules of the page at once.
@@ -131,7 +131,7 @@ class Server(ThreadingHTTPServer):
     def __init__(self, address: tuple[str, int], board: BoardState) -> None:
         super().__init__(address, _Handler)
         self.board, self.token = board, secrets.token_urlsafe(24)
-        # Only this context has the code of the scripts named on the command line.
+        # The scripts named on the command line are available only in this context.
         self.context: Context = copy_context()
 
     @property

@@ -35,11 +35,11 @@ R = TypeVar("R")
 Pool = Workers | InlineExecutor
 
 _CACHED_BATCHES: Final = 20_000
-"""Heuristic: the cache size. A batch of trials takes a few hundred bytes; a design has about 50."""
+"""Heuristic: the cache size. A batch takes a few hundred bytes; a design has about 50 batches."""
 
 
 class OutdatedError(Exception):
-    """Raised if a later request has superseded this one, or the board is closed."""
+    """Raised if a later request has superseded the current request, or the board is closed."""
 
 
 def make_fingerprint(design: DesignSpec) -> str:
@@ -73,14 +73,14 @@ class Simulator:
         return self._wait(pool, self._get_pool(pool).submit(function))
 
     def make_mapper(self, sent_at: float) -> MapInOrder:
-        """Return a caching ``map`` over the workers for a request, and cancel earlier requests."""
+        """Return a parallel, caching ``map`` for a request, and cancel earlier requests."""
         if sent_at < self._latest_sent_at:
             raise OutdatedError
         self._latest_sent_at = sent_at
         return partial(self._map, sent_at)
 
     def estimate_year(self, design: DesignSpec, profile: ProfileSpec) -> Iterator[YearlyTotal]:
-        """Yield a rough annual estimate and then the precise one, or only the latter if cached."""
+        """Yield a rough annual estimate, then a precise one; skip the first if both are ready."""
         key = make_fingerprint(design), profile.model_dump_json()
         if key not in self._years:
             self.cancel_years()
@@ -132,7 +132,7 @@ class Simulator:
             raise
 
     def _map(self, sent_at: float, function: Callable[[T], R], items: Iterable[T]) -> Iterator[R]:
-        """Submit only a few items ahead, so that a later request does not queue behind these."""
+        """Map in order, queueing only a few items so that a later request need not wait long."""
         pending: deque[Future[R]] = deque()
         design, design_key = None, ""
         for item in items:

@@ -65,9 +65,10 @@ class BoardState:
         return self.parse(text)[0]
 
     def select_site_kind(self, design: Design) -> str | None:
-        """Return the kind of the sites, a key of `KINDS`; None if the user chose a profile.
+        """Return the kind of site, as a key of `KINDS`; None if the user chose a profile.
 
-        It is inferred from the original, so that a new site called "office" changes no rate.
+        Unless the design states the kind, it is inferred from the design as first opened, so that
+        adding a site called "office" does not change the failure rates.
         """
         if self.profile is not None:
             return None
@@ -79,7 +80,7 @@ class BoardState:
         return self._load_profile(kind and KINDS[kind].profile)
 
     def save_drafts(self) -> Iterator[Path]:
-        """Write each unsaved variant to a new file beside the design's, and yield its path."""
+        """Write each unsaved variant to a new file next to the design file, and yield the paths."""
         variants = (variant["text"] for variant in self.session.get("variants", ()))
         names = (f"{self.file.stem}-unsaved{f'-{n}' * (n > 1)}.yaml" for n in count(1))
         unused = (path for path in map(self.file.with_name, names) if not path.exists())

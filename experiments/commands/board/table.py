@@ -45,16 +45,16 @@ _SEND_EVERY_S: Final = 0.3
 """Heuristic: the minimum interval between two updates of the table."""
 
 _BLIP_S: Final = 2.0
-"""Heuristic: the duration up to which a partial outage is ignored."""
+"""Heuristic: a partial outage of at most this duration is ignored."""
 
 _LONG_S: Final = 120.0
-"""Heuristic: the duration from which an outage gets the strong colour."""
+"""Heuristic: an outage of at least this duration is shown in the strong colour."""
 
 _TYPICAL: Final = 0.8
-"""Heuristic: the ratio of median to longest outage from which a cell shows only the longest."""
+"""Heuristic: a cell shows only the longest outage if the median is at least this fraction of it."""
 
 _VERDICTS: Final = {(-1,): "better", (1,): "worse", (-1, 1): "trade-off", (): ""}
-"""The verdict for each set of directions in which a fault's harms have changed."""
+"""The verdict by the directions in which a fault's impacts changed: -1 is less harm, 1 is more."""
 
 
 def list_faults_in_order(design: DesignSpec) -> list[FailureMode]:
@@ -136,7 +136,7 @@ class FaultTable:
             design, target = self._designs[0 if current else -1], name.partition(" ")[2]
             process, _, host = target.rpartition("@")
             if process and (host, harms) in seen:
-                continue  # It adds nothing to the row of its host.
+                continue  # The process fault has the same impact as the fault of its host.
             seen.add((target, harms))
             finding = build_finding(current, design) if current else None
             is_compared = len(outcomes) > 1 and (complete or None not in outcomes)

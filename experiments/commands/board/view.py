@@ -67,7 +67,7 @@ def _list_problems(
 ) -> Iterator[Json]:
     """Yield the findings of `sengu check` and the warnings, each with the affected setting."""
     document = design.whole()
-    # A value that the file does not set is located at its block, which many findings point to.
+    # Skip values that the file does not set: they share their block's position with many findings.
     setting_at = {
         place.mark: number
         for number, timeout in enumerate(timeouts)
@@ -92,7 +92,7 @@ def _list_problems(
 
 
 def _list_suggestions(design: DesignSpec) -> Iterator[Json]:
-    """Yield the changes that the models suggest, except moving a single application host."""
+    """Yield the changes that the models suggest, except moves of a single application host."""
     servers = {
         f"hosts.{program.host}.site"
         for program in design.programs()

@@ -1,6 +1,6 @@
 """The board's yearly figures: downtime, split brain, lost writes, costs, and the main rates.
 
-When the user changes an MTBF, the incidents are reweighted at once, and then simulated again.
+When the user changes an MTBF, the incidents are reweighted immediately, and then simulated again.
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ _DIFFERENCES: Final[dict[str, tuple[Formatter, str, str]]] = {
 def build_yearly_rows(
     design: DesignSpec, year: YearlyTotal, prices: Prices
 ) -> dict[str, tuple[str, str]]:
-    """Return each estimate and its 95 % confidence interval, by the name of the row."""
+    """Return each estimate and its 95 % confidence interval, keyed by row label."""
     rows = {}
 
     for harm, name in HEADLINE.items():

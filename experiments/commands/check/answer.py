@@ -108,7 +108,7 @@ def check_files(
     *,
     strict: bool,
 ) -> Checked:
-    """Check each file, then all together. On the command line, print errors and continue."""
+    """Check the files one by one, then together. On the command line, errors are only printed."""
     file_set = read_files(files)
     configs, named = file_set.configs, {*files}
     named |= {"/dev/stdin"} if "-" in named else set()
@@ -168,11 +168,11 @@ def describe_deployment(deployment: Deployment) -> Iterator[str]:
 
 
 def describe_findings(findings: Findings, deployment: Deployment) -> Iterator[str]:
-    """Yield the findings in configuration files, then their count and the files."""
+    """Yield the findings in configuration files, then a line with their count and the files."""
     columns = width() if is_command_line() else WIDTH
     yield from (Verbatim(f"{as_text(finding, columns)}\n") for finding in findings)
     programs_by_file: dict[str, dict[str, None]] = {}
-    for config in deployment.configs:  # one file may hold several
+    for config in deployment.configs:  # One file may configure several programs.
         programs_by_file.setdefault(config.name, {})[config.program.name] = None
     names = [f"{name} ({', '.join(programs)})" for name, programs in programs_by_file.items()]
     suffix = f" and {len(names) - _MAX_FILES} more files" * (len(names) > _MAX_FILES + 1)
@@ -188,7 +188,7 @@ def describe_findings(findings: Findings, deployment: Deployment) -> Iterator[st
 def _suggest_command(
     deployment: Deployment, clients: Iterable[str], directories: Sequence[str]
 ) -> str:
-    """Return the command that simulates the files, or the reason why none can."""
+    """Return the command that simulates the files, or the reason why they cannot be simulated."""
     try:
         require_draft(deployment)
     except SpecError as error:

@@ -24,9 +24,9 @@ from sengu.models.base.spec.shapes import known_keys
 
 
 def describe_document(source: str) -> tuple[str, Design | None]:
-    """Describe a design or profile file, and return the design if it is one.
+    """Return a description of a design or profile file, and the design (None for a profile).
 
-    Raises SpecError if it is invalid.
+    Raises SpecError if the file is invalid.
     """
     document = document_of(source)
     if kind_of(document) == "profile":

@@ -46,8 +46,8 @@ def check(
         sites: the site of each host: ``{"10.1.*": "east"}``.
         versions: the versions that you run: ``{"redis": "3.0.6"}``.
         ignore: a rule to skip.
-        clients: the client library for URLs that do not name one, such as ``"node-postgres"``.
-        places: the hosts of a program that the files do not show: ``{"haproxy": ["lb1", "lb2"]}``.
+        clients: the client library, such as ``"node-postgres"``, for URLs that do not specify it.
+        places: where a program runs, if the files do not say: ``{"haproxy": ["lb1", "lb2"]}``.
         strict: also exit with 1 for notices, and for findings in designs.
 
     Raises SpecError for a file that cannot be read, or belongs to no supported program.

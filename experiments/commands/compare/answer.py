@@ -42,7 +42,7 @@ if TYPE_CHECKING:
 
 
 _SINGLE_FAULTS = "Single faults, not weighted by how often they occur:"
-"""The heading of the single faults, which may favour another design than the annual metrics."""
+"""The heading of the single faults. These and the annual metrics may favour different designs."""
 
 
 def _format_single_faults(sentences: Sequence[str]) -> Iterable[str]:
@@ -50,7 +50,7 @@ def _format_single_faults(sentences: Sequence[str]) -> Iterable[str]:
 
 
 def print_fault_contrast(sentences: list[str], study: Study, execution: Execution) -> None:
-    """Print the designs' differences in single faults, and append them to ``sentences``."""
+    """Print how the designs differ under single faults, and append the text to ``sentences``."""
     designs = {point.design_name: point.design for point in study.points}
     outcomes = {
         name: single_faults(design, TRIALS, study.seed, execution)
@@ -72,10 +72,10 @@ class Comparison(Answer):
         hosts: the number of hosts of each design; empty if unknown.
         decisions: the result of ``decide``, as sentences.
         notes: warnings about the designs and profiles.
-        ranges: each design's downtime with the uncertainty of the failure rates, and how to narrow
-            it; empty if the profiles state no uncertainty.
+        ranges: sentences on each design's downtime interval, given the uncertainty of the failure
+            rates, and on how to narrow that interval; empty if the profiles state no uncertainty.
         rates: the kind of sites and links that the rates assume, and the dominant rate.
-        faults: the differences in single faults, as sentences; empty if none was simulated.
+        faults: the differences under single faults, as sentences; empty if no fault was simulated.
         recommendations: by profile, the recommended ``design`` or the trade-off (``text``).
         summaries: the metrics of each design, including its split-brain risk.
     """
@@ -105,7 +105,7 @@ class Comparison(Answer):
     def of(
         cls, stored: StudyResult, notes: Sequence[str] = (), faults: Sequence[str] = ()
     ) -> Comparison:
-        """Compare all designs of a study; raise ValueError if there is only one."""
+        """Compare all designs of a study; raise ValueError if it has only one design."""
         runs = stored.load_columns("runs", NEEDED)
         summaries = stored.summaries()
         ranked = rankings(runs, summaries, confidence_levels(stored.stopping))
@@ -159,9 +159,9 @@ class Comparison(Answer):
     def frame(self) -> pd.DataFrame:
         """A row for each design, metric and profile.
 
-        Columns: profile, metric, rank, design, estimate (a year), more_than_best, low, high (the
-        paired difference from the best design and its 95 % CI, missing for the best), and sure
-        (the difference is significant).
+        The columns are profile, metric, rank, design, estimate (per year), more_than_best (the
+        paired difference from the best design), low and high (the 95 % CI of that difference), and
+        sure (whether it is significant). The best design has no difference or CI.
         """
         import pandas as pd
 

@@ -1,6 +1,6 @@
 """The durability guarantees of each design, and their cost in write latency.
 
-Simulated years count lost writes, but do not show that every write has become slower.
+Simulated years count lost writes, but do not show that synchronous commits slow every write down.
 """
 
 from __future__ import annotations
@@ -18,9 +18,10 @@ if TYPE_CHECKING:
 
 
 def describe_commit_latency(designs: Mapping[str, DesignSpec]) -> Iterator[str]:
-    """Yield the extra write latency of each design that commits synchronously if another does not.
+    """Yield sentences on the write latency that synchronous commits add.
 
-    Also yield the limitation of Patroni's non-strict synchronous mode.
+    A design is mentioned only if it commits synchronously and another design does not. Also yield
+    a caveat for each design that uses Patroni's non-strict synchronous mode.
     """
     optional_waits = {name: _find_optional_waits_ns(design) for name, design in designs.items()}
     for name, design in designs.items():

@@ -44,7 +44,8 @@ def compare(
     """Compare designs by fault tolerance and annual downtime.
 
     The single faults that distinguish the designs are printed first. Then all designs are simulated
-    with the same faults (common random numbers). Several profiles show whether the ranking changes.
+    with the same fault sequence (common random numbers). Pass several profiles to see whether the
+    ranking depends on the profile.
 
     **How many years?** ``--decide downtime`` continues until one design has significantly less
     downtime, or the difference is too small to matter. The exit code is 1 if ``--max-years`` is

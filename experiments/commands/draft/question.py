@@ -1,4 +1,4 @@
-"""``sengu design``: draft a design from configuration files; `sengu.draft` returns its text."""
+"""``sengu design``: draft a design from configuration files. In Python, use `sengu.draft`."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def design(
 
     Args:
         files: configuration files.
-        template: print an example to edit instead: consul, mysql, patroni or
+        template: instead of reading files, print an example to edit: consul, mysql, patroni or
             redis-sentinel.
         sites, versions, clients, places: as for :func:`check`.
     """

@@ -4,7 +4,7 @@ question.py, answer.py  `sengu.explain` and its result; incident_report.py: one 
 
 Reading
   log_files.py          opening files; line_parser.py, timestamps.py: parsing a line
-  log_scanner.py        the events in one file (log_events.py); host_names.py: its host
+  log_scanner.py        the events in one file (log_events.py); host_names.py: the file's host
   log_merge.py          merging all files onto one clock, with time_zones.py and clock_skew.py
   log_activity.py       when each program logged anything
 
@@ -20,7 +20,7 @@ Inferred
   incidents.py          grouping observations and faults into incidents
   simulation_check.py   dropping hypotheses that simulation contradicts, with hypotheses.py,
                         hypothesis_runner.py and inferred_design.py
-  typical_outage.py     the simulated length of such an outage; advice.py: settings that help
+  typical_outage.py     the simulated length of the outage; advice.py: settings that help
 
 Output
   observed.py, inferred.py: sentences; post_mortem.py, timeline.py, local_time.py

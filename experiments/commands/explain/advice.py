@@ -37,7 +37,7 @@ _SWITCHOVER_LEAD_S: Final = 30.0
 """The seconds by which the simulated switchover precedes planned work."""
 
 _MIN_WAIT_S: Final = 2.0
-"""Heuristic: a line that is logged less than this before the promotion did not delay it."""
+"""Heuristic: an event logged less than this long before the promotion did not delay it."""
 
 _WITH_SPECIFIC_ADVICE: Final = ("patroni", "sentinel", "haproxy", "keepalived")
 """Systems that have specific advice here; for the others, the timeouts of `tune` are tried."""
@@ -47,7 +47,7 @@ _DURABILITY_SETTINGS: Final = {
     "appendonly": "yes",
     "min-replicas-to-write": "1",
 }
-"""Settings that prevent lost writes. Any downtime that they save in a trial is noise."""
+"""Settings that prevent lost writes. If one of them reduces downtime in a trial, that is noise."""
 
 _RUNBOOK: Final = "your runbook"
 
@@ -59,9 +59,9 @@ class Advice(NamedTuple):
         was, better: the current and the recommended value.
         why: the reason why the change helps.
         changes: the change as ``--set`` arguments.
-        orders: the ``--fault`` arguments to simulate instead, if the change affects them.
+        orders: the ``--fault`` arguments that replace the original ones; empty if unchanged.
         down_s: the simulated outage with the change; None if it was not simulated.
-        lost: the writes lost with the change, if it saves writes rather than time.
+        lost: the number of writes lost with the change; None unless it mainly saves writes.
         habit: whether the change is a manual step rather than a setting.
         gain_s: the observed outage minus ``down_s``.
     """
@@ -223,7 +223,7 @@ def _propose_patroni_changes(path: str, patroni: Any) -> Iterator[Advice]:
     if patroni.pause:
         yield Advice(
             "pause", file, "true", "false",
-            "Patroni does not fail over in maintenance mode, which patronictl resume ends",
+            "Patroni does not fail over in maintenance mode (end it with patronictl resume)",
             (f"{path}.pause=no",),
         )  # fmt: skip
     if patroni.synchronous_mode_strict:

@@ -43,7 +43,7 @@ if TYPE_CHECKING:
 
 _MAX_TRIALS: Final = 10_000
 _MAX_INCIDENTS: Final = 20
-"""The number of incidents that are reported, longest first."""
+"""The maximum number of incidents in a report; the longest are selected."""
 
 _LARGE_BYTES: Final = 200_000_000
 """Heuristic: the size above which a status line is printed while a log is read."""
@@ -57,7 +57,7 @@ def explain_files(
     seed: int,
     on_read: Callable[[Path], object],
 ) -> Explanation:
-    """Read the logs, and build a design from the other files."""
+    """Analyse the logs among ``files``; without ``design``, build one from the other files."""
     trials, seed = read_integer("trials", trials, 1, _MAX_TRIALS), read_integer("seed", seed)
     paths, configs = _separate_logs(files)
     if not paths:
@@ -119,8 +119,8 @@ class Explanation(Rows):
     """The outages found in a set of logs.
 
     Attributes:
-        incidents: the incidents that affected writes or may have, in order.
-        other_faults: the incidents that hit only servers that writes do not depend on.
+        incidents: the incidents that affected writes, or may have done so, in time order.
+        other_faults: the incidents that affected only servers on which writes do not depend.
         design: the design that hypotheses were simulated on; None without configuration.
         notes: notes on clock skew, and on files and lines that were ignored.
         logs: the merged logs.
@@ -136,7 +136,7 @@ class Explanation(Rows):
         seed: int,
         clock: LocalTime = LOCAL_TIME,
     ) -> None:
-        """Find the incidents; ``why_not`` is the reason why there is no design, if any."""
+        """Find the incidents; if ``design`` is None, ``why_not`` may give the reason."""
         self.logs, self.design = logs, design
         self._clock = clock = LocalTime(UTC, named=False) if logs.zoneless else clock
         self._finder = finder = IncidentFinder(logs)
@@ -222,7 +222,10 @@ class Explanation(Rows):
 
     @property
     def events(self) -> pd.DataFrame:
-        """One row for each recognised line: time, host, program, event, means, file, line."""
+        """One row for each recognised log line.
+
+        The columns are time, host, program, event, means (the event's meaning), file and line.
+        """
         import pandas as pd
 
         rows = [

@@ -57,7 +57,7 @@ class Cause(NamedTuple):
         kind: the kind of fault.
         where: the hosts that it affected.
         at_s: the time of its first symptom, in seconds since 1970; None if unknown.
-        program: the affected program, ``host`` for all of them, ``store`` for a switchover.
+        program: the affected program; ``host`` for the whole host, or ``store`` for a switchover.
         lasted_s: the time until its last symptom; None if the logs do not show its end.
         sure: the confidence in this cause: a heuristic score from 0 to 1, not a probability.
     """

@@ -1,6 +1,6 @@
 """Errors in application logs, grouped into uninterrupted periods.
 
-Such a period is a lower bound of an outage: a client that waits or is idle logs nothing.
+The length of such a period is a lower bound on the outage: a waiting or idle client logs nothing.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ CONTINUOUS_S: Final = 1.0
 
 _MAX_RETRY_S: Final = 10.0
 _MAX_TIMEOUT_S: Final = 45.0
-"""Heuristic: the longest pause between retries, without and with client timeouts."""
+"""Heuristic: the longest pause between retries; the second value applies to timeout errors."""
 
 _JITTER: Final = 1.25
 """Heuristic: the factor by which the pauses of one retry loop may differ."""
@@ -27,7 +27,7 @@ _NEAR_S: Final = 65.0
 """Heuristic: the longest time between a client's and a server's report of the same fault."""
 
 _NOISE_THRESHOLD: Final = 3
-"""Heuristic: an error is noise if it has this many bursts of fewer than this many lines."""
+"""Heuristic: with N as this value, N or more bursts of fewer than N errors each are noise."""
 
 _VALUES: Final = re.compile(r"0x[0-9a-f]+|\d+|'[^']*'|\"[^\"]*\"")
 _TIMEOUT: Final = re.compile(r"(?i)time.?out|timed out|lost connection|link failure")
@@ -41,7 +41,7 @@ _STORE_NAME: Final = re.compile(
 )
 _HARMLESS: Final = re.compile(r"\b(?:INFO|DEBUG|TRACE|NOTICE)\b")
 _SENTINEL_PORT: Final = ":26379"
-"""A client that cannot reach one Sentinel asks the next, so no request has failed."""
+"""Sentinel's port. Errors on it are harmless, because the client then asks the next Sentinel."""
 
 
 class ErrorKind(NamedTuple):
@@ -50,7 +50,7 @@ class ErrorKind(NamedTuple):
     Attributes:
         template: the message without its variable parts.
         words: the part of the message that matches the table of driver errors.
-        generic: whether the error fits any broken connection, and names no data store.
+        generic: whether the error could come from any broken connection, and names no data store.
     """
 
     host: str
@@ -62,7 +62,7 @@ class ErrorKind(NamedTuple):
 
 
 class ErrorRun(NamedTuple):
-    """Consecutive errors of one kind; ``waited_s`` is the wait that the first one reports."""
+    """Consecutive errors of one kind; ``waited_s`` is the wait reported by the first error."""
 
     start_s: float
     end_s: float
@@ -115,7 +115,7 @@ def find_error_periods(
     near = merge_spans([*specific, *((at_s, at_s) for at_s in fault_times or ())], 2 * _NEAR_S)
     related, unrelated = list[ErrorRun](), list[ErrorRun]()
     for burst in bursts:
-        # An application's own file suffices; in syslog, the error may come from any program.
+        # Trust an application's own log file. In syslog, the error may come from any program.
         is_own_log = fault_times is None and not burst[0].kind.tag
         is_near = any(start - _NEAR_S <= burst[0].start_s <= end + _NEAR_S for start, end in near)
         (related if is_own_log or is_near else unrelated).extend(burst)

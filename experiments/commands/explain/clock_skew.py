@@ -1,8 +1,8 @@
 """Estimate clock skew from events that two hosts both log.
 
-A clock is corrected only if two independent pairs of such events agree on its offset, and only
-towards a majority of hosts that agree with each other. Weaker evidence of skew changes no time:
-it marks the host as uncertain.
+A clock is corrected only if two independent pairs of such events agree on its offset. The reference
+is the largest group of hosts whose clocks agree. With weaker evidence of skew, the host is marked
+as uncertain, and its timestamps are not changed.
 """
 
 from __future__ import annotations
@@ -19,13 +19,14 @@ TOLERANCE_S: Final = 2.0
 
 _MAX_NAMES: Final = 2_000
 _MAX_PAIRS: Final = 20
-"""The most pairs of occurrences per event name; more would match at too many offsets."""
+"""The maximum number of occurrence pairs per event name; more would match at too many offsets."""
 
 
 class SharedEvents:
     """Timestamps of the events that several hosts log, by event name.
 
-    Above `_MAX_NAMES`, names are sampled by their hash, so that all hosts retain the same ones.
+    If there are more than `_MAX_NAMES` names, they are sampled by hash, so that all hosts retain
+    the same names.
     """
 
     def __init__(self) -> None:

@@ -1,8 +1,8 @@
 """Infer faults from log lines, with hypotheses and the evidence for and against each.
 
-Each fault is diagnosed on its own, so overlapping faults need no special case. In order:
+Each fault is diagnosed on its own, so overlapping faults need no special case. The rules, in order:
 
-1. A line states it: a shutdown, a kill, a full disk (`stated_faults.py`).
+1. A line states the fault: a shutdown, a kill, a full disk (`stated_faults.py`).
 2. Two hosts report each other as unreachable: a network partition.
 3. A program starts without having stopped: it was killed, or its host went down (`restarts.py`).
 4. Any other report of an unreachable host is judged by what that host logged meanwhile.
@@ -72,7 +72,7 @@ def diagnose(logs: Logs, reports: Sequence[Report]) -> list[Fault]:
     ]
     faults += merge_hosts(find_unclean_restarts(logs, reports, faults))
     for report in reports:
-        # With an uncertain clock, a known fault of that host may be the same one at another time.
+        # If a clock is uncertain, the report may be about a known fault that has a different time.
         is_skewed = not logs.clocks.uncertain.isdisjoint((report.subject, report.event.host))
         is_known = is_skewed and any(report.subject in fault.cause.where for fault in faults)
         is_new = not is_known and not any(fault.explains(report) for fault in faults)
@@ -118,7 +118,8 @@ def _is_joining(logs: Logs, report: Report) -> bool:
 def _indicates_link_failure(report: Report, explicit_faults: Sequence[Fault]) -> bool:
     """Return whether a report is evidence of a broken link.
 
-    A stopping program reports the peers that it leaves, and Patroni polls them only rarely.
+    Two kinds of report do not count: a program that is stopping reports its peers as unreachable,
+    and Patroni polls its peers only rarely.
     """
     stops = (fault for fault in explicit_faults if fault.cause.kind == "planned work")
     reporter_stops = (stop for stop in stops if report.event.host in stop.cause.where)
@@ -140,7 +141,7 @@ def _is_reporter_resuming(logs: Logs, report: Report) -> bool:
 
 
 def _find_partitions(logs: Logs, reports: Sequence[Report]) -> Iterator[Fault]:
-    """Yield a partition wherever two hosts report each other as unreachable at once."""
+    """Yield a partition wherever two hosts report each other as unreachable simultaneously."""
     groups: list[list[tuple[Report, Report]]] = []
     for report in reports:
         reporter, window = (
@@ -183,7 +184,7 @@ def _find_patroni_pauses(logs: Logs) -> Iterator[Report]:
         times = logs.activity.times(LogSource(host, "patroni"))
         loops = [later - earlier for earlier, later in pairwise(times) if later - earlier > 1.0]
         if len(loops) < _MISSED_LOOPS or (loop_s := median(loops)) > 1.5 * LAG_S:
-            continue  # at this log level it does not log each loop
+            continue  # At this log level, Patroni does not log every loop.
         errors = [event.at_s for event in logs.by_host[host] if event.line.event == "no-DCS"]
         for last_s, next_s in pairwise(times):
             waited = any(0 <= at_s - next_s < 1.0 for at_s in errors)
@@ -193,7 +194,7 @@ def _find_patroni_pauses(logs: Logs) -> Iterator[Report]:
 
 
 def _diagnose_report(logs: Logs, report: Report, reports: Sequence[Report]) -> Fault:
-    """Diagnose a host that its peers reported as unreachable, and that no known fault explains."""
+    """Diagnose a report of an unreachable host that no known fault explains."""
     host, at_s = report.subject, report.at_s
     last_s = min(report.until_s, at_s + 2 * LAG_S)
     related = [other for other in reports if other.subject == host and at_s <= other.at_s < last_s]
@@ -204,7 +205,7 @@ def _diagnose_report(logs: Logs, report: Report, reports: Sequence[Report]) -> F
     resumed_s = logs.activity.find_adjacent_times(LogSource(host), at_s + 1.0)[1]
     next_events = (event for event in logs.by_host[host] if 0 <= event.at_s - resumed_s < LAG_S)
     steps = [event for event in next_events if is_start(event) or event.line.event == "stops"]
-    if steps and is_start(steps[0]):  # its earlier lines were rotated away
+    if steps and is_start(steps[0]):  # The host's earlier lines were lost to log rotation.
         return diagnose_restart(logs, [*filter(is_start, steps)], related)
     until_s = max([resumed_s, *(other.until_s for other in related if other.until_s < inf)])
     clue, candidates = (

@@ -57,7 +57,7 @@ class Fault(NamedTuple):
 
     @property
     def cause(self) -> Cause:
-        """The best hypothesis."""
+        """The cause in the best hypothesis."""
         return self.hypotheses[0].cause
 
     def with_hosts(self, hosts: Iterable[str]) -> Fault:
@@ -70,7 +70,7 @@ class Fault(NamedTuple):
         return self._replace(hypotheses=moved)
 
     def with_counterevidence(self, reason: str) -> Fault:
-        """Return the fault with evidence against all its hypotheses, so that none is likely."""
+        """Return a copy with ``reason`` against every hypothesis, and no score above `POSSIBLE`."""
         hypotheses = [
             Hypothesis(
                 cause._replace(sure=min(cause.sure, POSSIBLE)), support, [*against, Clue(reason)]
@@ -117,7 +117,7 @@ def make_fault(
 
 
 def merge_hosts(faults: Iterable[Fault]) -> list[Fault]:
-    """Merge faults of one kind that begin on several hosts at once, as on shared storage."""
+    """Merge faults of one kind that begin on several hosts at once, e.g. due to shared storage."""
     merged: list[Fault] = []
     for fault in sorted(faults, key=lambda fault: fault.at_s):
         last, cause = merged[-1] if merged else None, fault.cause

@@ -25,9 +25,9 @@ _IN_PARENTHESES: Final = re.compile(r"\((?:host )?([\w.-]+)\)")
 _NUMBER: Final = re.compile(r"[-_]\d+$")
 _POD_PATH: Final = re.compile(
     r"(?:^|/)[a-z\d-]+_(?P<pod>[a-z\d.-]+)_[\da-f-]{32,36}/(?P<container>[^/]+)/\d+\.log"
-    r"|(?:^|/)(?P<linked>[a-z\d.-]+)_[a-z\d-]+_(?P<called>[a-z\d-]+)-[\da-f]{64}\.log"
+    r"|(?:^|/)(?P<link_pod>[a-z\d.-]+)_[a-z\d-]+_(?P<link_container>[a-z\d-]+)-[\da-f]{64}\.log"
 )
-"""The kubelet's paths: ``pods/NAMESPACE_POD_UID/CONTAINER/0.log``, and as links
+"""The kubelet's log paths: ``pods/NAMESPACE_POD_UID/CONTAINER/0.log``, and its symbolic links
 ``containers/POD_NAMESPACE_CONTAINER-ID.log``."""
 
 _GENERIC_DIRECTORY: Final = re.compile(
@@ -63,8 +63,9 @@ def infer_container_host(container: str, containers: Collection[str]) -> str:
 def infer_hosts_from_paths(paths: Sequence[Path]) -> dict[Path, str]:
     """Infer the host of each file from its path, for logs whose lines contain no host name.
 
-    Host directories are all equally deep: next to ``db1/syslog``, ``web1/shop/x.log`` is from
-    ``web1``. For files in one directory, the host is the file's name without the program's.
+    All host directories are assumed to be at the same depth: given ``db1/syslog``, the file
+    ``web1/shop/x.log`` belongs to ``web1``. If all files are in one directory, the host is the
+    file name with the program's name removed.
     """
     absolute_paths = {path: path.absolute() for path in paths}
     common_root = (
@@ -84,7 +85,7 @@ def infer_hosts_from_paths(paths: Sequence[Path]) -> dict[Path, str]:
     hosts = {}
     for path, absolute in absolute_paths.items():
         if pod := _POD_PATH.search(absolute.as_posix()):
-            hosts[path] = pod["pod"] or pod["linked"]
+            hosts[path] = pod["pod"] or pod["link_pod"]
         else:
             hosts[path] = (
                 host_directories[path][depth - 1]
@@ -97,11 +98,11 @@ def infer_hosts_from_paths(paths: Sequence[Path]) -> dict[Path, str]:
 def infer_container_name(path: Path) -> str:
     """Return a log's container name, from its kubelet path or else from its file name."""
     pod = _POD_PATH.search(path.absolute().as_posix())
-    return pod["container"] or pod["called"] if pod else _SUFFIXES.sub("", path.name)
+    return pod["container"] or pod["link_container"] if pod else _SUFFIXES.sub("", path.name)
 
 
 def strip_domain(host: str) -> str:
-    """Return a host name without its domain; an IP address stays whole."""
+    """Return a host name without its domain; an IP address is returned unchanged."""
     return host if host.replace(".", "").isdecimal() else host.partition(".")[0]
 
 

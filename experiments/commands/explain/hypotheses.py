@@ -11,7 +11,7 @@ from sengu.experiments.commands.explain.inferred_design import InferredDesign
 from sengu.experiments.simulation.logs.entries import Stories
 
 FAULT_START_S: Final = 60.0
-"""The time of the main fault, from the start of the script."""
+"""The time of the main fault, in seconds since the start of the fault script."""
 
 _HOST_FAULTS: Final[dict[Kind, str]] = {
     "host lost": "down {host} {when} for {lasts}",
@@ -38,7 +38,7 @@ class FaultHypothesis(NamedTuple):
         where: the affected hosts, by their names in the design.
         program: the affected program, or ``host``.
         orders: arguments of `sengu inject --fault`, with ``{lasts}`` for the duration.
-        stories: log variants, for processes that fail to start or that wait for a disk.
+        stories: alternative log lines for processes that fail to start or that wait for a disk.
         rare: how unlikely the cause is: 1 minus its heuristic score.
         earlier: the ``--fault`` arguments for the incident's other faults.
     """
@@ -87,7 +87,8 @@ def _list_fault_variants(
     variants = []
     if cause.program in ("host", "network", "") and cause.kind in _HOST_FAULTS:
         variants.append([_HOST_FAULTS[cause.kind].replace("{host}", host) for host in hosts])
-    if cause.kind == "network cut":  # server logs do not show whether clients still reached it
+    # Server logs do not show whether clients could still reach the host, so simulate both cases.
+    if cause.kind == "network cut":
         servers = {program.host for program in programs if program.system.stores_data}
         pairs = ((host, other) for host in hosts for other in sorted(servers - {*hosts}))
         variants.append([f"cut {host}-{other} {{when}} for {{lasts}}" for host, other in pairs])

@@ -38,10 +38,10 @@ class SimulatedOutcome:
 
     Attributes:
         suspect, lasts_s: the simulated hypothesis, and the duration of its fault.
-        signs: the time of the first occurrence of each log event, and its pattern.
+        signs: for each predicted log event, the time of its first occurrence and its pattern.
         silent: the periods in which a host or program logs nothing.
         down: the periods in which writes failed.
-        masterless: the same periods, excluding the time that clients needed to reconnect.
+        masterless: the periods in ``down``, excluding the time that clients needed to reconnect.
         stages: the seconds spent in each stage of the outage.
         two_masters_s: the time in which two servers accepted writes.
         writes_lost: acknowledged writes that were lost.

@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 _MAX_ADVICE: Final = 3
 _FIRST_ROWS: Final = 20
 _LAST_ROWS: Final = 12
-"""The number of first and last timeline rows in the terminal; the post-mortem and JSON have all."""
+"""The terminal shows this many first and last timeline rows; the post-mortem and JSON show all."""
 
 
 class IncidentReport:
@@ -60,7 +60,7 @@ class IncidentReport:
 
     @cached_property
     def advice(self) -> list[Advice]:
-        """The changes that help against the inferred cause in simulation, the best first."""
+        """The recommended changes for the inferred cause, best first."""
         return find_advice(self.incident, self._seed)[:_MAX_ADVICE]
 
     @property
@@ -70,7 +70,7 @@ class IncidentReport:
 
     @cached_property
     def usual(self) -> TypicalOutage | None:
-        """The simulated outages of the inferred cause; None without a design or a likely cause."""
+        """The typical outage for the inferred cause; None without a design or a likely cause."""
         incident = self.incident
         if incident.stood is None or incident.fit is None or incident.cause.sure < LIKELY:
             return None
@@ -105,7 +105,7 @@ class IncidentReport:
             length = f"of {format_range(*typical.range_s, format_elapsed)}"
             length = "that lasts until an operator acts" if typical.endless else length
             faults = "these faults cause" if len(self.incident.faults) > 1 else "this fault causes"
-            yield f"Simulated with your settings, {faults} an outage {length}.", []
+            yield f"In a simulation with your settings, {faults} an outage {length}.", []
         yield from ((sentence, []) for sentence in self.sentences())
 
     def parts(self) -> Iterator[str]:

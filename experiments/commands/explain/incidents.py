@@ -49,10 +49,10 @@ MIN_OUTAGE_S: Final = 0.5
 """Heuristic: a shorter period is not reported as the length of an outage."""
 
 MARGIN_S: Final = 60.0
-"""The time before and after an incident whose log lines are included in it."""
+"""Log lines within this time before and after an incident are included in the incident."""
 
 _INCIDENT_GAP_S: Final = 120.0
-"""Heuristic: symptoms that are less than this apart belong to the same incident."""
+"""Heuristic: symptoms that are at most this far apart belong to the same incident."""
 
 _SKEWED_INCIDENT_GAP_S: Final = 600.0
 """Heuristic: the longer gap that is used if a clock is uncertain, as skew can split an incident."""
@@ -90,7 +90,7 @@ class Incident:
         faults: all faults in order, with their hypotheses.
         main: the fault that best explains the outage.
         affects_writes: False if the fault affected no server that writes depend on.
-        stood: the design as it was at the time of the incident; None without configuration.
+        stood: the design as it stood at the time of the incident; None without configuration.
         fit: the simulation of the best hypothesis, if it reproduces the logs.
         rejected: the hypotheses whose simulation contradicts the logs.
         unseen: the suspected hosts that have no log.
@@ -133,8 +133,9 @@ class Incident:
     def interruptions(self) -> list[Span]:
         """The periods in which requests failed, according to client or server logs.
 
-        The source that shows more downtime is used. The two are not added: with clock skew, one
-        period would count twice. If one source covers a gap in the other, it is a single outage.
+        The source that shows more downtime is used. The two are not added, because clock skew
+        could make a period count twice. Two periods are merged if the other source shows failures
+        throughout the gap between them.
         """
         servers, clients = self._server_spans, self._client_spans
         spans, others = (servers, clients) if self.inferred else (clients, servers)
@@ -164,12 +165,12 @@ class Incident:
 
     @property
     def goes_on(self) -> bool:
-        """Whether the logs end without a primary."""
+        """Whether the outage is still in progress: the logs end without a primary."""
         return any(stall.ended is None for stall in self.stalls)
 
     @property
     def began_earlier(self) -> bool:
-        """Whether the outage may have begun before the first error, as no wait time is logged."""
+        """Whether the outage may predate the first error, since no wait time is logged."""
         first = (period for period in self.errors if period.start_s == self.start_s)
         return not any(period.runs[0].waited_s for period in first)
 
@@ -205,18 +206,18 @@ class Incident:
 
     @property
     def others(self) -> list[tuple[Cause, float]]:
-        """The other hypotheses for the main fault, with their scores."""
+        """The alternative causes of the main fault, with their scores."""
         rest = self.main.hypotheses[1:] if self.main else ()
         return [(hypothesis.cause, hypothesis.cause.sure) for hypothesis in rest]
 
     @property
     def before(self) -> list[Cause]:
-        """The faults before the main one."""
+        """The causes of the faults that preceded the main fault."""
         return [fault.cause for fault in self.faults[: self._main_index]]
 
     @property
     def then(self) -> list[Cause]:
-        """The faults after the main one."""
+        """The causes of the faults that followed the main fault."""
         return [fault.cause for fault in self.faults[self._main_index + 1 :]]
 
     @property
@@ -225,7 +226,7 @@ class Incident:
 
     @property
     def lost(self) -> bool:
-        """Whether a Redis master restarted without data, and a replica then copied it."""
+        """Whether data was lost: a Redis master restarted empty, and a replica resynced from it."""
         if self.cause.kind not in ("program killed", "host lost") or self.cause.sure < LIKELY:
             return False
         empty_s = inf
@@ -298,7 +299,7 @@ class IncidentFinder:
         self._errors = [period for period in errors if not self._is_start_up(period)]
 
     def _locate_switchover(self, fault: Fault) -> Fault:
-        """Attribute a switchover to the primary, whichever host logged the request."""
+        """Attribute a switchover to the primary, regardless of which host logged the request."""
         if fault.cause.program != "store":
             return fault
         primary = find_primary_at(self.tenures, fault.at_s - 1.0)
@@ -447,7 +448,7 @@ class IncidentFinder:
 
 
 def _infer_faults_from_errors(errors: Sequence[ErrorPeriod]) -> Iterator[Fault]:
-    """Yield the fault named in a client error, such as ``maxmemory``, which Redis never logs."""
+    """Yield the fault that a client error names; for example, Redis never logs ``maxmemory``."""
     for period in errors:
         for run in period.runs:
             if kind := _KIND_BY_CLIENT_ERROR.get(CAUSE_MESSAGES.get(run.kind.words, "")):

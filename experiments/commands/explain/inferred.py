@@ -78,9 +78,9 @@ def describe_advice(advice: Advice) -> str:
         return f"Look at {advice.setting} ({advice.file}): {advice.why}."
     change = f"{advice.setting} {advice.better}".strip()
     instead = "" if advice.was in ("", "not set", "none", "set") else f" instead of {advice.was}"
-    effect = f"the outage takes about {format_elapsed(advice.down_s)}"
+    effect = f"the outage lasts about {format_elapsed(advice.down_s)}"
     if advice.lost is not None:
         effect = f"{'no' if advice.lost < 1 else 'fewer'} acknowledged writes are lost"
     elif advice.down_s < MIN_OUTAGE_S:
         effect = "there is no outage"
-    return f"Simulated with {change}{instead} ({advice.file}), {effect}: {advice.why}."
+    return f"In a simulation with {change}{instead} ({advice.file}), {effect}: {advice.why}."

@@ -17,7 +17,7 @@ from sengu.models.base.changes import groups_of
 from sengu.models.base.files.errors import SpecError
 
 _PAUSED_S: Final = 30.0
-"""Heuristic: the window in which to look for the line that a paused Patroni logs in every loop."""
+"""Heuristic: how far to search for the line that a paused Patroni logs in every loop."""
 
 
 @dataclass(frozen=True)
@@ -47,10 +47,13 @@ class InferredDesign:
         return self.called.get(host, host)
 
     def led_by(self, logs: Logs, at_s: float) -> InferredDesign:
-        """Return the design with ``leader`` as primary and Patroni's pause state at ``at_s``."""
+        """Return a copy of the design in which ``leader`` is the primary.
+
+        Patroni is paused in the copy if the logs show that it was paused at ``at_s``.
+        """
         primary = next((host for host, name in self.called.items() if name == self.leader), "")
         promotions = [*_build_promotion_settings(self.spec, primary)]
-        # The logged silence of a host includes its boot.
+        # The gap in a host's log already includes its boot time.
         settings = [*promotions, *(f"hosts.{name}.boot=0s" for name in self.spec.hosts)]
         paused = (event for event in logs.events if event.line.event == "paused")
         if any(abs(event.at_s - at_s) < _PAUSED_S for event in paused):

@@ -1,4 +1,4 @@
-"""Periods in which server logs show that no write could commit, each bounded by two lines."""
+"""Periods in which server logs show that no write could commit, each bounded by two log lines."""
 
 from __future__ import annotations
 
@@ -20,13 +20,17 @@ _GROUP_AGREEMENT_S: Final = 3.0
 """Heuristic: members of a group suspect a lost member within this time of each other."""
 
 _STARTING_S: Final = 5.0
-"""Heuristic: a restarting host logs a start within this time of its first line."""
+"""Heuristic: a restarting host logs a start-up message within this time of its first line."""
 
 _LOSS_SYMPTOMS: Final = ("noticed", "agreed", "elected")
 
 
 class Interruption(NamedTuple):
-    """A period without commits; ``ended`` is None if the logs end first."""
+    """A period without commits.
+
+    ``began`` and ``ended`` are the log lines that bound it; ``ended`` is None if the logs end
+    first.
+    """
 
     start_s: float
     end_s: float
@@ -47,7 +51,7 @@ def find_interruptions(
         *_find_synchronous_replica_stalls(logs, peers, tenures, reports),
         *_find_group_replication_stalls(logs, tenures, reports),
         *_find_empty_backend_periods(logs, peers),
-        # Each node logs each stall; one node's lines are on one clock.
+        # Every node logs every stall. Use a single node, so that all times come from one clock.
         *max(
             stalls,
             key=lambda node_stalls: sum(stall.end_s - stall.start_s for stall in node_stalls),
@@ -72,8 +76,9 @@ def _find_proof_of_loss(
 ) -> Event | None:
     """Return the first event that proves that a primary no longer accepted writes.
 
-    A report that it is unreachable is not enough: across a partition, clients may keep writing to
-    it. It counts only if the host logged nothing from then until it restarted.
+    A report that the primary is unreachable is not enough, because clients on its side of a
+    partition may keep writing. Such a report counts only if the primary's host logged nothing from
+    then until it restarted.
     """
     if tenure.gave_up:
         return tenure.ended
@@ -127,7 +132,7 @@ def _find_periods_without_primary(
     ends = [_find_proof_of_loss(logs, tenure, reports) for tenure in tenures]
     ends_s = [end.at_s if end else tenure.end_s for tenure, end in zip(tenures, ends, strict=True)]
     for index, (tenure, began) in enumerate(zip(tenures, ends, strict=True)):
-        if began is None or began.line.means == "follows":  # it follows another primary
+        if began is None or began.line.means == "follows":  # Another primary already exists.
             continue
         if any(
             other.start_s <= began.at_s and (end_s, other_index) > (began.at_s, index)
@@ -162,7 +167,7 @@ def _find_periods_without_primary(
 
 
 def _is_conclusive(logs: Logs, began: Event, ended: Event | None) -> bool:
-    """Return whether the logs rule out an unlogged primary between two events."""
+    """Return whether the logs rule out that a host without a log was primary between two events."""
     if ended is None or ended.host != began.host:
         return ended is not None
     # These programs restart as primaries even if they have been replaced.
@@ -181,7 +186,7 @@ def _has_all_galera_nodes(logs: Logs) -> bool:
 
 
 def _indicates_new_primary(event: Event, old: str, peers: Peers) -> bool:
-    """Return whether a line shows that there is a new primary, whose own log may be missing."""
+    """Return whether a line shows that there is a new primary, even if its own log is missing."""
     if event.line.means == "follows" and event.host != old:
         return peers.find_named_primary(event) not in ("", old) or event.line.event in (
             "replica",
@@ -229,7 +234,7 @@ def _find_synchronous_replica_stalls(
 
 
 def find_synchronous_replica(logs: Logs, peers: Peers, primary: str, at_s: float) -> str:
-    """Return the synchronous replica of a PostgreSQL primary at a time; empty if not logged."""
+    """Return the synchronous replica of a PostgreSQL primary at ``at_s``; empty if not logged."""
     lines = (event for event in logs.by_host.get(primary, ()) if event.at_s < at_s)
     names = [event.fields["standby"] for event in lines if "standby" in event.fields]
     return peers.resolve(names[-1]) if names else ""
@@ -240,7 +245,7 @@ def _find_group_replication_stalls(
 ) -> Iterator[Interruption]:
     """Yield the periods in which no other member of a MySQL group could reach its primary.
 
-    A commit needs a majority, so this holds even if the primary was running.
+    A commit needs a majority, so no write could commit even if the primary was running.
     """
     members = logs.find_hosts_running("mysql")
     unreachable = [report for report in reports if report.event.line.event == "unreachable"]
@@ -270,7 +275,7 @@ def _find_group_replication_stalls(
 def _find_empty_backend_periods(logs: Logs, peers: Peers) -> Iterator[Interruption]:
     """Yield the periods from HAProxy's "no server available" to the next UP in that backend.
 
-    Backends for readers do not count, nor do those of hosts that are known to run no data store.
+    Read-only backends are ignored, as are backends whose server is known to run no data store.
     """
     stores = logs.find_hosts_running(*STORES, "patroni")
     for host in sorted(logs.find_hosts_running("haproxy")):
@@ -297,7 +302,7 @@ def _find_galera_stalls(logs: Logs, host: str) -> Iterator[Interruption]:
         if event.line.event == "nonlive":
             began = event
         elif event.line.event == "view" and began is not None:
-            # Without a suspicion only one link failed, and other nodes relayed the messages.
+            # If no node was suspected, only one link failed, and other nodes relayed the messages.
             if any(began.at_s <= at_s <= event.at_s for at_s in suspicions):
                 reason = "commits waited until the cluster had removed an unreachable node"
                 yield Interruption(began.at_s, event.at_s, reason, began, event)

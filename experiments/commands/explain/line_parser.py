@@ -41,7 +41,7 @@ _TIME_KEYS: Final = (
 )
 _MESSAGE_KEYS: Final = ("message", "msg", "MESSAGE", "log", "event", "line")
 _LEVEL_KEYS: Final = ("error_severity", "levelname")
-"""Level fields of PostgreSQL and Patroni, whose plain text has the level before the message."""
+"""The level fields of PostgreSQL and Patroni, whose plain-text logs put the level first."""
 _ERROR_KEYS: Final = (
     "exc_info",
     "exception",

@@ -10,7 +10,7 @@ from sengu.experiments.api.arguments import ArgumentError
 
 
 class LocalTime(NamedTuple):
-    """A formatter for times in a time zone; None means the local zone.
+    """A formatter for times in the time zone ``zone``, or in the local zone if that is None.
 
     ``named`` is false if the logs have no zone. Times are then printed as written.
     """
@@ -30,7 +30,7 @@ class LocalTime(NamedTuple):
         return self._to_datetime(at_s).strftime("%Y-%m-%d")
 
     def name(self, at_s: float) -> str:
-        """Return a space and the zone's abbreviation at that time, such as CET; "" if unnamed."""
+        """Return the zone's abbreviation as a suffix, such as " CET"; empty unless ``named``."""
         return self._to_datetime(at_s).strftime(" %Z") if self.named else ""
 
 

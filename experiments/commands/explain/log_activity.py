@@ -1,4 +1,4 @@
-"""An index of when each program logged, so that silence can serve as evidence."""
+"""An index of when each program logged, so that gaps in a log can serve as evidence."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _START_UP_GAP_S: Final = 5.0
 
 
 class ActivityIndex:
-    """Sampled line times of every log source, in seconds since 1970.
+    """Sampled timestamps of every log source, in seconds since 1970.
 
     ``first_s`` and ``last_s`` are the times of the first and last line of all logs.
     """

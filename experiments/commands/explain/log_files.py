@@ -26,10 +26,10 @@ LONGEST_LINE_BYTES: Final = 1 << 20
 
 HEAD_BYTES: Final = 20_000
 HEAD_LINES: Final = 50
-"""The amount that is read to distinguish a log from a configuration file."""
+"""How much of a file is read to distinguish a log from a configuration file."""
 
 _MIN_TIMESTAMPS: Final = 3
-"""Heuristic: a file that starts with a timestamp and contains this many is a log."""
+"""Heuristic: a file is a log if this many lines have a timestamp, including the first line."""
 
 _COMPRESSED: Final[tuple[tuple[bytes, Callable[[Path], io.BufferedIOBase]], ...]] = (
     (b"\x1f\x8b", gzip.GzipFile),
@@ -61,7 +61,7 @@ def open_log(path: Path) -> io.BufferedIOBase:
 
 
 def is_log(path: Path) -> bool:
-    """Return whether a file is a log, by its name or by timestamps in most of its first lines."""
+    """Return whether a file is a log, judging by its name or the timestamps in its first lines."""
     if _LOG_NAME.search(path.name) and path.stat().st_size:
         return True
     try:
@@ -103,7 +103,7 @@ def read_chunks(file: io.BufferedIOBase) -> Iterator[bytes]:
 
 
 def _read(file: io.BufferedIOBase, size: int) -> bytes:
-    """Read ``size`` bytes, or as many as a truncated archive has left."""
+    """Read up to ``size`` bytes, stopping without an error where an archive is truncated."""
     parts, missing = [], size
     try:
         while missing > 0 and (part := file.read1(missing)):
@@ -117,7 +117,7 @@ def _read(file: io.BufferedIOBase, size: int) -> bytes:
 def _convert_journal_export(start: bytes, file: io.BufferedIOBase) -> Iterator[bytes]:
     """Convert each entry of `journalctl -o export` to one line of syslog.
 
-    The format is https://systemd.io/JOURNAL_EXPORT_FORMATS/; a binary value follows its length.
+    The format is https://systemd.io/JOURNAL_EXPORT_FORMATS/. Binary values are length-prefixed.
     """
     stream = io.BufferedReader(_PrefixedStream(start, file), CHUNK_BYTES)
     entry: dict[bytes, bytes] = {}

@@ -97,7 +97,7 @@ def _correct_years(files: Sequence[ScanResult]) -> list[ScanResult]:
 
 
 def _map_logged_host_names(files: Sequence[ScanResult]) -> dict[str, str]:
-    """Map each host name that was inferred from a path to the one that its log lines use."""
+    """Map each host name that was inferred from a path to the name in that host's log lines."""
     named: dict[str, set[str]] = defaultdict(set)
     for file in files:
         named[file.host] |= file.named_hosts

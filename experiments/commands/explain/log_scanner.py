@@ -1,7 +1,8 @@
 """Scan one log file in a single pass, keeping only the events that matter to outages.
 
-The fixed words of the message tables are searched in a megabyte at a time, and only the lines that
-contain one are parsed. So a large statement log takes little longer to scan than to read.
+The file is searched, a megabyte at a time, for the literal text of the known message patterns. Only
+lines that contain such text are parsed, so scanning a large SQL log is almost as fast as reading
+the file.
 """
 
 from __future__ import annotations
@@ -49,7 +50,7 @@ _NOT_CLIENTS: Final = re.compile(
 """System programs, whose connection errors say nothing about a data store."""
 
 _QUOTED: Final = re.compile(r"\b(?:ERROR|WARN|WARNING|INFO)[ \]].*:  $")
-"""An application's log level before PostgreSQL's, which shows that it quotes a server error."""
+"""An application's log level followed by PostgreSQL's: the application quotes a server error."""
 
 _REPEAT_S: Final = 60.0
 """An event that repeats within this time is stored only at its first and last occurrence."""
@@ -71,7 +72,7 @@ _CLIENT_ERRORS: Final = {
     "not-served": ("<NOSRV>", False),
     "refuses-write": ("in a read-only transaction", True),
 }
-"""Failed requests that a proxy or server logs: the error text, and whether it is generic."""
+"""Proxy and server events that show a failed request: the error text, and whether it is generic."""
 
 _REDIS_ROLES: Final = {
     "M": LogLine("leads", "logs as a master (role M)", "leads"),
@@ -85,13 +86,13 @@ class ScanResult:
     Attributes:
         label: the file's name in reports.
         host: the default host, for lines without a host name.
-        named_hosts: the hosts that its lines name.
+        named_hosts: the host names that appear in the file's lines.
         activity: sampled line times, by source and by whether they have a zone.
         shared: events that other hosts log too, by host and by whether they have a zone.
         syslog_zones: each host's offset from UTC in seconds, if syslog has it.
         zone_s: the offset in this file's timestamps, or 0.
-        known_zone: whether all of its timestamps have a zone.
-        yearless: whether some of them have no year.
+        known_zone: whether all of the file's timestamps have a zone.
+        yearless: whether any timestamp lacks a year.
     """
 
     def __init__(self, path: Path, label: str, host: str) -> None:
@@ -108,7 +109,7 @@ class ScanResult:
 
     @property
     def last_s(self) -> float:
-        """The time of its last line."""
+        """The time of the file's last line."""
         return max(map(max, self.activity.values()))
 
     @property
@@ -147,7 +148,7 @@ class ScanResult:
 
 
 def scan_file(path: Path, label: str, host: str, until_s: float) -> ScanResult:
-    """Scan a file; raises OSError, and UnreadableLog if it is not text.
+    """Scan a file; raise OSError if it cannot be opened, and UnreadableLog if it is not text.
 
     ``host`` is used for lines without a host name. ``until_s`` is the latest possible timestamp.
     """
@@ -163,7 +164,8 @@ def scan_file(path: Path, label: str, host: str, until_s: float) -> ScanResult:
 class _Scanner:
     """Incremental scanner of one file.
 
-    ``writers``: the program that wrote the file, or each container's lines; None if unknown.
+    ``writers``: the program that wrote each container's lines, or None if it is unknown. A file
+    without containers has one entry, with an empty key.
     ``has_containers``: whether each line starts with the name of a container.
     """
 
@@ -225,7 +227,7 @@ class _Scanner:
         return tuple(dict.fromkeys(chain.from_iterable(map(_get_program_tables, writers))))
 
     def _sample_times(self, chunk: bytes) -> None:
-        """Record the first and last line of each source in every ten seconds.
+        """Record the first and last line of each source in every ten-second period.
 
         To avoid parsing, a period is identified by its timestamp text without the last digit.
         """
@@ -367,7 +369,7 @@ def _get_tag_tables(tag: str) -> tuple[ProgramLog, ...]:
 
 @cache
 def _get_program_tables(program: ProgramLog) -> tuple[ProgramLog, ...]:
-    """Return a program's message tables, including those of its child process.
+    """Return a program's message tables, including the table of its child process.
 
     MySQL has a second table for Group Replication.
     """
@@ -430,7 +432,7 @@ def _collect_literals(programs: tuple[ProgramLog, ...]) -> tuple[bytes, ...]:
 def _find_candidate_lines(
     chunk: bytes, programs: tuple[ProgramLog, ...]
 ) -> Iterator[tuple[int, int]]:
-    """Yield the start and end of each line that contains the fixed words of a pattern."""
+    """Yield the start and end of each line that contains the literal text of a pattern."""
     ends: dict[int, int] = {}
     for literal in _collect_literals(programs):
         offset = chunk.find(literal)

@@ -30,7 +30,7 @@ _REPEAT_S: Final = 15.0
 """Heuristic: a line that a host repeats within this time is shown once."""
 
 _LEAD_S: Final = 5.0
-"""The time by which the timeline precedes the first symptom of the incident."""
+"""The timeline starts this long before the first symptom of the incident."""
 
 _STEPS: Final = {
     "detect": "from the first client error to detection",
@@ -46,7 +46,7 @@ _NOTABLE: Final = frozenset({
     "-sdown", "finds", "misses-replica", "finds-replica", "peer-active", "replica", "no-server",
     "synchronous", "removed", "rival", "stands", "full-resync", "lost-master", "rewinds", "synced",
 })  # fmt: skip
-"""Events that have no failover meaning but are shown in the timeline."""
+"""Events that are not failover steps, but are still shown in the timeline."""
 
 _PREFIX: Final = re.compile(r"^(?:Plugin group_replication reported: '|WSREP: (?:\.\.\. )?)")
 _LONG_ID: Final = re.compile(r"\b([0-9a-f]{8})[0-9a-f]{8,}\b")
@@ -57,7 +57,7 @@ _FULL_WORDS: Final = {
     word[1:]: word
     for word in ("connection", "broken", "can't", "cannot", "could", "unable", "failed")
 }
-"""Full words for the entries of the driver table, which omit the first letter to ignore case."""
+"""Full words for the driver error patterns, which omit the first letter to match either case."""
 
 
 class TimelineRow(NamedTuple):
@@ -102,13 +102,13 @@ def summarise_impact(incident: Incident, logs: Logs, clock: LocalTime) -> str:
 def list_observations(incident: Incident, logs: Logs, clock: LocalTime) -> Iterator[str]:
     """Yield sentences on client errors, interruptions, primaries, failover steps and silences."""
     yield from _describe_client_errors(incident, clock)
-    shown_s = -inf
+    reported_until_s = -inf
     for stall in incident.stalls:
-        if stall.end_s - max(stall.start_s, shown_s) >= MIN_OUTAGE_S:
+        if stall.end_s - max(stall.start_s, reported_until_s) >= MIN_OUTAGE_S:
             span = _format_time_span(stall.start_s, stall.end_s, clock)
             end = stall.ended.position if stall.ended else "the end of the logs"
             yield f"{span}: {stall.reason} ({stall.began.position} to {end})."
-            shown_s = stall.end_s
+            reported_until_s = stall.end_s
     yield from _describe_primaries(incident, logs, clock)
     if stages := incident.stages:
         steps = (f"{format_elapsed(seconds)} {_STEPS[stage]}" for stage, seconds in stages.items())

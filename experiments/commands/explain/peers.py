@@ -35,7 +35,7 @@ _UNREACHABLE_EVENTS: Final = {
     ("mysqlfailover", "master-may-be-down"): ("", "mysql"),
     ("cloudnative_pg", "unhealthy"): ("", "postgresql"),
 }
-"""Events that report a peer as unreachable: the field with its name, and the affected program."""
+"""Events that report an unreachable peer: the field that names it, and the affected program."""
 
 _REACHABLE_EVENTS: Final = {
     ("sentinel", "-sdown"): ("address", "redis"),
@@ -84,7 +84,7 @@ _PUBLISHED_S: Final = 5.0
 class Report(NamedTuple):
     """A line in which a host reports that ``program`` on ``subject`` does not answer.
 
-    ``until_s``: when it answered again; infinite if no line says so.
+    ``until_s`` is when the program answered again; it is infinite if no line says so.
     """
 
     event: Event
@@ -109,7 +109,7 @@ class Peers:
         self._learn_addresses()
 
     def resolve(self, name: str) -> str:
-        """Return the host that a name refers to; if it is unknown, the name without its port."""
+        """Return the host that a name refers to; for an unknown name, just strip the port."""
         return self._hosts.get(_make_lookup_key(name), parse_address_host(name))
 
     def find_subject(self, event: Event) -> str:
@@ -191,7 +191,7 @@ class Peers:
             yield first.fields[_PRIMARY_FIELDS[first.program, first.line.event]], min(leaders)
 
     def find_reports(self) -> list[Report]:
-        """Return the reports of unreachable peers in order, without the brief ones.
+        """Return the reports of unreachable peers in order, omitting brief losses of contact.
 
         The subject of a line that only says "the master" is `PRIMARY`.
         """
@@ -245,5 +245,5 @@ def _is_failure(event: Event) -> bool:
 
 
 def _make_lookup_key(name: str) -> str:
-    """Return the host of an address, or the short form of an ID, which Galera also uses."""
+    """Return the host of an address, or an ID shortened to 8 characters as Galera logs it."""
     return name[:8] if _ID.match(name) else parse_address_host(name)

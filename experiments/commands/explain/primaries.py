@@ -14,7 +14,7 @@ _SAME_START_S: Final = 2.0
 """Heuristic: lines within this time belong to one start or promotion."""
 
 _ELECTION_S: Final = 60.0
-"""Heuristic: a member of a group becomes writable within this time of calling itself primary."""
+"""Heuristic: a member of a group becomes writable within this time of reporting itself primary."""
 
 _RESTARTS: Final = ("starts", "boots", "crashed")
 _ENDS: Final = ("follows", "steps down", "ordered", "killed")
@@ -24,11 +24,11 @@ _ROLES: Final = ("leads", "promoted", "elected", *_ENDS, *_RESTARTS)
 
 
 class PrimaryTenure(NamedTuple):
-    """A period in which a server was primary; in Galera, part of the primary component.
+    """A period in which a server was primary or, in Galera, belonged to the primary component.
 
     Attributes:
         start_s: the time of its promotion; minus infinity if that precedes the logs.
-        end_s: its demotion if ``gave_up``; otherwise its last sign of life, or infinite.
+        end_s: the time of its demotion if ``gave_up``; otherwise of its last log line, or infinity.
         gave_up: whether the end of the tenure is logged, as a demotion, a stop or a kill.
         began: the line of the promotion.
         ended: the line of the demotion, or of the next start.
@@ -52,7 +52,7 @@ def find_tenures(logs: Logs, peers: Peers) -> list[PrimaryTenure]:
     tenures: list[PrimaryTenure] = []
     for event in events:
         host, means = event.host, event.line.means
-        # The primary of a MySQL group stays if it regains its majority before it is replaced.
+        # A MySQL group's primary keeps its role if it regains its majority before it is replaced.
         blocked = tenures[-1].ended if tenures and not current else None
         resumes = blocked and (blocked.host, blocked.line.event) == (host, "no-majority")
         if means in ("leads", "promoted", "elected") or (resumes and means in ("found", "")):

@@ -42,12 +42,13 @@ def explain(
 ) -> Explanation:
     """Analyse the logs of an outage, and report the observed facts and the likely cause.
 
-    Experimental. "Observed" cites a file and line for its statements, and gives lengths only as
-    lower bounds. "Inferred" has hypotheses from heuristics: check them before you quote them.
+    Experimental. The "Observed" section cites a file and line for its statements, and gives
+    durations only as lower bounds. The "Inferred" section lists hypotheses based on heuristics:
+    check them before you quote them.
 
-    Pass the logs of all hosts as they are, rotated and compressed ones included: those of the data
-    stores and their failover managers, of proxies, of systemd and of your application. Given the
-    configuration files, sengu also simulates the hypotheses and recommends settings.
+    Pass the unmodified logs of all hosts, including rotated and compressed files. Include the logs
+    of data stores, failover managers, proxies, systemd and your application. If you also pass the
+    configuration files, sengu simulates the hypotheses and recommends settings.
 
     Args:
         files: logs and configuration files, or their directories. Files are recognised by content.
@@ -55,10 +56,10 @@ def explain(
         zone: the time zone of the report, such as Europe/Berlin. Default: the local time zone.
         trials: the number of simulated trials for estimating the typical length of the outage.
         seed: the same seed gives the same numbers.
-        reading: a callback that receives each log before it is read.
+        reading: a callback that receives the path of each log before it is read.
 
-    Raises SpecError for configuration files or a design that are invalid, OSError for a file that
-    cannot be read, and ValueError for any other argument.
+    Raises SpecError if a configuration file or the design is invalid, OSError if a file cannot be
+    read, and ValueError if another argument is invalid.
     """
     from sengu.experiments.commands.explain.answer import explain_files
 

@@ -66,7 +66,7 @@ def _find_starts_without_stop(logs: Logs, host: str) -> Iterator[tuple[Event, fl
 
 
 def _find_last_line_before(logs: Logs, start: Event) -> float:
-    """Return the time of the last line before a start, using only system logs for a boot."""
+    """Return the time of the last line before a start. For a boot, data store logs are ignored."""
     programs = [start.program]
     if start.program == "host":
         host_programs = (source.program for source in logs.activity if source.host == start.host)

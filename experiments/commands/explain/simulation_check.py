@@ -1,6 +1,6 @@
 """Check hypotheses by simulating them on the user's design.
 
-Simulation only removes hypotheses. It never raises a score, and never supplies a length.
+Simulation only removes hypotheses. It never raises a score, and never supplies an outage duration.
 """
 
 from __future__ import annotations
@@ -27,10 +27,10 @@ from sengu.experiments.commands.explain.inferred_design import InferredDesign
 from sengu.experiments.commands.explain.log_events import STORES
 
 _TRIALS: Final = 3
-"""The number of trials, each with different timer phases, that must contradict a hypothesis."""
+"""A hypothesis is rejected only if this many trials, with different timer phases, contradict it."""
 
 _DETECTION_S: Final = 5.0
-"""Heuristic: a fault that only peers report began about this long before their first line."""
+"""Heuristic: if only peers report a fault, it began about this long before their first report."""
 
 _LONGEST_S: Final = 1800.0
 _SLACK_S: Final = 5.0
@@ -45,8 +45,9 @@ class Fit(NamedTuple):
     Attributes:
         played: the simulated outcome.
         began_s: when the fault began, in seconds since 1970.
-        points: 1 or -1 for each comparison: ``begin``, whether there is an outage if one was
-            observed; ``end``, whether it is long enough; ``failover``, whether both have one.
+        points: 1 (passed) or -1 (failed) for each check. ``begin``: the simulation has an outage if
+            the logs do. ``end``: the simulated outage is long enough. ``failover``: the simulation
+            and the logs agree on whether a failover occurred.
         expected: the simulated steps of the failover, in seconds after the fault.
         alone: whether the logs show which program on the host was affected.
     """
@@ -63,7 +64,7 @@ class Fit(NamedTuple):
         return sum(self.points.values())
 
     def matched(self, case: Incident) -> Iterator[tuple[float, float]]:
-        """Yield the simulated delay and the logged time of each simulated step in the logs."""
+        """Yield (simulated delay, logged time) for each simulated step that the logs also show."""
         for key, delay_s in sorted(self.expected.items(), key=lambda item: item[1]):
             lines = (
                 event for event in case.events if (event.program, event.line.event) == key[1:3]
@@ -87,7 +88,10 @@ class Fit(NamedTuple):
         return self._replace(began_s=min(self.began_s, at_s - delay_s))
 
     def cause(self, stood: InferredDesign, sure: float) -> Cause:
-        """Return the simulated cause with score ``sure``, and the log names of design ``stood``."""
+        """Return the simulated cause, with ``sure`` as its score.
+
+        ``stood`` is the design, which maps the hosts to their names in the logs.
+        """
         hypothesis = self.played.suspect
         hosts = tuple(sorted(map(stood.name, hypothesis.where)))
         return Cause(
@@ -128,14 +132,14 @@ def check_by_simulation(incident: Incident, design: InferredDesign, seed: int) -
 
 
 def _estimate_duration_s(incident: Incident, fault: Fault) -> float:
-    """Return how long to simulate a fault; one with no logged end outlasts the incident."""
+    """Return how long to simulate a fault; without a logged end, it outlasts the incident."""
     until_s = fault.until_s if fault.until_s < inf else incident.window[1] + FAULT_START_S
     unnoticed_s = 0.0 if fault.cause.sure == LOGGED or until_s == fault.at_s else _DETECTION_S
     return min(max(until_s - fault.at_s + unnoticed_s, 0.1), _LONGEST_S)
 
 
 def _find_best_fit(incident: Incident, cause: Cause, runners: list[HypothesisRunner]) -> Fit | None:
-    """Return the first trial that matches the logs, or else the closest, or None."""
+    """Return the first trial that matches the logs, or else the closest; None if none could run."""
     assert incident.main is not None
     main, design = incident.main, runners[0].design
     others = tuple(

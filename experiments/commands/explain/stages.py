@@ -58,13 +58,13 @@ def find_failover_steps(events: Sequence[Event], old_primary: str) -> dict[str, 
 def _is_from_old_primary(event: Event, old_primary: str) -> bool:
     """Return whether a line comes from the old primary itself, and so is not a failover step.
 
-    A Sentinel on that host is independent of it.
+    Lines from a Sentinel on the old primary's host are an exception: it runs independently.
     """
     return event.host == old_primary and event.program != "sentinel"
 
 
 def compute_stage_lengths(moments: Mapping[str, float], errors: Span | None) -> dict[Stage, float]:
-    """Return the seconds between steps; the first and last stage need the span of client errors."""
+    """Return the seconds between steps; the first and last stages are based on client errors."""
     steps = [*moments.items()]
     if errors and "noticed" in moments:
         steps.insert(0, ("", errors[0]))

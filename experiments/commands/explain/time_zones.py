@@ -15,14 +15,18 @@ _MAX_OFFSET_S: Final = 14 * 3600.0
 _SAME_INCIDENT_S: Final = 600.0
 _SAME_MINUTE_S: Final = 60.0
 _MAX_INCIDENTS: Final = 5
-"""Heuristic: a file with more incidents matches another at some offset by chance."""
+"""Heuristic: a file with more incidents than this would match other files by chance."""
 
 
 def infer_zones(files: Sequence[ScanResult]) -> dict[ScanResult, float]:
     """Return each file's UTC offset in seconds, for the timestamps that have no zone.
 
-    The evidence, best first, is the host's syslog; other lines of the file; problems logged at the
-    same minute of another hour in files with a zone; the other files of the host, or of all hosts.
+    The sources of evidence, best first, are:
+
+    1. The host's syslog.
+    2. Other lines of the same file.
+    3. Problems that files with a zone show at the same minute of another hour.
+    4. The other files of the same host, or else of all hosts.
     """
     zone_by_host = {host: zone_s for file in files for host, zone_s in file.syslog_zones.items()}
     anchors = [file for file in files if file.known_zone and file.problem_times]

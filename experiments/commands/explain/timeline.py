@@ -69,7 +69,7 @@ def build_timeline(incident: Incident) -> Timeline:
 def _list_marks(
     incident: Incident, start_s: float, end_s: float
 ) -> Iterator[tuple[str, float, str]]:
-    """Yield the first of each kind of notable line on each host."""
+    """Yield a mark for the first notable line of each kind on each host."""
     seen = set()
     for event in incident.events:
         if start_s <= event.at_s <= end_s and event.line.means not in _UNMARKED:

@@ -1,7 +1,7 @@
 """Parse the timestamps of log lines, in all common formats, to seconds since 1970.
 
-A stamp may lack its time zone, and in the old syslog format its year. Both are inferred later, from
-other logs; until then the time is taken as UTC.
+A timestamp may lack a time zone, and in the old syslog format it also lacks a year. Both are
+inferred later from other logs; until then the time is treated as UTC.
 """
 
 from __future__ import annotations
@@ -37,9 +37,12 @@ ZONES: Final = {
      " JST": 9.0, " KST": 9.0, " ACST": 9.5, " AEST": 10.0, " AEDT": 11.0,
     " NZST": 12.0, " NZDT": 13.0,
 }  # fmt: skip
-"""Hours ahead of UTC of the abbreviations that PostgreSQL writes. IST and CST have several common
-meanings, so their offset is estimated from the host's other logs. PST and CDT are taken as North
-American, although Manila and Havana use them too; there the error shows as clock skew."""
+"""The UTC offset, in hours, of each zone abbreviation that PostgreSQL writes.
+
+IST and CST have several common meanings, so their offset is estimated from the host's other logs.
+PST and CDT are assumed to be North American. Manila and Havana use them too, and their logs will
+appear to have clock skew.
+"""
 
 DAY_S: Final = 86_400.0
 """An upper bound on the difference between two time zones."""
@@ -83,8 +86,8 @@ class Stamp(NamedTuple):
 def find_timestamp(line: str, until_s: float, within: int = 200) -> Stamp | None:
     """Return the first timestamp in the first ``within`` characters of a line, or None.
 
-    ``until_s`` is the latest possible time. A timestamp without a year gets the last year that
-    fits.
+    ``until_s`` is the latest possible time. A timestamp without a year is assigned the most recent
+    year that does not put it after ``until_s``, with a tolerance of one day.
     """
     match = _PATTERN.search(line, 0, within)
     if match is None:

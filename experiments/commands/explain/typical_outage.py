@@ -1,4 +1,4 @@
-"""Simulate how long an outage of a given cause typically lasts with these settings."""
+"""Simulate how long an outage with a given cause typically lasts with the user's settings."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _TYPICAL_QUANTILES: Final = (0.1, 0.9)
 """The quantiles that bound a typical duration."""
 
 TOLERANCE: Final = 0.15
-"""Heuristic: the tolerance for a real outage, as programs start later on a busy host."""
+"""Heuristic: the relative tolerance for a real outage, as programs start slowly on busy hosts."""
 
 
 @dataclass(frozen=True)
@@ -39,11 +39,11 @@ class TypicalOutage:
 
     @property
     def range_s(self) -> tuple[float, float]:
-        """The 10th and 90th percentile of its length, in seconds."""
+        """The 10th and 90th percentiles of the outage length, in seconds."""
         return _compute_typical_range(self.down_s)
 
     def of_stage(self, stage: Stage) -> tuple[float, float]:
-        """Return the 10th and 90th percentile of one stage."""
+        """Return the 10th and 90th percentiles of a stage's length, in seconds."""
         return _compute_typical_range([trial.get(stage, 0.0) for trial in self.stages])
 
     def explains(self, down_s: float) -> bool:

@@ -3,7 +3,7 @@
 listing       the worst incidents of a study, and lookup by id
 stored_run    simulates the run of a stored incident again
 replaying     an incident event by event: Replay
-shrinking     a minimal set of faults that still causes it: Shrunk
+shrinking     a minimal set of faults that still causes the incident: Shrunk
 post_mortem   the incident as a Markdown report
 figure        the incident as a timeline
 """

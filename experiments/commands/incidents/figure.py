@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
 MARGIN_SHARE: Final = 0.08
-"""The margin shown before and after the incident, as a fraction of its length."""
+"""The margin shown before and after the incident, as a fraction of the incident's duration."""
 
 DOWN: Final = "down"
 
@@ -37,7 +37,7 @@ COLUMNS: Final = (
 
 
 def plot_incident_timeline(study: StoredStudy, target: PlotTarget) -> Axes:
-    """Plot all lanes of the chosen incident, or of the one with the most downtime."""
+    """Plot all lanes of the chosen incident; by default, the incident with the most downtime."""
     return _plot_stored(study, target, None)
 
 
@@ -70,7 +70,7 @@ def draw_incident(
     """Draw at most ``rows`` lanes of an incident, optionally only those of some ``kinds``.
 
     With ``differs``, the subtitle says that the replay differs from the stored incident. Raises
-    NotDrawable if only names are to be shown, and none changed.
+    NotDrawable if ``kinds`` is given and no published name changed.
     """
     intervals = drop_always_down_lanes(timeline.intervals)
     if kinds is not None:

@@ -42,7 +42,7 @@ class Filters:
 
     Attributes:
         designs, profiles, causes: the allowed names.
-        replication: the number of the run.
+        replication: the index of the run.
         min_downtime_s: the minimum downtime.
     """
 
@@ -90,7 +90,7 @@ def find_worst_incidents(
         by: a key of `SORTS`, or one of its columns.
         limit: the maximum number of incidents.
         design, profile, cause: one or more names to filter by.
-        replication: the number of the run.
+        replication: the index of the run.
         min_downtime_s: the minimum downtime.
 
     Raises:
@@ -113,7 +113,7 @@ def resolve_sort_column(by: str) -> str:
 
 
 def find_incident(directory: Path | str, incident_id: str) -> dict[str, Any]:
-    """Return the row of an incident, by its id or a unique prefix of it.
+    """Return the row of an incident, given its id or a unique prefix of the id.
 
     Raises IncidentError, with suggestions, if there is no match or more than one.
     """

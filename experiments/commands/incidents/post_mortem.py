@@ -41,13 +41,13 @@ def post_mortem(
     """Return the post-mortem; times are h:mm:ss since the first fault.
 
     Args:
-        incident: its row of the table ``incidents``.
-        start_ns: its start, on the kernel's clock.
-        faults: the faults that were active at any time during it.
-        stages: its downtime in seconds, by stage.
-        timeline: its lanes and marks.
+        incident: the incident's row in the ``incidents`` table.
+        start_ns: the start of the incident, on the kernel's clock.
+        faults: the faults that were active at any time during the incident.
+        stages: the downtime in seconds, by stage.
+        timeline: the lanes and marks of the incident.
         difference: how the replay differs from the stored incident; empty if it does not.
-        code: the option that passes the design's scripts to a command.
+        code: the command-line options that pass the design's scripts to the suggested commands.
     """
     parts = [
         _format_heading(incident),

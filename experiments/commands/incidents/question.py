@@ -44,8 +44,8 @@ def incidents(
 ) -> Incidents:
     """List the worst outages of a study.
 
-    Each has an id. ``sengu replay`` shows its events, and ``sengu shrink`` finds the faults that
-    caused it.
+    Each outage has an id. Pass it to ``sengu replay`` to see the events, or to ``sengu shrink`` to
+    find the faults that caused the outage.
 
     Args:
         directory: a results directory, written by sengu run, compare or sweep with --out.
@@ -97,8 +97,8 @@ def incidents(
 def replay(directory: Path | str, identity: str) -> Replay:
     """Show an incident event by event.
 
-    The incident is simulated again, and compared with the stored one. Times are relative to its
-    first fault.
+    The incident is simulated again, and compared with the stored one. Times are relative to the
+    incident's first fault.
 
     Args:
         directory: a results directory, written by sengu run, compare or sweep with --out.
@@ -137,8 +137,8 @@ def shrink(
         directory: a results directory, written by sengu run, compare or sweep with --out.
         identity: an id from sengu incidents, or a unique prefix of one.
         keep: the impact that the faults must still cause: downtime, split-brain or writes-lost. By
-            default, the first of these that the incident has.
-        least_share: the fraction of that impact that they must still cause.
+            default, the first of these that occurred in the incident.
+        least_share: the fraction of that impact that the faults must still cause.
 
     Raises IncidentError as :func:`replay` does, and also if the incident lacks that impact or the
     fraction is invalid. Raises NotReproduced as :func:`replay` does, and also if all recorded

@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from sengu.experiments.figures.picture import Picture
 
 MARGIN_SHARE: Final = 0.05
-"""The margin reported before and after the incident, as a fraction of its length."""
+"""The margin reported before and after the incident, as a fraction of the incident's duration."""
 
 _TRACE_HEADER: Final = f"{'time_s':>14}  {'entity':<24} event and details"
 """The header line of the trace."""
@@ -45,15 +45,16 @@ class Replay(Answer):
     """An incident, simulated again event by event.
 
     Attributes:
-        incident: its row of the table ``incidents``, as simulated by this version.
-        order: the configuration of the run that it belongs to.
-        stages: its downtime in seconds, by stage.
-        faults: the faults that were active at any time during it, in order of their start.
-        records: the trace from shortly before until shortly after it.
+        incident: the incident's row in the ``incidents`` table, as simulated by this version.
+        order: the configuration of the run in which the incident occurred.
+        stages: the downtime in seconds, by stage.
+        faults: the faults that were active at any time during the incident, by start time.
+        records: the trace from shortly before the incident until shortly after it.
         timeline: the lanes and marks of that period.
-        start_ns, end_ns: its start and end, on the kernel's clock.
-        difference: one line on how it differs from the stored incident; empty if it does not.
-        losses_end_ns: the next incident's start; writes lost before then count for this one.
+        start_ns, end_ns: the start and end of the incident, on the kernel's clock.
+        difference: how the replay differs from the stored incident; empty if it does not.
+        losses_end_ns: the start of the next incident. Writes lost before then are attributed to
+            this incident.
     """
 
     incident: dict[str, Any]

@@ -3,7 +3,8 @@
 The run is simulated with subsets of its faults, each with its original time, target and duration
 (:mod:`sengu.sim.recorded_faults`). A subset *still causes* the incident if the impact is at least a
 given fraction of the original. Impact is measured during the incident or, for lost writes, until
-the next one. The result is 1-minimal: removing any one fault brings the impact below that fraction.
+the next incident. The result is 1-minimal: removing any one fault brings the impact below that
+fraction.
 
 Earlier faults may matter too, because an earlier failover may have moved the master to the host
 that crashes now. If the faults during the incident are not enough, all earlier ones are included.
@@ -41,11 +42,11 @@ class Shrunk(Answer):
     """An incident, reduced to a minimal set of faults.
 
     Attributes:
-        incident: its row of the table ``incidents``.
+        incident: the incident's row in the ``incidents`` table.
         keep: the kind of impact that was preserved, a key of `HARM_COLUMNS`.
         least_share: the minimum fraction of that impact that had to remain.
         faults: the minimal set that was found, in order of their start.
-        kept_share: their impact during the incident, as a fraction of the original. It may
+        kept_share: the impact of these faults, as a fraction of the original impact. It may
             exceed 1, because a removed fault may have cut the impact short.
         considered: the number of faults in the run up to the end of the incident.
         runs: the number of runs that the search took.
@@ -169,7 +170,7 @@ def _list_faults_before_end(original: Replay) -> list[RecordedFault]:
 
 
 class _SubsetRunner:
-    """A runner that simulates subsets of a run's faults, and caches and counts the results."""
+    """A runner that simulates subsets of a run's faults, caching the results and counting runs."""
 
     def __init__(self, original: Replay, keep: str, least_share: float) -> None:
         self.original, self.keep = original, keep

@@ -41,8 +41,8 @@ class NotReproduced(SenguError):
 def load_run_config(directory: Path, incident: Mapping[str, Any]) -> RunConfig:
     """Return the parameters of the run that the incident belongs to.
 
-    Raises IncidentError if the directory contains no study, or an unreadable one: from a later
-    version, or with an edited ``spec.json``.
+    Raises IncidentError if the directory contains no study, or if the study cannot be read because
+    a later version wrote it or its ``spec.json`` was edited.
     """
     try:
         study = study_from_document(read_document(directory), directory)
@@ -62,9 +62,9 @@ class IncidentRun:
     Attributes:
         incident: the replayed row of the incident, with its stored id.
         number: the index of the incident in the run.
-        difference: one line on how it differs from the stored incident; empty if it does not.
-        run: the world and its closed recorder.
-        collector: the closed lanes.
+        difference: how the replay differs from the stored incident; empty if it does not.
+        run: the simulated world and its recorder, which has finished recording.
+        collector: the timeline lanes that were collected during the run.
         start_ns, end_ns: the period to report, on the kernel's clock.
     """
 
@@ -89,9 +89,10 @@ def resimulate(config: RunConfig, stored: Mapping[str, Any], margin_share: float
     Args:
         config: the configuration of the run.
         stored: the row of the incident, or some of its columns.
-        margin_share: the margin to report, as a fraction of its length; at least 15 s.
+        margin_share: the margin to report before and after the incident, as a fraction of the
+            incident's duration. The margin is at least 15 s.
 
-    Raises NotReproduced if no incident occurs at its time.
+    Raises NotReproduced if no incident occurs at the time of the stored incident.
     """
     run = build_run(config, traced=True)
     collector = Collector(run.world)
@@ -148,7 +149,7 @@ def _compute_report_window(
 def _find_matching(
     stored: Mapping[str, Any], rows: Sequence[dict[str, Any]]
 ) -> dict[str, Any] | None:
-    """Return the incident with the same start as the stored one, or the largest overlap."""
+    """Return the incident that starts when the stored one does, or else overlaps it the most."""
     number, start_s, end_s = int(stored["incident"]), stored["start_s"], stored["end_s"]
     if number < len(rows) and rows[number]["start_s"] == start_s:
         return rows[number]
@@ -177,7 +178,7 @@ def _describe_difference(stored: Mapping[str, Any], incident: Mapping[str, Any])
 
 
 def extract_faults(records: Sequence[Record]) -> tuple[RecordedFault, ...]:
-    """Return the faults of a trace in order of their start; a missing end is None."""
+    """Return the faults of a trace in order of their start; ``end_ns`` is None if unfinished."""
     faults: dict[int, RecordedFault] = {}
     for record in records:
         if record.event not in ("fault-begin", "fault-end"):

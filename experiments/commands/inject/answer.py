@@ -1,4 +1,4 @@
-"""The result of fault injection: one row for each trial, and the events of a single one."""
+"""The result of fault injection: a row for each trial, and the events of individual trials."""
 
 from __future__ import annotations
 
@@ -114,7 +114,7 @@ def _run_batch(configs: Iterable[tuple[int, TrialConfig]]) -> dict[int, Mileston
 
 
 class Trials(Answer):
-    """Trials of a design under the same faults.
+    """Repeated trials of a design, each with the same injected faults.
 
     Attributes:
         design: the design under test.
@@ -130,7 +130,7 @@ class Trials(Answer):
         silent: bool = False,
         form: Form = "syslog",
     ) -> None:
-        """Run the trials of design ``chosen``; ``orders`` are their configurations."""
+        """Run the trials; ``chosen`` is the design, and ``orders`` are the trial configurations."""
         self.design, self._log_format = chosen, form
         self._configs = configs = tuple(orders)
         self._prints_events = len(configs) == 1 and is_command_line()
@@ -161,9 +161,10 @@ class Trials(Answer):
         return pd.DataFrame(self.rows)
 
     def trace(self, trial: int = 0) -> pd.DataFrame:
-        """Return a trial's events, with the columns time_s (in the script), entity, event, words.
+        """Return a trial's events as a data frame.
 
-        Raises ValueError if there is no such trial.
+        The columns are time_s (since the start of the fault script), entity, event and words (the
+        event's details). Raises ValueError if there is no such trial.
         """
         import pandas as pd
 
@@ -202,9 +203,9 @@ class Trials(Answer):
     def logs(self, directory: Path | str, trial: int = 0) -> list[Path]:
         """Write the simulated logs of a trial, one directory for each host, and return the files.
 
-        They are dated last night and mixed with routine lines. `sengu.explain` reads them, so they
-        can serve as a drill. Logs from an earlier call are replaced; raises ArgumentError if the
-        directory holds anything else.
+        The logs are dated last night and include routine lines. `sengu.explain` can read them, so
+        they can be used for an incident drill. Logs from an earlier call are replaced. Raises
+        ArgumentError if the directory contains anything else.
         """
         from sengu.experiments.api.outputs import generate_directory
         from sengu.experiments.simulation.logs.folder import write_drill_logs
@@ -236,7 +237,7 @@ class Trials(Answer):
         return self._describe_trial(complete=False)
 
     def details(self) -> Iterable[Table | str]:
-        """Return the output of ``--all``: every event of one trial, or every column of several."""
+        """Return the output of ``--all``: all events of a single trial, or else all columns."""
         if len(self.rows) > 1:
             title = (
                 f"{self._title}; times are in seconds, and milestones count from the first fault"

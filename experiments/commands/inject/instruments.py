@@ -2,7 +2,7 @@
 
 Source: ``tests/fidelity/data/redis-real``, README "Set-up", and the columns named below. This is
 not part of any model: the delays are added to simulated milestones only to make them comparable
-with measured ones. Their random numbers are keyed to the trial.
+with measured ones. The delays are drawn from a random stream that is specific to the trial.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ WRITE_POLL_S: Final = 0.02
 """SET is polled every 20 ms at each replica (Set-up)."""
 
 # The promotion closes the poller's connection. One poll detects that, the next reconnects, and 3 of
-# 4 trials need a third. Measured (new_master_first_write - slaveof_noone_sent of C1_crash_da5):
+# 4 trials need a third poll. Measured (new_master_first_write - slaveof_noone_sent, C1_crash_da5):
 # quartiles 0.042, 0.049, 0.054 s, extremes 0.024 and 0.063.
 _WRITE_DELAY_S: Final = 0.002
 _P_EXTRA_POLL: Final = 0.75
@@ -59,7 +59,7 @@ class Instruments:
             self._write_s += WRITE_POLL_S
 
     def observe_address_s(self, changed_s: float) -> float:
-        """Return when the poll of the Sentinels reads an address that changed at ``changed_s``."""
+        """Return when polling the Sentinels detects an address change made at ``changed_s``."""
         return _find_next_poll(changed_s, self._address_phase_s, ADDRESS_POLL_S)
 
     def observe_first_write_s(self, promoted_s: float) -> float:

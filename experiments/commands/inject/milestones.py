@@ -33,8 +33,8 @@ _LOGGED_EVENTS: Final = {
 def milestones(trial: Trial, setup: Setup = DEFAULT_SETUP) -> Milestones:
     """Return a trial's row as the instruments of ``setup`` would have measured it.
 
-    The measured columns describe the first Redis group, and those that begin with ``db_`` the first
-    store of any other type. A design without data stores has no milestones.
+    Columns that begin with ``db_`` describe the first store that is not Redis. The other columns
+    describe the first Redis group. A design without data stores has no milestones.
     """
     log = EventLog(trial.world.trace.records, trial.fault_ns)
     stores = trial.world.stores.values()

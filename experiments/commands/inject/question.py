@@ -57,9 +57,9 @@ def inject(
 ) -> Trials:
     """Inject faults at given times, and show what happens second by second.
 
-    Nothing else fails. With ``--repeat``, the same faults occur at different phases of all timers.
-    The output is then the median and worst downtime, and the time of each milestone, such as
-    detection, promotion and the first write on the new master.
+    Nothing else fails. With ``--repeat``, each trial injects these faults with different timer
+    phases. The output is then the median and worst downtime, and the time of each milestone, such
+    as detection, promotion and the first write on the new master.
 
     Args:
         into: the design: a name from ``sengu list``, or a YAML file.
@@ -76,7 +76,7 @@ def inject(
         settings: overrides, each as ``path=value``.
         form: the format of ``--logs``: syslog, journal, docker, kubectl or cri.
 
-    Raises SpecError for an invalid design or profile, and ValueError for any other argument.
+    Raises SpecError for an invalid design or profile, and ValueError for any other invalid input.
     """
     from sengu.experiments.api.arguments import read_workers
     from sengu.experiments.commands.inject.answer import Trials, plan_trials, read_log_format

@@ -99,8 +99,8 @@ def _build_sentinel_columns(trial: Trial, log: EventLog) -> Milestones:
 def _build_address_columns(trial: Trial, log: EventLog, instruments: Instruments) -> Milestones:
     """Return when each Sentinel reports the new address.
 
-    The leader does so from +promoted-slave, the others from +switch-master. First and last exclude
-    Sentinels on a failed host, which the polls did not reach.
+    The leader reports it after +promoted-slave, and the others after +switch-master. The
+    ``_first`` and ``_last`` columns exclude Sentinels on a failed host, which could not be polled.
     """
     row: Milestones = {}
     failed_hosts = {fault.target for fault in trial.config.faults if fault.kind in _HOST_FAULTS}
@@ -165,7 +165,7 @@ def _build_master_columns(
 
 
 def _build_write_columns(trial: Trial, log: EventLog, setup: Setup) -> Milestones:
-    """Count acknowledged and lost writes, before the fault, after it and after a restart.
+    """Count acknowledged and lost writes before the fault, after the fault and after a restart.
 
     The most recently acknowledged writes are lost first: those after the restart (``ret_lost``),
     then those after the fault, then those before it. The exception is a restart without a failover,

@@ -27,7 +27,7 @@ MAX_EVENTS: Final = 18
 """Heuristic: the number of events that fill one screen, together with the summary."""
 
 _BURST_NS: Final = 10 * NS_PER_S
-"""Heuristic: the time within which repetitions of an event are omitted."""
+"""Heuristic: an event that repeats within this time is shown only once."""
 
 _SERVICE: Final = "service"
 _ESSENTIAL: Final = frozenset({"fault-begin", "fault-end", "role", "writes-lost"})
@@ -35,7 +35,7 @@ _CLIENT_EVENTS: Final = frozenset({"connected", "disconnected", "calls-fail", "c
 
 
 class TrialReport:
-    """A report that runs one trial, and records its outages and split brains."""
+    """A report on one trial; creating it runs the trial and records outages and split brains."""
 
     def __init__(self, config: TrialConfig) -> None:
         self._affected = AffectedApplications()
@@ -106,23 +106,23 @@ class TrialReport:
         start_ns = self.trial.start_ns
         changes = (record for record in self._changes if record.time_ns >= start_ns)
         records = sorted([*self.events, *changes], key=lambda record: record.time_ns)
-        shown = records if complete else select_main_events(records)
+        selected_events = records if complete else select_main_events(records)
         digits = 6 if complete else 3
-        width = max((len(record.entity) for record in shown), default=0)
+        width = max((len(record.entity) for record in selected_events), default=0)
         yield f"{'time_s':>{digits + 6}}  {'entity':<{width}}  event"
-        for time_ns, entity, event, fields in shown:
+        for time_ns, entity, event, fields in selected_events:
             time = f"{to_seconds(time_ns - start_ns):{digits + 6}.{digits}f}"
             details = "".join(f" {name}={value}" for name, value in fields)
             yield f"{time}  {entity:<{width}}  {event}{details}"
-        if len(shown) < len(records):
-            yield f"{len(records) - len(shown)} more events: --all"
+        if len(selected_events) < len(records):
+            yield f"{len(records) - len(selected_events)} more events: --all"
 
 
 def select_main_events(records: Sequence[Record]) -> list[Record]:
     """Return at most `MAX_EVENTS` events, in their original order.
 
-    Faults, role changes and the effect on users come first, then the events that a timeline marks
-    and those of clients. Within each group, the first of each kind precedes any repetition.
+    Faults, role changes and effects on users have priority over timeline marks and client events.
+    Within each group, the first event of each kind has priority over any repetition.
     """
     if len(records) <= MAX_EVENTS:
         return [*records]

@@ -94,7 +94,7 @@ def build_main_table(rows: Sequence[Milestones], title: str) -> Table:
 
 
 def build_full_table(rows: Sequence[Milestones], title: str) -> Table:
-    """Return the quantiles of every column, under its name in the CSV file."""
+    """Return a table with the quantiles of every column, labelled as in the CSV file."""
     table = _make_empty_table(title, "column", "n")
     for stats in compute_quantiles(rows):
         table.add_row(stats.column, *_format_quantiles(stats, _format_decimal))

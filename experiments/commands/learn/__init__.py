@@ -2,7 +2,7 @@
 
 question.py            `sengu.learn` and its command
 answer.py              the result, and the steps from arguments to a profile
-outage.py              records of outages, as all readers return them
+outage.py              the outage records that all file readers return
 record_files.py        detects the format of a file
 outage_tables.py       CSV and JSON from pagers, status pages and spreadsheets
 columns.py             column detection

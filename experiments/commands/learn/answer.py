@@ -47,11 +47,11 @@ if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import Pairs
 
 _FALLBACK_PROFILE: Final = "evidence-2026"
-"""The profile that supplies the faults that the base profile lacks."""
+"""The profile that supplies any fault that is missing from the base profile."""
 
 
 class LearnedProfile(Profile, Answer):
-    """A profile estimated from records; its description summarises them."""
+    """A profile estimated from outage records, with a summary of the records as its description."""
 
     def parts(self) -> Iterator[str]:
         yield Verbatim(resolved_yaml(self.spec, brief=True).removesuffix("\n"))
@@ -74,7 +74,7 @@ def learn_profile(
     seed: int,
     workers: int,
 ) -> LearnedProfile:
-    """Read the records, and simulate the design's faults to find which of them users notice."""
+    """Estimate a profile from records; with a design, simulate which faults users would notice."""
     if not files:
         raise ArgumentError("files", "specify at least one file of records")
     records = [read_records(Path(file), options) for file in files]

@@ -59,7 +59,7 @@ class CauseClassifier:
     """A keyword classifier that maps the text of a record to a cause of the profile.
 
     ``user_causes`` is the user's own mapping from keywords to causes. ``fallback_faults``
-    supplies the faults in `_KEYWORDS` that this profile lacks.
+    supplies the faults in `_KEYWORDS` that are missing from ``faults``.
     """
 
     def __init__(

@@ -1,4 +1,4 @@
-"""Column detection, by the names that pagers, status pages and spreadsheets use.
+"""Detect columns by the headers that pagers, status pages and spreadsheets use.
 
 PagerDuty exports ``created_on``, ``resolved_on`` and ``description``; Opsgenie ``CreatedAt`` and
 ``Message``; Rootly ``Started At``, ``Mitigated At`` and ``Title``. Statuspage's API has
@@ -51,7 +51,7 @@ _NAMES: Final[dict[Role, tuple[str, ...]]] = {
 ROLES: Final = tuple(_NAMES)
 
 _FILLER_WORDS: Final = {"at", "on", "time", "date", "utc", "local", "the", "of"}
-"""Words that add no meaning: ``Started at (UTC)`` is ``started``."""
+"""Words that add no meaning: ``Started at (UTC)`` is equivalent to ``started``."""
 
 _EXCLUDED_WORDS: Final = {"by", "id", "count", "number", "url", "snoozed"}
 """Words that rule a column out: ``resolved_by`` is a person, ``snoozedUntil`` a reminder."""
@@ -69,7 +69,7 @@ class AmbiguousColumnError(ValueError):
 
 
 def normalise_name(name: str) -> str:
-    """Split a column's name into lower-case words: ``CreatedAt`` is ``created at``."""
+    """Split a column's name into lower-case words: ``CreatedAt`` becomes ``created at``."""
     spaced = re.sub(r"(?<=[a-z])(?=[A-Z])", " ", name)
     return " ".join(re.findall(r"\w+", spaced.replace("_", " ").lower()))
 

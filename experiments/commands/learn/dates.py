@@ -1,6 +1,6 @@
 """Parse dates and durations as people, programs and spreadsheets write them.
 
-Nothing is guessed: 01/02/2026 is resolved by the other dates in its file, or by the user.
+Nothing is guessed: the other dates in the file, or the user, must determine what 01/02/2026 means.
 """
 
 from __future__ import annotations
@@ -161,7 +161,7 @@ def _resolve_zone(name: str | None, offset_s: int | None) -> tzinfo | None:
 def read_length(text: str, unit: str) -> float:
     """Parse a duration such as ``8,5`` or ``1h 5m`` into seconds; ``unit`` is for a bare number.
 
-    Raises ValueError, naming the option that resolves it, if the text is ambiguous.
+    Raises ValueError if the text is ambiguous; the message names the option that resolves this.
     """
     text = " ".join(text.split())
     if clock := _MINUTES_FIRST.fullmatch(text):

@@ -1,4 +1,4 @@
-"""Estimate how many outages each fault causes, since not every fault is an outage.
+"""Estimate how many outages each fault causes, since not every fault affects users.
 
 Users may or may not notice a partition between two of three zones. Each fault is injected at each
 of its targets, for several durations. Masters are on their initial hosts; `yearly_counts.py`
@@ -31,7 +31,7 @@ like the longest.
 
 TRIALS: Final = 4
 TRIALS_WITH_SHARE: Final = 24
-"""The number of trials per injection, and the larger number if random hosts are affected."""
+"""The number of trials per injection; faults that hit a random share of hosts need more."""
 
 _BINS: Final = 200
 """The number of equal-probability bins of a duration; each is represented by its median."""
@@ -52,7 +52,10 @@ class FaultEffect:
     by_place: Mapping[str, Sequence[Consequences]] = field(default_factory=dict)
 
     def expected_outages(self, lasts: Distribution | None, min_outage_s: float) -> float:
-        """Return the expected outages of at least ``min_outage_s`` if each target is hit once."""
+        """Return the expected number of outages if the fault occurs once on each target.
+
+        Only outages of at least ``min_outage_s`` count.
+        """
         shares = {
             length_s: sum(trial.down_s >= min_outage_s for trial in trials) / len(trials)
             for length_s, trials in self.by_duration.items()
@@ -69,8 +72,8 @@ class FaultEffect:
     def find_failover_time_s(self, record: str) -> float | None:
         """Return the longest failover time, or None if users must wait for the repair.
 
-        If the text of the record names a host or site, every trial there must fail over. Otherwise
-        most trials must.
+        If ``record`` mentions a host or site, every simulated outage there must end in a failover.
+        Otherwise, it is enough that most simulated outages do.
         """
         places = [place for place in self.by_place if _mentions(record.lower(), place)]
         groups = [self.by_place[place] for place in places] or self.by_duration.values()
@@ -111,7 +114,7 @@ class TrialSettings(NamedTuple):
 def measure_effects(
     settings: TrialSettings, faults: Mapping[str, FaultSpec]
 ) -> dict[str, FaultEffect]:
-    """Inject each recurring fault of a profile, except for those without a target."""
+    """Inject each recurring fault of a profile that has a target in the design."""
     design = settings.design
     by_duration: dict[str, dict[float, list[FailureMode]]] = {}
     worst: dict[str, list[FailureMode]] = {}
@@ -121,7 +124,7 @@ def measure_effects(
                 length: list(_list_injections(fault, design, length))
                 for length in _choose_durations_s(fault)
             }
-            # A recorded power failure may have taken the whole site, not the profile's share of it.
+            # A recorded power failure may have hit the whole site, not just a share of its hosts.
             site_wide = fault.model_copy(update={"share": None})
             worst[cause] = list(_list_injections(site_wide, design, max(by_duration[cause])))
     by_name = {

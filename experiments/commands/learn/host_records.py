@@ -118,7 +118,7 @@ def is_boot_list_json(items: Sequence[Mapping[str, Any]]) -> bool:
 def read_boots_json(items: Sequence[Mapping[str, Any]], file: str, hostname: str) -> Records:
     """Read a host's downtimes from ``journalctl --list-boots -o json``.
 
-    Its times are Unix times in microseconds.
+    The timestamps are Unix times in microseconds.
     """
     ends = ("first_entry", "last_entry")
     spans = [tuple(_from_unix_time(float(item[end]) / 1e6) for end in ends) for item in items]
@@ -126,7 +126,7 @@ def read_boots_json(items: Sequence[Mapping[str, Any]], file: str, hostname: str
 
 
 def _find_gaps(spans: Sequence[tuple[datetime, datetime]], file: str, hostname: str) -> Records:
-    """Return the gaps from the last entry of each boot to the first of the next."""
+    """Return the gaps between the last entry of each boot and the first entry of the next boot."""
     spans = sorted(spans)
     gaps = tuple(
         Outage(last, max(first, last), REBOOT, hostname, file)

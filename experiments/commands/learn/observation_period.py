@@ -1,7 +1,7 @@
-"""Infer the observation period of a list of outages, if the user has not given it.
+"""Infer the observation period of a list of outages, if the user has not specified it.
 
-Observation does not end with the last outage. Most lists cover calendar years, so the years
-of the first and last outage count in full, unless that would create the longest gap of all.
+Observation does not end with the last outage. Most lists cover calendar years, so the years of the
+first and last outage count in full, unless that would create a longer gap than any between outages.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ class ObservationPeriod(NamedTuple):
 
     @property
     def years(self) -> float:
-        """Its length in years."""
+        """The length of the period in years."""
         return (self.until - self.since) / YEAR
 
     def __str__(self) -> str:

@@ -1,4 +1,4 @@
-"""Records of real outages, in the form that all readers return."""
+"""Records of real outages, in the form that all file readers return."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ class Outage:
 
 @dataclass(frozen=True)
 class Span:
-    """An observation period; an end that the record does not give is None."""
+    """An observation period; ``since`` or ``until`` is None if the record does not state it."""
 
     since: datetime | None = None
     until: datetime | None = None

@@ -58,7 +58,7 @@ LOW_SEVERITY_MARK: Final = re.compile(rf"\[((?:{'|'.join(sorted(_LOW))}) (?:{_MI
 
 _DAY: Final = timedelta(days=1)
 _MIN_REGULAR_GAPS: Final = 5
-"""The number of equal gaps between rows that indicates samples rather than outages."""
+"""This many equal gaps between rows suggest periodic samples rather than outages."""
 
 _EMPTY_VALUES: Final = frozenset(
     {"", "-", "n/a", "na", "none", "null", "nan", "?", "unknown", "ongoing", "open"}
@@ -127,7 +127,7 @@ def _split_rows(text: str, separator: str, file: str) -> list[_Row]:
 
 
 def _find_header(rows: Sequence[_Row], file: str, options: ParseOptions) -> _Table:
-    """Find the row that names the most columns; raise SpecError if none names the start."""
+    """Find the row with the most known headers; raise SpecError if no row has a start column."""
     best: _Table | None = None
     ambiguity: tuple[int, SpecError] | None = None
     for index, row in enumerate(rows[:_MAX_TITLE_ROWS]):
@@ -183,7 +183,10 @@ def _read_table(rows: Sequence[_Row], file: str, options: ParseOptions) -> Recor
 
 
 def _filter_by_customer_impact(rows: list[_Row], table: _Table) -> tuple[list[_Row], int]:
-    """Keep the rows with a customer impact, if the table records it; count the others."""
+    """Return the rows with customer impact, and the number of rows without it.
+
+    If the table does not record customer impact, all rows are returned.
+    """
     index = table.roles.get("start")
     if index is None or "impact" not in table.headers[index].lower():
         return rows, 0
@@ -281,7 +284,7 @@ class _RowReader(NamedTuple):
     order: DateOrder
 
     def outage(self, row: _Row) -> Outage:
-        """Read the outage of a row; raise SpecError, with its line, for an invalid value."""
+        """Read the outage of a row; raise SpecError, with the line number, for an invalid value."""
         start = self._read_start(row)
         end = self._read_end(row, start)
         if end is not None and end < start:

@@ -1,7 +1,7 @@
 """Estimate a profile from a team's records.
 
 Host records give fault rates directly, as counts per host-year. Service records list only the
-outages that users noticed, so the design determines the fault rates behind them.
+outages that users noticed, so the underlying fault rates depend on the design.
 """
 
 from __future__ import annotations
@@ -39,10 +39,13 @@ from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.models.base.files.errors import SpecError
 
 _MIN_OUTAGE_S: Final = 30.0
-"""The minimum length of a recorded outage, or half the shortest recorded one if that is less."""
+"""Simulated outages shorter than this are ignored, as nobody would have recorded them.
+
+The threshold is lowered to half the shortest recorded outage if that is less.
+"""
 
 _FAILED_FAILOVER_FACTOR: Final = 2.0
-"""A failover is taken to have failed if an outage exceeds this multiple of its time by a minute."""
+"""An outage longer than this multiple of the failover time, plus 60 s, is a failed failover."""
 
 Effects = Callable[[Mapping[str, FaultSpec]], Mapping[str, FaultEffect]]
 YearlyCounter = Callable[[ProfileSpec, float], Mapping[str, FaultCount]]
@@ -54,8 +57,8 @@ class LearningContext:
 
     Attributes:
         base: the name of the profile that supplies the values for which there are no records.
-        profile: that profile.
-        fallback_faults: faults for the common causes that it lacks.
+        profile: the base profile itself.
+        fallback_faults: faults for the common causes that the base profile lacks.
         span: the ends of the observation period that the user gave.
         now: the latest possible time of a record.
         user_causes: the user's mapping from keywords to causes.
@@ -88,7 +91,7 @@ class _ClassifiedOutages:
 
     @property
     def fault_outages(self) -> list[Outage]:
-        """The outages that a fault caused, by time."""
+        """The outages that were caused by a fault, in time order."""
         known = (outage for outages in self.known.values() for outage in outages)
         return sorted([*known, *self.unclassified], key=lambda outage: outage.start)
 
@@ -146,7 +149,7 @@ def estimate_profile(records: Sequence[Records], context: LearningContext) -> Pr
 
 
 def merge_overlapping(outages: Iterable[Outage]) -> list[Outage]:
-    """Sort outages by time, and merge those that overlap, as a pager's alerts do."""
+    """Sort outages by time, and merge those that overlap, as pager alerts often do."""
     merged = list[Outage]()
     for outage in sorted(outages, key=lambda outage: outage.start):
         last = merged[-1] if merged else None
@@ -211,7 +214,7 @@ def _describe_unclassified(recorded: _ClassifiedOutages) -> Iterator[str]:
     if recorded.excluded:
         examples = quote_examples([outage.what for outage in recorded.excluded])
         number = _format_count(len(recorded.excluded), "outage")
-        yield f"{number} excluded, not caused by a host or network fault: {examples}."
+        yield f"{number} excluded as not caused by a host or network fault: {examples}."
     for mark, count in Counter(
         mark for outage in recorded.fault_outages for mark in LOW_SEVERITY_MARK.findall(outage.what)
     ).items():
@@ -226,7 +229,8 @@ def _describe_unclassified(recorded: _ClassifiedOutages) -> Iterator[str]:
         )
         yield (
             f"{_format_count(len(recorded.unclassified), 'outage')} without a recognised cause "
-            f"({examples}): spread over all faults that cause outages; use --cause to assign them."
+            f"({examples}) {'was' if len(recorded.unclassified) == 1 else 'were'} distributed "
+            "across all faults that cause outages. Use --cause to assign a cause."
         )
 
 
@@ -279,7 +283,7 @@ def _calibrate_to_design(
     }
 
     def estimate_rates(outages_per_round: Mapping[str, float]) -> Iterator[tuple[str, FaultSpec]]:
-        """Yield each fault with its rate, given the outages per round of injections."""
+        """Yield each fault with its rate, given its outages if it hits each target once."""
         for cause in {**observed, **expected}:
             fault, effect = causes.faults[cause], effects.get(cause)
             exposure = _compute_exposure(
@@ -343,7 +347,7 @@ def _compute_exposure(
 
 
 def _compute_outage_rate(fault: FaultSpec, effect: FaultEffect, min_outage_s: float) -> float:
-    """Return the outages a year that the fault causes at the base profile's rate."""
+    """Return the number of outages per year that the fault causes at the base profile's rate."""
     return compute_rate_per_year(fault) * effect.expected_outages(fault.lasts, min_outage_s)
 
 
@@ -353,7 +357,7 @@ def _estimate_without_design(
     context: LearningContext,
     period: ObservationPeriod,
 ) -> Iterator[tuple[str, FaultSpec]]:
-    """Estimate fault rates without a design: each fault is taken to be an outage."""
+    """Estimate fault rates without a design: each fault is assumed to cause an outage."""
     if recorded.unclassified:
         outage = recorded.unclassified[0]
         raise SpecError(

@@ -1,12 +1,12 @@
 """Estimate the MTBF and the duration of each fault from recorded outages.
 
 A rate is written as an event count over a number of years. Users do not notice every fault, so the
-years are multiplied by the outages that one fault on each target causes in the design. A simulation
-then has as many outages as were recorded.
+years are multiplied by the expected number of outages if the fault occurs once on each target. A
+simulation then has as many outages as were recorded.
 
-A cause that was never observed can still occur. The usual estimate, half an event, would add
-several outages a year if each of many such causes got it. They therefore share half an event, in
-the proportions of the base profile.
+A cause that was never observed can still occur. The usual estimate for such a cause is half an
+event, but with many such causes, that would add several outages a year. All unobserved causes
+therefore share half an event, in proportion to their rates in the base profile.
 """
 
 from __future__ import annotations
@@ -19,13 +19,14 @@ from typing import Final, NamedTuple
 from sengu.experiments.commands.learn.fault_effects import FaultEffect
 from sengu.experiments.commands.learn.outage import Outage
 from sengu.experiments.results.statistics.rates import poisson_rate
+from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.spec.profile import FaultSpec
 from sengu.sim.clock import YEAR_S
 from sengu.sim.distributions import Counted, Distribution, Empirical, Exponential, Lognormal, Ranged
 from sengu.sim.distributions.counted import ZERO_EVENTS_COUNT
 
 _MIN_SAMPLES_TO_FIT: Final = 5
-"""The minimum number of durations for a lognormal fit; fewer are used as they are."""
+"""The minimum number of durations for a lognormal fit; fewer form an empirical distribution."""
 
 _MIN_LOG_SD: Final = 0.1
 """The minimum spread, because recorded durations are rounded."""
@@ -40,7 +41,7 @@ class Exposure(NamedTuple):
     Attributes:
         years: the observation period.
         outages_per_round: the expected outages if the fault hits each of its targets once.
-        description: the same in words.
+        description: the exposure in words, for the ``source`` of the fault.
     """
 
     years: float
@@ -49,7 +50,7 @@ class Exposure(NamedTuple):
 
 
 class RateFactors(NamedTuple):
-    """Rate corrections for outages without a cause, and for causes that were never observed.
+    """Rate corrections for unclassified outages, and for causes that were never observed.
 
     ``observed`` multiplies the event count of each observed cause. ``unobserved`` multiplies the
     base profile's rate of the other causes.
@@ -62,7 +63,7 @@ class RateFactors(NamedTuple):
 def apportion_unclassified(
     observed: Mapping[str, int], expected: Mapping[str, float], unclassified: int
 ) -> RateFactors:
-    """Apportion the outages without a cause among all causes, by their likelihood.
+    """Apportion the unclassified outages among all causes, by their likelihood.
 
     ``observed`` has the recorded outages of each cause, and ``expected`` the number that the base
     profile predicts for the same period.
@@ -105,7 +106,8 @@ def estimate_unobserved(
     )
     evidence = _describe_evidence(0, exposure)
     if unclassified:
-        evidence = f"a share of {unclassified} outages without a cause; {exposure.description}"
+        outages = pluralise(unclassified, "unclassified outage")
+        evidence = f"scaled to account for {outages}; {exposure.description}"
     source = f"your records: {evidence}; {factor:.2g} times the rate in {base}: {fault.source}"
     every = _scale_rate(fault.every, factor, max_per_year)
     return fault.model_copy(update={"every": every, "source": source})
@@ -166,7 +168,10 @@ def _round_significant(number: float, digits: int = 2) -> float:
 
 
 def fit_durations(lengths_s: Sequence[float]) -> Distribution | None:
-    """Fit a distribution to two or more durations: empirical for few, else lognormal."""
+    """Fit a lognormal distribution to durations, or an empirical one if there are few.
+
+    Returns None for fewer than two durations.
+    """
     if len(lengths_s) < 2:
         return None
     if len(lengths_s) < _MIN_SAMPLES_TO_FIT:

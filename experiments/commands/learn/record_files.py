@@ -27,7 +27,7 @@ _MAX_BYTES: Final = 100_000_000
 """The maximum file size: enough for a year of `up` samples of 40 hosts, every 5 min."""
 
 _FENCE: Final = re.compile(r"^```.*\n?", re.MULTILINE)
-"""A Markdown code fence, as around text copied from a chat."""
+"""A Markdown code fence, which often surrounds text that was copied from a chat."""
 
 _TOOLS: Final = re.compile(r"[-_. ]*\b(last|(list-)?boots|reboots|journal(ctl)?|wtmp)\b[-_. ]*")
 
@@ -80,7 +80,7 @@ def _read_json(text: str, file: str, hostname: str, options: ParseOptions) -> Re
 
 
 def _find_items(value: Any, depth: int = 3) -> list[Mapping[str, Any]]:
-    """Find the list of objects in an API response, such as that under ``incidents``."""
+    """Find the list of objects in an API response, for example under the key ``incidents``."""
     if isinstance(value, list) and value and all(isinstance(item, dict) for item in value):
         return [_flatten(item) for item in value]
     children = value.values() if isinstance(value, dict) and depth else ()

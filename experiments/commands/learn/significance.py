@@ -32,7 +32,7 @@ _STEPS: Final = 1000
 
 
 def describe_last_year(outages: Sequence[Outage], period: ObservationPeriod) -> str:
-    """Return a sentence that compares the last year with the expected one."""
+    """Return a sentence that compares the last year's outages with the long-term average."""
     year = period.until.year
     if (period.until - max(period.since, datetime(year, 1, 1))) / YEAR < _MIN_YEAR_FRACTION:
         year -= 1
@@ -69,16 +69,18 @@ def describe_trend(cause: str, outages: Sequence[Outage], period: ObservationPer
         year -= 1
     start = max(period.since, datetime(year, 1, 1))
     year_fraction = (min(period.until, datetime(year + 1, 1, 1)) - start) / YEAR
-    before = (start - period.since) / YEAR
+    earlier_years = (start - period.since) / YEAR
     in_year = [outage for outage in outages if outage.start.year == year]
     others = sum(outage.start < start for outage in outages)
-    if before < _MIN_YEAR_FRACTION or year_fraction < _MIN_YEAR_FRACTION:
+    if earlier_years < _MIN_YEAR_FRACTION or year_fraction < _MIN_YEAR_FRACTION:
         return ""
     # Without a trend, the outages would be split between the periods by their lengths.
-    p_value = compute_binomial_tail(len(in_year), others, year_fraction / (year_fraction + before))
+    p_value = compute_binomial_tail(
+        len(in_year), others, year_fraction / (year_fraction + earlier_years)
+    )
     if p_value > _TREND_P_VALUE:
         return ""
-    per_year = others / before
+    per_year = others / earlier_years
     return (
         f"{cause} got worse: {len(in_year)} in {year}, "
         f"up from {_format_count(per_year)} a year. "
@@ -113,7 +115,10 @@ def compute_poisson_tail(count: int, expected: float) -> float:
 
 
 def compute_compound_poisson_tail(total: float, expected: float, lengths: Sequence[float]) -> float:
-    """Return P(total duration >= ``total``), each outage drawn from ``lengths`` (Panjer)."""
+    """Return P(total duration >= ``total``) by Panjer recursion.
+
+    ``expected`` is the mean number of outages, and each duration is drawn from ``lengths``.
+    """
     step = total / _STEPS
     if not step:
         return 1.0

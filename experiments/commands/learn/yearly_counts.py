@@ -1,7 +1,8 @@
 """Count outage-causing faults over whole simulated years, so that failovers are included.
 
-After a failover the master is elsewhere, and other faults matter. Of three links between zones, one
-is critical at first, and two once the master is in the zone without applications.
+After a failover the master is on another host, so different faults matter. For example, of three
+links between zones, one is critical at first, but two are critical once the master has moved to the
+zone without applications.
 """
 
 from __future__ import annotations
@@ -27,7 +28,7 @@ _MIN_OUTAGES: Final = 10
 
 
 class FaultCount(NamedTuple):
-    """The number of faults of one cause in simulated years, and of the outages among them."""
+    """The number of simulated faults of one cause, and how many of them caused an outage."""
 
     faults: int
     outages: int

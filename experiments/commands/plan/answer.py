@@ -42,7 +42,7 @@ class PlanNotes(NamedTuple):
 
     Attributes:
         title: the title of the runbook.
-        leader: the host of Consul's leader, if it determines the order.
+        leader: the host of Consul's leader, if the order of the steps depends on it.
         skipped_hosts: the provider of each host that is skipped; "" for an assumed host.
         unknown_hosts: hosts that have a directory but no program of the design.
         assumed_hosts: hosts that exist only in the design.
@@ -87,8 +87,9 @@ class Plan(Rows):
         writes_stop_s: the total time in which users cannot write, in the median trial.
         careless_s: the same for a naive rollout: masters first, without health checks.
         writes_lost, careless_lost: the acknowledged writes that each rollout loses.
-        two_masters_s: how long two masters of one store accept writes, some of which are lost.
-        dangers: for each host, the hosts whose failure would cause an outage while it is down.
+        two_masters_s: how long two masters of one store accept writes; some of these are lost.
+        dangers: for each host, the second failures (as hosts) that would cause an outage during
+            its maintenance.
         left_out: the provider of each host that is skipped; "" for an assumed host.
         healthy_again: the health checks to run after each step.
         note: the warning from the program's upgrade guide.
@@ -108,8 +109,8 @@ class Plan(Rows):
         Args:
             chosen: the design.
             careless, best: the naive rollout and the recommended one.
-            found: the critical second failures of each host.
-            names: adapts the commands to the user's files.
+            found: the critical second failures of each host; stored as ``dangers``.
+            names: the rewriter that adapts the commands to the user's files.
             beside: the notes that the runbook shows in addition to its steps.
         """
         names, beside = names or CommandRewriter(chosen, None), beside or PlanNotes(chosen.name)

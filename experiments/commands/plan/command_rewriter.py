@@ -67,7 +67,7 @@ _POD_PREREQUISITES: Final = (
 class CommandRewriter:
     """A rewriter that adapts commands for a default Debian installation to the user's files.
 
-    ``prerequisites`` collects what the commands that were rewritten so far require.
+    ``prerequisites`` collects the requirements of all commands rewritten so far.
     """
 
     def __init__(
@@ -143,7 +143,7 @@ class CommandRewriter:
         return next((self.hosts[alias] for alias in aliases if alias in self.hosts), "")
 
     def has_host(self, directory: PurePath) -> bool:
-        """Return whether a directory is a host of the design, by its name or by a file in it."""
+        """Return whether a directory's name or files match a host of the design."""
         configs = (
             config
             for config in self.deployment.configs
@@ -253,7 +253,7 @@ class CommandRewriter:
         )
 
     def _rewrite_postgresql(self, command: str, host: str) -> str:
-        """Rewrite port, data directory, account and replication slots, without Patroni."""
+        """Rewrite port, data directory, account and replication slots, unless Patroni is used."""
         files = [
             config for config in self.deployment.of(POSTGRESQL_FILES) if primary_conninfo(config)
         ]
@@ -352,7 +352,7 @@ class CommandRewriter:
         return re.sub(r"ssh (\S+) etcdctl", add_options, command)
 
     def _rewrite_consul(self, command: str, host: str) -> str:
-        """Add address and token: by default the consul CLI uses 127.0.0.1:8500 without one."""
+        """Add address and token: by default the consul CLI uses 127.0.0.1:8500 and no token."""
         roots = [config.root for config in self._find_configs(CONSUL_FILES, host)]
         if " consul info" not in command or not roots:
             return command
@@ -538,7 +538,7 @@ class CommandRewriter:
         return cli
 
     def _find_redis_ports(self, store: str) -> dict[str, str]:
-        """Return a store's Redis port on each host, from its own or its peers' configuration."""
+        """Return a store's Redis port on each host, from the host's or its peers' configuration."""
         by_host: dict[str, str] = {}
         for host, port in self._list_redis_peers(store):
             by_host.setdefault(self.host(host), port)
@@ -601,7 +601,7 @@ def _parse_exec_start(unit: Config) -> list[str]:
 
 
 def _parse_unit_name(unit: Config) -> str:
-    """Return the name of a unit; empty for a template, whose instance is unknown."""
+    """Return the name of a unit; empty for a template unit, since its instance is unknown."""
     names = (part.removesuffix(".d") for part in PurePath(unit.name).parts[-2:])
     name = next((part for part in names if part.endswith(".service")), "").removesuffix(".service")
     return "" if name.endswith("@") else mark_remote_word(name) if name else ""

@@ -43,8 +43,9 @@ def list_paths(files: Sequence[object]) -> list[Path]:
 def find_host_directories(paths: Sequence[Path]) -> list[Path]:
     """Return the directories that each hold a copy of one host's files.
 
-    They contain an ``etc``, or are siblings with numbered names or with a file that every host
-    has. A single directory is not treated as a host, since its name may be arbitrary.
+    These are the directories that contain an ``etc``. If there are none, they are sibling
+    directories that have a number in their name or contain a file such as ``hostname``. A single
+    directory is not treated as a host, since its name may be arbitrary.
     """
     paths = [path for path in paths if path.is_dir()]
     etc_parents = {
@@ -69,7 +70,7 @@ def _list_host_markers(directory: Path) -> Iterator[Path]:
 def is_red_hat(paths: Sequence[Path]) -> bool:
     """Return whether the hosts use RPM packages, according to their os-release(5).
 
-    Without that file, ``/etc/my.cnf`` indicates RPMs: Debian's packages use ``/etc/mysql``.
+    Without that file, ``/etc/my.cnf`` indicates RPMs, because Debian's packages use ``/etc/mysql``.
     """
     files = [file for directory in paths for file in directory.rglob("*-release") if file.is_file()]
     if not files:

@@ -59,7 +59,7 @@ def _render_head(plan: Plan) -> Iterator[str]:
 
 
 def _escape_prose(text: str) -> str:
-    """Escape a sentence that quotes the user's files, and keep its own code spans."""
+    """Escape a sentence that quotes the user's files, leaving its code spans intact."""
     parts = _CODE_SPAN.split(text)
     return "".join(part if index % 2 else escape_markdown(part) for index, part in enumerate(parts))
 

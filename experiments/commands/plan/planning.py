@@ -49,7 +49,7 @@ def build_plan(
 ) -> Plan:
     """Find the best rollout; ``paths`` are the directories and files that were read.
 
-    If the configuration files name any hosts, all other hosts are skipped.
+    If any hosts appear in the configuration files, all other hosts are skipped.
     """
     current, deployment = design_input.design, design_input.deployment
     copies = deployment.copies if deployment is not None else ()
@@ -101,7 +101,7 @@ def build_plan(
 def _place_current_masters(
     design: Design, rewriter: CommandRewriter, paths: Sequence[Path], masters: Sequence[str]
 ) -> tuple[Design, str, list[str]]:
-    """Move the masters to the hosts that saved command output, or ``--master``, names.
+    """Move the masters to the hosts given by saved command output or by ``--master``.
 
     Also return the host of Consul's leader, if known, and a note for each file that was used.
     """

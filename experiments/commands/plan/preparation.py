@@ -20,7 +20,7 @@ _MIN_SAVING_SHARE: Final = 0.2
 
 
 class Saving(NamedTuple):
-    """A configuration change, and the rollout after it."""
+    """A configuration change, and the simulated rollout with that change applied."""
 
     change: ProposedChange
     rollout: RolloutStrategy
@@ -41,7 +41,7 @@ def find_best_saving(
     )
     if threshold[1] < 0:
         return None
-    # A change may make a switchover worthwhile that was not before.
+    # A switchover that was not worthwhile may become so after a change.
     has_no_switchover = best.manner.hands_over == "no" and not (
         best.manner.own or best.manner.paused
     )
@@ -62,7 +62,7 @@ def find_best_saving(
 
 
 def _propose_changes(design: DesignSpec) -> Iterator[ProposedChange]:
-    """Yield maintenance-specific changes, and those of `sengu improve` that add no host."""
+    """Yield maintenance-specific changes, and the changes of `sengu improve` that add no host."""
     for system in SYSTEMS:
         kinds = (kind for kind in system.changes if kind is not propose_more_voters)
         changes = (change for kind in kinds for change in kind(design, system))

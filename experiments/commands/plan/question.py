@@ -47,7 +47,7 @@ def plan(
             copies from several hosts: ``hosts/db1/etc/patroni/config.yml``.
         upgrade: upgrade this program, such as ``patroni``, host by host. Default: reboot all hosts.
         hosts: work only on these hosts.
-        masters: the current master, if it differs from the files. For a host with several data
+        masters: the current master, if the files are out of date. For a host with several data
             stores: ``orders=db2``; for Consul's leader: ``consul=n1``.
         trials: the number of trials per strategy, each with different timer phases.
         seed: the same seed gives the same numbers.

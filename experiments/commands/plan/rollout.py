@@ -1,8 +1,8 @@
 """Simulate one rollout from steady state, and measure its impact on clients.
 
-A rollout is a trial driven by an operator, not a fault script. The times are not *downtime*: a
-runbook reports how long an average client waits, even if too few wait for the service to count as
-down.
+A rollout is a trial driven by an operator rather than by a fault script. The reported times are not
+*downtime*: they are how long an average client waits, even if so few clients are affected that the
+service does not count as down.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ _RECOVERY_NS: Final = 300 * NS_PER_S
 """Heuristic: how long clients have, after the last step, to find the master by themselves."""
 _MAX_DURATION_NS: Final = 24 * 3600 * NS_PER_S
 _REDRAW_STRIDE: Final = 10_000
-"""The replication step for rebuilding a world whose random Consul leader is on the wrong host."""
+"""Added to the replication number to retry if Consul's random leader is on the wrong host."""
 
 
 Intervals = Sequence[tuple[float, int, int]]
@@ -65,9 +65,14 @@ class Gap(NamedTuple):
 class RolloutResult(NamedTuple):
     """The outcome of one simulated rollout. Times are seconds since its start.
 
-    ``served`` is whether all clients can write at the end. ``lost`` counts the lost acknowledged
-    writes, and ``lost_s`` expresses them in seconds of traffic. ``two_masters`` lists the
-    intervals in which two masters of a store accepted writes.
+    Attributes:
+        steps, starts_s: the steps that were executed, and the start time of each.
+        took_s: the duration of the rollout.
+        given_up: whether the rollout was abandoned because the system did not recover from a step.
+        served: whether all clients can write at the end.
+        writes, reads: the periods in which writes or reads failed.
+        lost, lost_s: the lost acknowledged writes, as a count and in seconds of traffic.
+        two_masters: the periods in which two masters of a store accepted writes.
     """
 
     steps: tuple[Step, ...]

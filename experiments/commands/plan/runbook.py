@@ -19,8 +19,8 @@ from sengu.models.assembly.systems import SYSTEMS
 class RunbookStep(NamedTuple):
     """One step of a runbook. Times are in seconds, from the median trial.
 
-    ``at_worst_s`` is how long users cannot write in the worst trial. ``back`` undoes an upgrade, a
-    pause, or an incomplete switchover.
+    ``at_worst_s`` is how long users cannot write in the worst trial. ``back`` is the command that
+    rolls back an upgrade, a pause, or an incomplete switchover.
     """
 
     step: int

@@ -22,7 +22,7 @@ def find_second_failures(
 ) -> Iterator[tuple[str, tuple[str, ...]]]:
     """Yield each host under maintenance with the hosts whose failure would then cause an outage.
 
-    Hosts that are single points of failure anyway are omitted.
+    Hosts that are single points of failure even without maintenance are omitted.
     """
     runners = [
         TrialRunner(TrialConfig(design, (), _UNTIL_NS, replication=number))

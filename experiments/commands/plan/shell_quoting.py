@@ -1,7 +1,8 @@
 """Shell quoting for user-supplied text in runbook commands.
 
 Commands are templates that several rewrites change in turn, so a word may land inside quotes. A
-rewrite therefore inserts an inert marker, and `expand_markers` quotes it last, for its context.
+rewrite therefore inserts an inert marker, and `expand_markers` finally replaces the marker with the
+word, quoted as its context requires.
 """
 
 from __future__ import annotations

@@ -16,7 +16,7 @@ CANDIDATE_POLICIES: Final = (
     _IN_PLACE,
     RolloutPolicy(masters_first=False, hands_over="plain", waits="served"),
 )
-"""The candidate policies, in order of preference at equal cost.
+"""The candidate policies, in order of preference if their costs are equal.
 
 A switchover is preferred because it can be aborted, unlike a failover.
 """
@@ -45,7 +45,7 @@ class RolloutStrategy(NamedTuple):
     def cost(self) -> tuple[bool, float]:
         """Whether the median trial is unfinished, and the mean impact of all trials in seconds.
 
-        The mean varies less than the median.
+        The mean is used because it is less noisy than the median.
         """
         waits = [compute_cost(trial)[1] for trial in self.courses]
         return compute_cost(self.middle)[0], sum(waits) / len(waits)

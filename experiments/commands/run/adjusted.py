@@ -32,7 +32,10 @@ class Adjusted(Rows):
 
     @property
     def rows(self) -> list[dict[str, Any]]:
-        """The rows of earlier releases (downtime without split brain), then the total downtime."""
+        """The rows that earlier releases returned, followed by rows for the total downtime.
+
+        In the former, downtime excludes the time in split brain.
+        """
         released_metrics = (CLASS_DOWN._replace(label=DOWNTIME.label), *ADJUSTED[1:])
         headline = (mean for mean in self.means if mean.metric == DOWNTIME)
         return [

@@ -103,7 +103,7 @@ class Results(Answer):
         asked: SloRequest | None = None,
         lost: Sequence[str] = (),
     ) -> None:
-        """Wrap a study; ``asked`` is the requested SLO, and ``lost`` warns of site losses."""
+        """Wrap a study; ``asked`` is the requested SLO; ``lost`` has warnings about site losses."""
         self._stored, self._slo, self._site_losses = stored, asked, tuple(lost)
         self.notes = tuple(notes)
         self.directory = stored.directory
@@ -150,7 +150,7 @@ class Results(Answer):
         """Return the probability that a month's downtime exceeds an amount.
 
         There is one row per design and profile, with the columns chance (0 to 1), low and high (its
-        95 % CI), seen (the months that exceed it) and periods (all months).
+        95 % CI), seen (the number of months above the amount) and periods (the number of months).
 
         Args:
             amount: a duration such as ``"30min"``, or a number for writes-lost.
@@ -181,7 +181,7 @@ class Results(Answer):
 
         Args:
             share: the SLO, as the share of the time in which users must be served.
-            at_most: the share of months that may miss it.
+            at_most: the share of months that may miss the SLO.
 
         Raises ValueError if a share is not between 0 and 1, or if no run lasts a month.
         """
@@ -195,7 +195,7 @@ class Results(Answer):
 
     @cached_property
     def ending(self) -> ExitStatus:  # type: ignore[override]
-        """Exit code 1 if runs failed, a goal was not reached, or the SLO is missed."""
+        """The exit status; its code is 1 if runs failed, or a goal or the SLO was missed."""
         status = derive_exit_status(self._stored)
         return status._replace(exit_code=status.exit_code or derive_slo_exit_code(self.promised))
 
@@ -211,8 +211,8 @@ class Results(Answer):
         """Return the probability that a year has a long split brain.
 
         There is one row per design and profile, with the columns chance (0 to 1), low and high (its
-        95 % CI; ``high`` is the upper bound if none was seen), seen (such years) and periods (all
-        years).
+        95 % CI; ``high`` is the upper bound if none was seen), seen (the number of years with a
+        long split brain) and periods (the number of years).
 
         Args:
             longer_than: a duration such as ``"5min"``; by default the study's ``long_split_brain``.
@@ -279,7 +279,7 @@ class Results(Answer):
         Args:
             worst: the number of incidents; by default all.
             by: the column of ``tables.incidents`` to sort by, such as ``unserved_s`` (the headline
-                downtime) or ``writes_lost``. Incidents in which it is 0 are omitted.
+                downtime) or ``writes_lost``. Incidents with 0 in that column are omitted.
 
         Raises ValueError for an unknown column.
         """
@@ -297,8 +297,8 @@ class Results(Answer):
         """Replay the events of an incident; see :func:`sengu.replay`.
 
         Args:
-            incident: its id, its row of ``tables.incidents``, or its number in :meth:`incidents`,
-                in which 0 is the worst.
+            incident: its id, its row of ``tables.incidents``, or its index in :meth:`incidents`
+                (0 is the worst).
         """
         from sengu.experiments.commands.incidents.question import replay
 
@@ -354,8 +354,7 @@ class Results(Answer):
             incident: for timeline and names, as in :meth:`replay`; by default the worst.
             ax: existing matplotlib axes to draw on, as in seaborn; they are cleared first.
             size: "slide", "document" (160 mm wide, with small text), a size such as "120x80mm",
-                or (width, height) in inches. A figure grows if its rows need it; a slide stays
-                16:9.
+                or (width, height) in inches. A figure grows to fit its rows; a slide stays 16:9.
             rows: for timeline, the maximum number of rows; by default eight.
             title: replaces the generated title.
             xlabel: replaces the label of the x-axis.
@@ -478,7 +477,8 @@ class Summary(Renderable):
     """All metrics of the designs, as `sengu run --all` prints them.
 
     Attributes:
-        designs: the summary of each point; its ``numbers`` map metrics to ``Interval`` objects.
+        designs: a summary for each design and profile; its ``numbers`` map metric names to
+            ``Interval`` objects.
         notes: the warnings of the results.
     """
 
@@ -492,8 +492,8 @@ class Summary(Renderable):
 
         Columns: design, profile, runs (successful ones), period (year or run), metric (such as
         ``unserved_minutes_per_year``), estimate, low, high, events, thin (too few events for a
-        reliable mean), p_any_high (if none was seen, the upper bound on the share of periods with
-        one), text, and any swept parameters (durations in s).
+        reliable mean), p_any_high (if no event was seen, the upper bound on the share of periods
+        with an event), text, and any swept parameters (durations in s).
         """
         table = metrics_table(self.designs)
         return add_swept_columns(table, list(dict.fromkeys(table["design"])))

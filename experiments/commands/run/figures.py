@@ -1,4 +1,4 @@
-"""The figures of `sengu plot` by name, drawn from a study's directory.
+"""The kinds of figure that `sengu plot` draws from a study's directory.
 
 Each function reads the data that its figure needs, and delegates the drawing to `figures`.
 """
@@ -69,7 +69,7 @@ def draw_figure(
 
     Raises:
         KeyError: for an unknown kind.
-        NotDrawable: if the study lacks what the figure needs; the message says what.
+        NotDrawable: if the study lacks data that the figure needs; the message gives details.
     """
     from sengu.experiments.figures.labels import relabel
 

@@ -47,8 +47,8 @@ def headline(
     """Yield any warning about too few years, a table for each profile, and the legend.
 
     ``rates`` are sentences about the assumed failure rates. ``stores`` are the data stores of the
-    designs, or None if unknown. Their harm is reported separately, except in studies from earlier
-    versions. Designs without a data store get no rows for split brain or lost writes.
+    designs, or None if unknown. The impact on each store is reported separately, except in studies
+    from earlier versions. Designs without a data store get no rows for split brain or lost writes.
     """
     if warnings := dict.fromkeys(f"{summary.too_few}." for summary in summaries if summary.too_few):
         yield from format_paragraph([*warnings, _RARE_FAULTS_HINT])

@@ -41,7 +41,7 @@ def read_slo(promise: float | None, at_most: float) -> SloRequest | None:
 
 
 def require_shares(promise: float, at_most: float) -> None:
-    """Raise ArgumentError unless both lie between 0 and 1."""
+    """Raise ArgumentError unless both shares are strictly between 0 and 1."""
     for name, value in (("promise", promise), ("at_most", at_most)):
         if not 0 < value < 1:
             message = (
@@ -92,9 +92,9 @@ class Promises(Renderable, list[Promise]):
         """A data frame with one row per design and profile.
 
         Columns: design, profile, share (the SLO), at_most (the share of months that may miss it),
-        answer (yes, no or not sure yet), chance (that a month misses it), low and high (its 95 %
-        CI), seen (months that missed it), periods (all months), and years_needed (to decide;
-        missing if decided or unknown).
+        answer (yes, no or not sure yet), chance (the probability that a month misses the SLO), low
+        and high (the 95 % CI of chance), seen (months that missed the SLO), periods (all months),
+        and years_needed (the years needed for a verdict; missing if already decided or unknown).
         """
         import pandas as pd
 

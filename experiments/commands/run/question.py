@@ -50,8 +50,8 @@ def run(
 ) -> Results:
     """Simulate many years: downtime, split brain, lost writes.
 
-    All designs get the same faults (common random numbers), so they can be compared. The same seed
-    gives the same results with any number of workers. Saved studies can be inspected and resumed.
+    All designs see the same fault sequence (common random numbers). The same seed gives the same
+    results with any number of workers. Saved studies can be inspected and resumed.
 
     Args:
         designs, profile: one or more names, paths or objects.
@@ -108,8 +108,8 @@ def resume(
     """Resume an interrupted study, or show a finished one again.
 
     The result is the same as without the interruption. If another version of sengu began the study,
-    some of its years are simulated again first. The study resumes only if they match; otherwise the
-    error shows the difference.
+    some of its years are simulated again first. The study resumes only if the results match;
+    otherwise the error shows the difference.
 
     Args:
         directory: a results directory, written by ``--out``.

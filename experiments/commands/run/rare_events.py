@@ -196,7 +196,7 @@ def splitting(
         profile: the failure profile.
         metric: downtime or split-brain.
         years: the number of root runs per design; they are the same years as in :func:`run`.
-        splits: the number of branches when one, two, ... faults are active; positive integers.
+        splits: positive integers: the number of branches when one, two, ... faults are active.
         horizon, seed, workers, dask, settings: as for :func:`run`.
 
     Raises:

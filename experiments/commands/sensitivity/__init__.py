@@ -1,1 +1,1 @@
-"""Sensitivity analysis: rank values by their effect between two plausible extremes."""
+"""Sensitivity analysis: rank settings by their effect across a plausible range."""

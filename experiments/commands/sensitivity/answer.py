@@ -62,10 +62,10 @@ MAX_SAMPLES: Final = 4096
 
 
 class Sensitivity(Answer):
-    """The effects of the varied values, the largest first.
+    """The effects of the varied settings, largest first.
 
     Attributes:
-        frame: one row per value. With one-at-a-time: low and high (the ends of its range); at_low,
+        frame: a row per setting. With one-at-a-time: low and high (the ends of its range); at_low,
             base and at_high (the annual means); low_less_base and high_less_base. Each estimate has
             its 95 % CI in two more columns (at_low_low, at_low_high, ...). With morris: mu_star,
             mu_star_conf and sigma. With sobol: S1, ST and their half-widths.
@@ -86,14 +86,14 @@ class Sensitivity(Answer):
         return [*warnings, self._table, *format_notes(self.results.notes)]
 
     def json(self) -> object:
-        """Return the title, and one row per value."""
+        """Return the title, and one row per setting."""
         rows = json.loads(self.frame.to_json(orient="records"))
         return {"title": self.title, "rows": rows}
 
     def figure(
         self, *, ax: Axes | None = None, size: str | tuple[float, float] = "slide"
     ) -> Picture:
-        """Return a tornado chart; available only with one-at-a-time."""
+        """Return a tornado chart; available only with the one-at-a-time method."""
         return self.results.figure("tornado", ax=ax, size=size)
 
     def __repr__(self) -> str:

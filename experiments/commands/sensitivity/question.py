@@ -46,8 +46,8 @@ def sensitivity(
 ) -> Sensitivity:
     """Find out which setting affects the result most.
 
-    Give each setting a plausible range. Each is set to both ends of its range while the others are
-    fixed. Save the result with ``--out`` to draw it with ``sengu plot tornado``.
+    Give each setting a plausible range. Each setting is simulated at both ends of its range while
+    the others stay fixed. Save the result with ``--out`` to draw it with ``sengu plot tornado``.
 
     Args:
         base: a name from ``sengu list``, or a YAML file.

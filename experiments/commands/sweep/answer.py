@@ -1,4 +1,4 @@
-"""The result of a sweep: its table, one conclusion, and notes on parameters without effect."""
+"""The result of a sweep: a table, a conclusion, and notes on parameters that had no effect."""
 
 from __future__ import annotations
 
@@ -95,7 +95,7 @@ class Sweep(Results):
         )
 
     def parts(self) -> Iterable[Table | str]:
-        """Yield the table, the conclusion, and notes that explain it."""
+        """Yield the table, the conclusion, and explanatory notes."""
         yield from self._build_parts(complete=False)
         yield from format_notes(self.notes)
 

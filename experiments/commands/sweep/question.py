@@ -38,7 +38,7 @@ def sweep(
     long_split_brain: str = "60s",
     fresh_start: bool = False,
 ) -> Results:
-    """Simulate several values of a setting, with the same faults for each.
+    """Simulate several values of a setting, all with the same fault sequence.
 
     Every combination is simulated. The output is a table and one conclusion. If the study is saved,
     ``sengu plot curve`` draws any metric against a varied value.

@@ -93,7 +93,7 @@ def tune_timeouts(
     seed: int,
     workers: int,
 ) -> Tuning:
-    """Search for the best timeouts; the result for the current ones is printed first."""
+    """Search for the best timeouts; the result for the current values is printed first."""
     design = design_input.design
     timeouts = _select_timeouts(design_input, as_list(vary), as_list(keep))
     bounds = dict(_parse_bounds(at_most))
@@ -147,8 +147,8 @@ def _parse_bounds(at_most: Bounds | None) -> Iterator[tuple[str, float]]:
 class _DesignBuilder:
     """A factory for copies of a design with other timeout values.
 
-    Values are invalid if a program rejects or adjusts them, or if they add a finding of `sengu
-    check`.
+    Values are invalid if a program rejects or adjusts them, or if they cause a new finding in
+    `sengu check`.
     """
 
     def __init__(self, design: Design, timeouts: Sequence[TunableOption]) -> None:
@@ -271,7 +271,7 @@ class Tuning(Rows):
 
     @property
     def settings(self) -> list[str]:
-        """The best values as ``--set`` takes them; empty if the current ones are best."""
+        """The best values as ``--set`` arguments; empty if the current values are best."""
         return format_settings(self.time_outs, self.best.values)
 
     @property
@@ -344,8 +344,9 @@ class Tuning(Rows):
     def figure(
         self, *, ax: Axes | None = None, size: str | tuple[float, float] = "slide"
     ) -> Picture:
-        """Plot the outage after a master's host fails against needless failovers.
+        """Plot the trade-off between outage length and needless failovers.
 
+        The outage is the one that follows the failure of a master's host.
         ``ax`` and ``size`` are as in :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.commands.tune.figure import plot_choices

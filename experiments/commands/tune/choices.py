@@ -1,4 +1,4 @@
-"""Alternatives to the best setting, and the failure rates at which it remains the best."""
+"""Alternatives to the best setting, and the fault rate at which an alternative becomes better."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from sengu.sim.clock import to_seconds
 CURRENT, BEST, FASTEST, CALMEST = "today", "best", "fastest", "calmest"
 
 _CALMER_SHARE: Final = 0.3
-"""Heuristic: the largest share of the best choice's needless failovers that "calmest" may have."""
+"""Heuristic: "calmest" has at most this share of the best choice's needless failovers."""
 
 
 _MIN_RATE_PER_YEAR: Final = 0.01
@@ -24,7 +24,7 @@ _MIN_RATE_PER_YEAR: Final = 0.01
 
 
 _FASTER_SHARE: Final = 0.9
-"""Heuristic: the largest share of the best choice's outage that "fastest" may have."""
+"""Heuristic: the outage of "fastest" is less than this share of the best choice's outage."""
 
 
 class UnreachableRate(NamedTuple):
@@ -33,8 +33,8 @@ class UnreachableRate(NamedTuple):
     Attributes:
         longer_s: the duration above which an episode counts, since it may trigger a failover.
         a_year: the number of such episodes per master and year, according to the profile.
-        most_a_year: the rate from which other values are better; None if they never are.
-        cause: the fault of the profile that causes most of them.
+        most_a_year: the lowest rate at which other timeouts are better; None if they never are.
+        cause: the fault of the profile that causes most of these episodes.
     """
 
     longer_s: float
@@ -44,9 +44,9 @@ class UnreachableRate(NamedTuple):
 
 
 def remeasure_close_candidates(
-    evaluator: CandidateEvaluator, best: Measured, tried: Sequence[Measured]
+    evaluator: CandidateEvaluator, best: Measured, candidates: Sequence[Measured]
 ) -> list[Measured]:
-    """Return the candidates, re-measuring the close rivals of the best with a full sample."""
+    """Return the candidates, re-measuring close rivals of ``best`` with a full sample."""
 
     def is_rival(candidate: Measured) -> bool:
         fewer = candidate.mean_of("needless_failovers") <= best.mean_of("needless_failovers")
@@ -54,12 +54,12 @@ def remeasure_close_candidates(
 
     return [
         evaluator.measure([candidate.values])[0] if is_rival(candidate) else candidate
-        for candidate in tried
+        for candidate in candidates
     ]
 
 
 def select_choices(
-    evaluator: CandidateEvaluator, best: Measured, tried: Sequence[Measured]
+    evaluator: CandidateEvaluator, best: Measured, candidates: Sequence[Measured]
 ) -> dict[str, Measured]:
     """Return the current, best and fastest candidates, and one with few needless failovers."""
 
@@ -69,10 +69,10 @@ def select_choices(
         )
         return round(candidate.wait_s), changes, candidate.mean_of("trouble_s")
 
-    fastest = min(tried, key=sort_key)
+    fastest = min(candidates, key=sort_key)
     calm = [
         candidate
-        for candidate in tried
+        for candidate in candidates
         if candidate.mean_of("needless_failovers")
         <= _CALMER_SHARE * best.mean_of("needless_failovers")
     ]
@@ -98,7 +98,7 @@ def estimate_unreachable_rate(
     masters = find_master_hosts(design)
     by_cause: dict[str, float] = {}
     for source in evaluator.sensitive:
-        # A fault of a site or link may affect a master; one of another host cannot.
+        # A fault of a site or link may affect a master; a fault of another host cannot.
         affects_master = source.target not in design.hosts or source.target in masters
         duration = source.duration
         if affects_master and source.is_transient and duration is not None:

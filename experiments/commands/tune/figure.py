@@ -21,18 +21,18 @@ _MARGIN: Final = 0.12
 
 
 def plot_choices(
-    choices: Mapping[str, Measured], tried: Sequence[Measured], ax: Axes, *, title: str
+    choices: Mapping[str, Measured], candidates: Sequence[Measured], ax: Axes, *, title: str
 ) -> Axes:
-    """Plot the outage after a master's host fails against needless failovers; return the axes.
+    """Plot the trade-off between outage length and needless failovers, and return the axes.
 
     Args:
         choices: the named candidates, including the current values.
-        tried: all other candidates, drawn as small dots.
+        candidates: all other candidates, drawn as small dots.
         ax: the axes to draw on.
         title: the recommendation.
     """
     named = {candidate.values for candidate in choices.values()}
-    others = [candidate for candidate in tried if candidate.values not in named]
+    others = [candidate for candidate in candidates if candidate.values not in named]
     with figure_style(em(ax)):
         ax.set_xscale("log")
         ax.plot(*_get_coordinates(others), ".", color=MUTED, markersize=0.6 * em(ax),

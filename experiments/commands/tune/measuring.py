@@ -1,7 +1,7 @@
 """Evaluate each candidate setting on the same incidents.
 
-Most faults have the same impact whatever the timeouts are. The shortest and longest candidates
-reveal which faults are sensitive; the others are simulated only with the current values.
+Most faults have the same impact regardless of the timeouts. The shortest and longest candidates
+reveal which faults are sensitive; the other faults are simulated only with the current values.
 """
 
 from __future__ import annotations
@@ -25,13 +25,13 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.distributions import Exponential
 
 _MIN_SENSITIVITY_SHARE: Final = 0.02
-"""Heuristic: the share of the timeouts' total effect above which a fault is sensitive to them."""
+"""Heuristic: a fault is sensitive if it accounts for over this share of the timeouts' effect."""
 
 _IMPACT_METRICS: Final = ("down_s", "split_brain_s", "writes_lost", "needless_failovers")
 
 _ROUGH_TRIALS: Final = 8
 _TRIALS: Final = 32
-"""Heuristic: the number of trials in which a master's host fails, for screening and in full."""
+"""Heuristic: the number of master failure trials, for screening and for a full measurement."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -72,9 +72,9 @@ MapOver = Callable[[Callable[[Any], Any], Iterable[Any]], Iterable[Any]]
 class CandidateEvaluator:
     """An evaluator of candidate timeouts, with a cache; results depend only on the seed.
 
-    ``design`` has the ``current_values``. ``build`` returns a design with other values, or None if
-    the programs would reject or change them. ``make_counter`` receives the expected number of
-    measurements, and returns a progress callback.
+    ``current_values`` are the timeouts of ``design``. ``build`` returns a design with other values,
+    or None if the programs would reject or change them. ``make_counter`` receives the expected
+    number of measurements, and returns a progress callback.
     """
 
     def __init__(

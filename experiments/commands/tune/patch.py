@@ -100,7 +100,7 @@ def _choose_patch_directory(files: Sequence[Path]) -> Path:
 
 
 def _make_diff(name: str, before: str, after: str) -> bytes:
-    """Return a unified diff, with less context where that would reveal a password."""
+    """Return a unified diff, with fewer context lines if one of them would reveal a password."""
     diff: list[str] = []
     for context in (3, 2, 1, 0):
         diff = [*unified_diff(_split_lines(before), _split_lines(after), name, name, n=context)]
@@ -121,7 +121,7 @@ Edits = Iterator[Edit]
 
 
 def find_timeout_edits(deployment: Deployment, path: Sequence[str], value: str) -> list[Edit]:
-    """Return the file edits that give a timeout of the design this value.
+    """Return the file edits that set the design's timeout at ``path`` to ``value``.
 
     The list is empty if no file has the option, or if the program cannot express the value, such
     as half a second for an option in whole seconds.
@@ -144,7 +144,7 @@ def find_timeout_edits(deployment: Deployment, path: Sequence[str], value: str) 
 
 
 def collect_edits(deployment: Deployment, values: Mapping[tuple[str, ...], str]) -> Edits:
-    """Yield the edits for several values, with a manual edit for an option that no file sets."""
+    """Yield the edits for several values; an option that is not in any file gets a manual edit."""
     for path, value in values.items():
         edits = find_timeout_edits(deployment, path, value)
         yield from edits
@@ -163,8 +163,9 @@ PROGRAMS: Final = {program.block: program for program in configured.PROGRAMS if 
 def commands(
     values: Mapping[tuple[str, ...], str], deployment: Deployment | None = None
 ) -> Iterator[str]:
-    """Yield the commands that set these timeouts, given by design path, on running programs.
+    """Yield the commands that apply timeouts to running programs.
 
+    ``values`` maps key paths in the design to their new values.
     Comment lines say where to run the next command, or what has to be done by hand.
     """
     for program in PROGRAMS_BY_PRECEDENCE:
@@ -172,5 +173,5 @@ def commands(
 
 
 def wrap_long_command(command: str) -> str:
-    """Wrap a long command, which a narrow terminal would otherwise split into two."""
+    """Wrap a long command, which a narrow terminal would otherwise split into two commands."""
     return command.replace(" sentinel set ", " \\\n    sentinel set ")

@@ -59,7 +59,7 @@ def tune(
     were only briefly unreachable. sengu simulates candidate values on the same incidents. It
     reports the best values, their effect, and the fault rate at which other values would win.
 
-    The command exits with 1 if no values meet a bound of ``--at-most``.
+    The exit code is 1 if no candidate meets the bounds given by ``--at-most``.
 
     Args:
         files: configuration files, or a design.

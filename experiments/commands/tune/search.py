@@ -1,8 +1,9 @@
 """Coordinate search from the current timeouts to the best ones.
 
 One timeout is varied at a time, and its best value is kept if it is significantly better. The
-first round tries widely spaced values, later rounds the neighbours of the best, until nothing
-changes. If a program rejects a combination, its other timeouts are adjusted as little as possible.
+first round tries widely spaced values. Later rounds try the neighbours of the best value, until
+nothing changes. If a program rejects a combination, the program's other timeouts are adjusted as
+little as possible.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ MIN_GAIN_S: Final = 2.0
 MAX_ROUNDS: Final = 4
 
 _MAX_EXHAUSTIVE: Final = 4
-"""A timeout with at most this many candidates has all of them tried in the first round."""
+"""If a timeout has at most this many candidates, the first round tries all of them."""
 
 _LOST_WRITES_TOLERANCE: Final = 1.1
 """Heuristic: lost writes may grow by this factor without counting as worse."""
@@ -96,7 +97,7 @@ def search_timeouts(
         }
     start = best
     for number in range(MAX_ROUNDS):
-        before = best
+        previous_best = best
         for index, timeout in enumerate(timeouts):
             wanted = (
                 _find_neighbours(timeout, best.values[index])
@@ -104,13 +105,13 @@ def search_timeouts(
                 else _select_spread_values(timeout)
             )
             moves = [*_list_valid_moves(evaluator, timeouts, best.values, index, wanted)]
-            tried = evaluator.measure(moves, screening=True)
-            screened |= {result.values: result for result in tried}
-            front_runner = min([screened[best.values], *tried], key=goal.sort_key)
+            results = evaluator.measure(moves, screening=True)
+            screened |= {result.values: result for result in results}
+            front_runner = min([screened[best.values], *results], key=goal.sort_key)
             if front_runner.values != best.values:
                 (front_runner,) = evaluator.measure([front_runner.values])
                 best = front_runner if goal.is_better(front_runner, best) else best
-        if number and best is before:
+        if number and best is previous_best:
             break
     return _revert_minor_changes(evaluator, goal, start, best), [*screened.values()]
 
@@ -151,7 +152,7 @@ def _list_valid_moves(
     index: int,
     wanted: Sequence[str],
 ) -> Iterator[Values]:
-    """Yield the valid settings that give one timeout each of the wanted values."""
+    """Yield valid settings in which the timeout at ``index`` takes each value in ``wanted``."""
     for value in wanted:
         if value != values[index]:
             moved = _find_nearest_valid(

@@ -1,8 +1,9 @@
 """The tunable timeouts of a design, and the candidate values of each.
 
-Each system's ``spec.py`` declares them (``tunable``, and ``related_tunables`` for those of
-another block that it depends on), so this module names no system. An option that several blocks
-share is tuned as one, because operators give all HAProxy sections the same ``inter``.
+Each system's ``spec.py`` declares its own timeouts in ``tunable``, and the timeouts of other blocks
+that it depends on in ``related_tunables``. This module is therefore independent of any system. An
+option that several blocks share is tuned as a single value, just as operators give all HAProxy
+sections the same ``inter``.
 """
 
 from __future__ import annotations
@@ -43,7 +44,7 @@ class TunableOption(NamedTuple):
 
     @property
     def names(self) -> tuple[str, str]:
-        """The names that select it on the command line."""
+        """The names that select this option on the command line."""
         return self.key, f"{self.system}.{self.key}"
 
 
@@ -107,7 +108,7 @@ def find_option(design: DesignSpec, path: str, tried: tuple[str, ...]) -> Tunabl
 
 
 def _resolve_path(node: object, parts: Sequence[str]) -> tuple[tuple[str, ...], str] | None:
-    """Return the keys of a dotted path, which may contain dots themselves, and its value."""
+    """Return the keys of a dotted path, and the value there; a key may itself contain dots."""
     if not parts:
         return None if isinstance(node, dict | list) else ((), _format_scalar(node))
     for length in range(len(parts), 0, -1):

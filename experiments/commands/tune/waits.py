@@ -25,7 +25,7 @@ FAILURE_DURATION_S: Final = 1800.0
 
 
 def find_master_hosts(design: DesignSpec) -> list[str]:
-    """Return the hosts whose failure makes a replica take over; all hosts if there is none."""
+    """Return the hosts of the masters that have a replica, or all hosts if there are none."""
     return sorted(
         {program.copies for program in design.programs() if program.copies} or design.hosts
     )

@@ -60,7 +60,7 @@ def describe_result(
     unreachable: UnreachableRate | None,
     master_term: str = "master",
 ) -> list[str]:
-    """Describe the recommended values, their effect, and the fault rates for which they hold."""
+    """Describe the recommended values, their effect, and the fault rates at which they are best."""
     baseline, best = choices[CURRENT], choices.get(BEST, choices[CURRENT])
     outage_sentence = f"When the {master_term}'s host dies, users wait {_describe_outage(best)}"
     has_split_brain = best.mean_of("split_brain_s") >= 1 or baseline.mean_of("split_brain_s") >= 1

@@ -43,7 +43,7 @@ export function notify(text, level = "error") {
   Object.assign($("message"), { textContent: text, hidden: !text, className: level });
 }
 
-/** Open the pop-up menu beside an element, inside the window. */
+/** Open the pop-up menu next to an element, keeping it inside the window. */
 export function openMenu(anchor, ...children) {
   const menu = $("menu"), box = anchor.getBoundingClientRect(), margin = 8;
   fill(menu, ...children);

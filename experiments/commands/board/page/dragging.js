@@ -1,4 +1,4 @@
-// Drag and drop in the drawing: a program to a host, a host or a program to a site.
+// Drag and drop in the drawing: move a program to a host, or move either to a site.
 import { $ } from "./dom.js";
 import { mark, partAt } from "./drawing.js";
 import { askForSite } from "./menus.js";
@@ -23,7 +23,7 @@ function drop({ box, program }, target) {
     if (target.name !== box) edit({ ...moved, to: view.boxes[target.name].hosts[0] });
     return;
   }
-  // A program that shares its host gets a new one; otherwise the whole host moves.
+  // A program that shares its host moves to a new host; otherwise the whole host moves.
   const needsHost = program && programs.length > 1 && hosts.length === 1;
   const change = needsHost ? moved : { host: box };
   if (!target.name) askForSite($("add-site"), change);

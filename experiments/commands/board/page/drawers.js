@@ -6,7 +6,7 @@ import { edit, onView, remember, replaceText, session, view } from "./session.js
 const TYPING_PAUSE_MS = 400;
 const toggles = [...document.querySelectorAll("[data-drawer]")];
 
-/** Open one drawer and close the others; without a name, close all. */
+/** Open the named drawer and close the others. An empty name closes all drawers. */
 export function openDrawer(name) {
   for (const toggle of toggles) {
     const isOpen = toggle.dataset.drawer === name;

@@ -11,7 +11,8 @@ export function onNarrowChange(listener) {
   new ResizeObserver(() => {
     if (wasNarrow === isNarrow()) return;
     wasNarrow = !wasNarrow;
-    requestAnimationFrame(listener); // It may resize the stage, which an observer must not do.
+    // Defer the listener: it may resize the stage, which is not allowed inside an observer.
+    requestAnimationFrame(listener);
   }).observe($("stage"));
 }
 
@@ -32,13 +33,13 @@ export function mark(className, marked) {
   parts().forEach((node) => node.classList.toggle(className, nodes.includes(node)));
 }
 
-let shown = "";
+let currentSvg = "";
 
 /** Show an SVG, in which the server has escaped all text. The keyboard focus is preserved. */
 export function showDrawing(svg) {
-  if (svg === shown) return;
+  if (svg === currentSvg) return;
   const focused = partAt(document.activeElement);
-  $("drawing").innerHTML = shown = svg;
+  $("drawing").innerHTML = currentSvg = svg;
   const root = $("drawing").querySelector("svg");
   root.role = "group";
   $("drawing").style.setProperty("--natural-width", `${root.getAttribute("width")}px`);
@@ -52,6 +53,6 @@ export function showDrawing(svg) {
 
 /** Return the current drawing as the text of an SVG file. */
 export function serialiseDrawing() {
-  const holder = Object.assign(document.createElement("div"), { innerHTML: shown });
+  const holder = Object.assign(document.createElement("div"), { innerHTML: currentSvg });
   return new XMLSerializer().serializeToString(holder.querySelector("svg"));
 }

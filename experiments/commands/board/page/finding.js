@@ -3,9 +3,9 @@ import { $, button, fill, joinUnits, make } from "./dom.js";
 import { request } from "./requests.js";
 import { active, edit, session } from "./session.js";
 
-/** The top findings, and the one that the user has selected instead of the first. */
+/** The top findings, and the finding that the user has selected (null shows the first). */
 let ranked = [], selected = null;
-/** Fixes require the complete table. They are cached by finding key, with the verified cause. */
+/** Fixes are simulated once the table is complete, and cached with the cause by finding key. */
 let isComplete = false, remedies = new Map();
 
 export function resetFindings() {

@@ -25,8 +25,8 @@ const listTargets = ({ kind, name }) => kind === "host" ? view.boxes[name].hosts
 function renderFaultButton([kind, label, lasts], targets, text = label) {
   return button(text, () => {
     closeMenu();
-    const ending = lasts ? ` for ${duration}` : "";
-    inject(kind, targets, ending, `${label} ${targets.join(", ")}${ending}`);
+    const durationSuffix = lasts ? ` for ${duration}` : "";
+    inject(kind, targets, durationSuffix, `${label} ${targets.join(", ")}${durationSuffix}`);
   });
 }
 
@@ -48,13 +48,13 @@ function pickName(stem, taken) {
 
 const newHostName = () => pickName("host", view.hosts);
 
-/** Ask for the name of a new site, and apply an edit that puts something there. */
+/** Ask for the name of a new site, and apply `change` with that site as its destination. */
 export function askForSite(anchor, change) {
   const submit = (site) => edit({ ...change, site });
   openMenu(
     anchor,
     nameField("New site", pickName("site", view.sites), "Add", submit),
-    hint(view.delay && `${view.delay} from the other sites; click a link to change that.`),
+    hint(view.delay && `${view.delay} from the other sites; click a link to change the delay.`),
   );
 }
 

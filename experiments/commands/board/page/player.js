@@ -6,7 +6,7 @@ import { active, onView, view } from "./session.js";
 
 const ARROWS = ["green arrow: requests", "black arrow: replication", "dashed arrow: monitoring"];
 const PLAYBACK_MS = 14000;
-/** The time of the first fault in a trial, as `BEGINS_NS` in `failure_modes.py`. */
+/** The time of the first fault in a trial; it matches `BEGINS_NS` in `failure_modes.py`. */
 const FIRST_FAULT_S = 60;
 
 /** The faults that are played: `{orders, label, seed}`, and a table row's `fault` and `variant`. */
@@ -24,7 +24,7 @@ function formatTime(seconds) {
   return whole < 90 ? `${whole} s` : `${Math.floor(whole / 60)} min${rest ? ` ${rest} s` : ""}`;
 }
 
-/** Return the start of each frame. Widths are logarithmic, as repairs dwarf failovers. */
+/** Return each frame's start. Widths are logarithmic: repairs take far longer than failovers. */
 function layOut(frames) {
   const widths = frames.map((frame) => 0.05 + Math.log1p((frame.to_s - frame.from_s) / 3));
   const total = widths.reduce((sum, width) => sum + width);
@@ -116,7 +116,7 @@ function drawTimeline() {
   };
   fill($("users"), ...renderBars(users));
   fill($("lanes"), ...lanes.flatMap(renderLane));
-  // Omit a label that does not fit; the tooltip still has it.
+  // Hide a label that does not fit; the tooltip still shows its text.
   $("users").querySelectorAll("span").forEach((text) =>
     text.hidden = text.scrollWidth > text.clientWidth
   );
@@ -153,9 +153,10 @@ export const injectionNote = () =>
   recording && `Added to the current playback at ${formatTime(injectionTime())}.`;
 
 /** Inject a fault into each target; during playback, add it at the time that is shown. */
-export function inject(kind, targets, ending, label) {
+export function inject(kind, targets, durationSuffix, label) {
   const at = injectionTime();
-  const orders = targets.map((target) => `${kind} ${target} at ${FIRST_FAULT_S + at}s${ending}`);
+  const when = `at ${FIRST_FAULT_S + at}s${durationSuffix}`;
+  const orders = targets.map((target) => `${kind} ${target} ${when}`);
   if (!recording) return play({ orders, label, seed: 0 });
   const both = `${script.label}; at ${formatTime(at)}: ${label}`;
   return play({ orders: [...script.orders, ...orders], label: both, seed: script.seed }, at);

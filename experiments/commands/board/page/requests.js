@@ -11,7 +11,8 @@ export function cancel(route) {
 
 /**
  * Post to a route and pass each message to `onMessage`, or to `onError` if it is an error.
- * A new request cancels the previous one to its route. Resolves to true if it completed.
+ * A new request cancels any earlier request to the same route.
+ * Resolves to true if the request completed.
  */
 export async function request(route, body, onMessage, onError = ({ error }) => notify(error)) {
   cancel(route);

@@ -59,7 +59,7 @@ function record(text) {
   Object.assign(active(), { text, past, future: [] });
 }
 
-/** Apply an edit, as `edits.py` defines them. If it is rejected, the controls are reset. */
+/** Apply an edit (see `edits.py`). If the server rejects it, the controls are reset. */
 export const edit = (edit) =>
   load({ edit }, record, ({ error }) => refresh().then(() => notify(error)));
 
