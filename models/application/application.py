@@ -26,8 +26,9 @@ class Application(Entity):
     ``name`` identifies the application, and ``path`` the instance. ``to_users`` is the route to the
     public network, or None for internal traffic.
 
-    ``by_store``, ``calls`` and ``callers`` are set when the world is built. ``by_store`` has the
-    pools for each store: a single one, or one per shard, with equal shares of the requests.
+    ``by_store``, ``calls`` and ``callers`` are set when the world is built. ``by_store`` holds the
+    pools of each store. A store has either a single pool, or one pool per shard; the shards get
+    equal shares of the requests.
     """
 
     name: Final[str]
@@ -70,8 +71,8 @@ class Application(Entity):
         """The instance's share of the application's requests, relative to the other instances.
 
         The implicit load balancer spreads requests evenly over the instances that are alive and
-        reachable. An instance of an internal application receives only what its callers send to it,
-        unless no caller sends anything to a live instance.
+        reachable. An instance of an internal application receives only what its callers send to it.
+        If no caller is sending to a live instance, the requests are spread evenly instead.
         """
         if not self.process.alive or (self.to_users is not None and not self.to_users.open):
             return 0.0
@@ -81,7 +82,7 @@ class Application(Entity):
 
     @computed
     def success_share(self) -> float:
-        """The share of its requests that succeed. Each request needs all dependencies."""
+        """The share of the instance's requests that succeed. Each needs all dependencies."""
         return self.success_share_for(())
 
     def success_share_for(self, call_stack: tuple[str, ...]) -> float:
@@ -109,7 +110,7 @@ class Application(Entity):
 
     @computed
     def load_per_s(self) -> float:
-        """The requests per second that arrive from its callers."""
+        """The requests per second that arrive from the instance's callers."""
         return sum(call.load_on(self) for call in self.callers)
 
     @property
@@ -120,7 +121,7 @@ class Application(Entity):
 
     @property
     def served_share(self) -> float:
-        """The share of its callers' requests that it can answer in time."""
+        """The share of incoming calls that the instance can answer in time."""
         if not self.process.running:
             return 0.0
         if self.is_overloaded and self.spec.capacity is not None:
@@ -137,7 +138,7 @@ class Application(Entity):
 
     @property
     def listening(self) -> bool:
-        """Whether its port is open."""
+        """Whether the instance's port is open."""
         return self.process.listening
 
     def answer(self, question: str) -> bool | None:
@@ -148,7 +149,7 @@ class Application(Entity):
     # Process lifecycle -------------------------------------------------------------------------
 
     def started(self) -> None:
-        """Start without connections."""
+        """Do nothing: a new process has no connections."""
 
     def stopped(self) -> None:
         """Drop all connections and buffered requests."""

@@ -29,13 +29,13 @@ class ApplicationGroupSpec(ApplicationSpec):
     restart: SupervisorDelay = None
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield its instances, each with its host."""
+        """Yield each instance of the application, with its host."""
         for instance, host in self.instances.items():
             place = ("instances", instance)
             yield PlacedProgram(APPLICATION, place, instance, host, f"{name} ({instance})")
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError unless its dependencies exist and can be found."""
+        """Raise FieldError unless the application's dependencies exist and can be resolved."""
         name = str(place[-1])
         called = any(name in other.calls for other in design.applications.values())
         hosts = [*self.instances.values()]
@@ -43,7 +43,7 @@ class ApplicationGroupSpec(ApplicationSpec):
             if called and hosts.count(host) > 1:
                 message = (
                     f"'{name}' has two instances on '{host}'; "
-                    "an application that others call can have only one per host"
+                    "an application that others call can have only one instance per host"
                 )
                 raise FieldError((*place, "instances", instance), message)
         if name in design.stores:

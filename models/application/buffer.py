@@ -33,8 +33,8 @@ class OutageCost(NamedTuple):
 class Buffer(Entity):
     """A queue of requests that wait during an outage instead of failing.
 
-    ``filling`` is true while the store is unavailable, or was when the instance hung. ``saved``
-    counts the requests that were answered late instead of failing.
+    ``filling`` is true while the store is unavailable, and stays true if the instance hangs during
+    that time. ``saved`` counts the requests that were answered late instead of failing.
     """
 
     spec: Final[BufferSpec]
@@ -79,7 +79,10 @@ class Buffer(Entity):
 
     @property
     def waited_s(self) -> float:
-        """The total waiting time so far, in request-seconds; each occupies a thread."""
+        """The total waiting time so far, in request-seconds.
+
+        Each waiting request occupies a thread.
+        """
         return self.past_cost.waited_s + self._current_cost().waited_s
 
     def _on_demand_change(self, demand: Demand) -> None:

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 class BackendShare(NamedTuple):
-    """A backend, with the probability that a request tries it first, and its proxy if any."""
+    """A backend, the probability that a request tries it first, and an optional proxy."""
 
     backend: Application
     share: float
@@ -67,7 +67,7 @@ class Call(Entity):
             return targets
         if weight == 0 and reachable[0].is_ordered:
             return (BackendShare(reachable[0].backend, 1.0),)
-        # Addresses that are never first share the overflow evenly.
+        # No reachable address is ever tried first, so all of them get an equal share.
         if weight == 0:
             return tuple(BackendShare(target.backend, 1 / len(reachable)) for target in reachable)
         return tuple(BackendShare(target.backend, target.share / weight) for target in reachable)

@@ -26,14 +26,15 @@ class Client:
     """The default settings of a database client.
 
     Args:
-        drivers: The parser of its URL for each kind of store (``connections/drivers.py``).
-        is_jvm: Whether it caches DNS answers as the JVM does.
-        fetches_slots: The order in which it queries nodes for a new slot map while a cluster is
-        down (``slot_map.py``).
+        drivers: The name of the client's driver for each kind of store (see
+            ``connections/drivers.py``).
+        is_jvm: Whether the client caches DNS answers as the JVM does.
+        fetches_slots: The order in which the client queries nodes for a new slot map while a
+            cluster is down (``slot_map.py``).
         sentinel_overrides: The values that differ with resolver ``sentinel``.
         connect_timeout: The timeout of a connection attempt.
-        read_timeout: The timeout of a reply.
-        values: The defaults of the store's other options.
+        read_timeout: How long the client waits for a reply.
+        values: The defaults for the other options of ``StoreUseSpec``.
     """
 
     def __init__(
@@ -131,7 +132,7 @@ CLIENTS: Final[dict[str, Client]] = {
         pool_size=10,
         pipeline=100,
     ),
-    # sequelize 6, abstract/connection-manager.js: max. It leaves the rest to pg.
+    # sequelize 6, abstract/connection-manager.js: max. The other defaults are those of pg.
     "sequelize": Client({"postgresql": "sequelize", "mysql": "mysql2"}, pool_size=5),
     # knex 3, lib/client.js: max; tarn 3, Pool.js: createTimeoutMillis.
     "knex": Client({"postgresql": "knex", "mysql": "mysql2"}, connect_timeout="30s", pool_size=10),
@@ -161,8 +162,8 @@ CLIENTS: Final[dict[str, Client]] = {
     # go-sql-driver/mysql, README.md: timeout and readTimeout are the system's, rejectReadOnly off.
     "go-sql-driver": Client({"mysql": "go-sql-driver"}, pool_size=_NO_LIMIT),
     # mysql2 for Node.js, 3.17.2 and later, lib/pool_config.js: connectionLimit;
-    # lib/connection_config.js: connectTimeout; lib/base/pool.js, isReadOnlyError: such a connection
-    # is closed. Versions before that keep it.
+    # lib/connection_config.js: connectTimeout; lib/base/pool.js, isReadOnlyError: a read-only error
+    # closes the connection. Earlier versions keep it open.
     "mysql2": Client(
         {"mysql": "mysql2"}, connect_timeout="10s", leaves_on_read_only=True, pool_size=10
     ),
@@ -192,7 +193,7 @@ CLIENTS: Final[dict[str, Client]] = {
         retry_factor=2.0,
         longest_retry_interval="5100ms",
     ),
-    # ioredis 4 and 5: 50 ms more each time, up to 2 s.
+    # ioredis 4 and 5: the delay grows by 50 ms with each retry, up to 2 s.
     "ioredis-5": Client(
         {"redis": "ioredis"},
         connect_timeout="10s",
@@ -209,7 +210,7 @@ CLIENTS: Final[dict[str, Client]] = {
         retry_factor=2.0,
         longest_retry_interval="2100ms",
     ),
-    # redis 4 for Node.js: 50 ms more each time, up to 0.5 s.
+    # redis 4 for Node.js: the delay grows by 50 ms with each retry, up to 0.5 s.
     "node-redis-4": Client(
         {"redis": "node-redis"},
         connect_timeout="5s",
@@ -217,7 +218,7 @@ CLIENTS: Final[dict[str, Client]] = {
         retry_factor=1.2,
         longest_retry_interval="500ms",
     ),
-    # go-redis 9, options.go: DialTimeout, ReadTimeout (from 9.22 on 5 s), PoolSize for each
+    # go-redis 9, options.go: DialTimeout, ReadTimeout (5 s since 9.22), PoolSize for each
     # processor (4 assumed); error.go, isBadConn: a read-only error closes the connection.
     "go-redis": Client(
         {"redis": "go-redis"},
@@ -236,12 +237,12 @@ CLIENTS: Final[dict[str, Client]] = {
         longest_retry_interval="30s",
         is_jvm=True,
     ),
-    # Jedis 3 to 7, Protocol.java: DEFAULT_TIMEOUT for both; commons-pool2, GenericObjectPoolConfig:
-    # maxTotal 8.
+    # Jedis 3 to 7, Protocol.java: DEFAULT_TIMEOUT for both timeouts; commons-pool2,
+    # GenericObjectPoolConfig: maxTotal 8.
     "jedis": Client(
         {"redis": "Jedis"}, connect_timeout="2s", read_timeout="2s", pool_size=8, is_jvm=True
     ),
-    # redis-rb 5 and 6, redis_client/config.rb: DEFAULT_TIMEOUT for all; redis_client.rb: a
+    # redis-rb 5 and 6, redis_client/config.rb: DEFAULT_TIMEOUT for all timeouts; redis_client.rb: a
     # ReadOnlyError is a ConnectionError, which closes the single connection.
     "redis-rb": Client(
         {"redis": "redis-rb"}, connect_timeout="1s", read_timeout="1s", leaves_on_read_only=True

@@ -39,7 +39,7 @@ _KERNEL_TIMEOUTS: Final = CLIENTS["sqlalchemy"].values
 
 @lru_cache(maxsize=1000)
 def _build_pool_spec(values: tuple[tuple[str, Any], ...]) -> StoreUseSpec:
-    """Build a pool spec. It is cached, because the URLs in a file often have the same options."""
+    """Build a pool spec. Results are cached, because URLs often share the same options."""
     from sengu.models.application.spec import StoreUseSpec
 
     return StoreUseSpec.model_validate(dict(values))
@@ -58,12 +58,12 @@ class Connection:
 
     @property
     def driver(self) -> Driver:
-        """The description of its driver."""
+        """The description of the connection's driver."""
         return DRIVERS[self.directive.words[1]]
 
     @property
     def source(self) -> str:
-        """The URL that documents its options."""
+        """The URL of the documentation for the driver's options."""
         return self.driver.source
 
     @property
@@ -86,18 +86,18 @@ class Connection:
 
     @property
     def is_java(self) -> bool:
-        """Whether it uses a JDBC driver."""
-        return "socketTimeout" in self.driver.write
+        """Whether the connection uses a JDBC driver."""
+        return "socketTimeout" in self.driver.advised
 
     @property
     def writes_to_first_host(self) -> bool:
-        """Whether its driver allows writes only on the first host."""
+        """Whether the driver allows writes only on the first host."""
         option = self.option("failOverReadOnly")
         return self.driver.writes_to_first_host if option is None else option.value != "false"
 
     @property
     def balances_load(self) -> bool:
-        """Whether its driver spreads requests over several hosts, regardless of their roles."""
+        """Whether the driver spreads requests over several hosts, regardless of their roles."""
         mode = self.option(MULTI_HOST_MODE)
         return len(self.hosts) > 1 and mode is not None and mode.value.startswith("load")
 
@@ -114,13 +114,13 @@ class Connection:
 
     @property
     def default_timeouts(self) -> Mapping[str, str]:
-        """The default timeouts of its driver, where they differ from those of its client.
+        """The driver's default timeouts, where they differ from the simulated client's.
 
         Connector/J has no default ``connectTimeout``. HikariCP passes its ``connectionTimeout`` as
         the login timeout (``PoolBase.setLoginTimeout``).
         """
         if (self.client, self.directive.words[1]) != ("hikaricp", "Connector/J"):
-            return self.driver.times
+            return self.driver.default_timeouts
         line = self.option("connectionTimeout")
         timeout = line and _to_design_value(CONNECT_MS, line.value)
         return {"connect-timeout": str(timeout or "30s")}
@@ -129,7 +129,7 @@ class Connection:
     def is_in_code(self) -> bool:
         """Whether the connection is defined in the code that creates its pool.
 
-        All of its options are then visible.
+        In that case, all of the pool's options are visible in the file.
         """
         return self.directive.words[3] in ("OPTIONS", "connect_args")
 
@@ -140,7 +140,7 @@ class Connection:
 
     @property
     def is_in_same_compose_file(self) -> bool:
-        """Whether its data store is a container in the same Compose file."""
+        """Whether the data store is a container in the same Compose file."""
         return self.directive.last("near") is not None
 
     @property
@@ -156,7 +156,7 @@ class Connection:
 
     @property
     def options(self) -> Mapping[str, Option]:
-        """The options that its driver and its pool understand."""
+        """The options that the driver and the pool support."""
         return {**self.driver.options, **POOLS.get(self.client, {})}
 
     @cached_property
@@ -244,10 +244,10 @@ _SENTINEL_PORT: Final = ":26379"
 
 
 def _add_to_draft(draft: Draft) -> None:
-    """Set the application's client library and how it finds the primary.
+    """Set the application's client library, and the resolver that finds the primary.
 
-    A remote pooler is simulated instead of the client behind it. A pooler on each database server
-    has no effect.
+    If PgBouncer runs on a separate host, it is simulated instead of the application's own client. A
+    PgBouncer that runs on each database server is ignored.
     """
     for kind in draft.deployment.listening:
         all_connections = [*draft.connections(kind)]
@@ -274,7 +274,7 @@ def _infer_resolver_options(
     draft: Draft, connection: Connection, servers: set[str], use: dict[str, Any]
 ) -> dict[str, Sourced]:
     """Return the resolver, if the connection implies one other than the default."""
-    reached = [as_name(draft.machines.name(host_of(word))) for word in connection.hosts]
+    target_hosts = [as_name(draft.machines.name(host_of(word))) for word in connection.hosts]
     if (
         "haproxy" in use
         or "lookup" in use
@@ -282,25 +282,25 @@ def _infer_resolver_options(
     ):
         return {}
     origin = draft.origin(connection.directive)
-    if name := next((host for host in reached if host.endswith(".consul")), ""):
+    if name := next((host for host in target_hosts if host.endswith(".consul")), ""):
         reason = "its Consul registration is not simulated"
         draft.guesses.append(f"that {name} ({origin}) follows the primary immediately ({reason})")
         return {}
     ports = {address_of(word, "3306").port for word in connection.hosts}
-    is_direct = servers & {*reached} and ports <= {"3306"}
+    is_direct = servers & {*target_hosts} and ports <= {"3306"}
     if use["resolver"] in ("router", "proxysql") and not is_direct:
         return {}
-    if reached and not servers & {*reached}:
+    if target_hosts and not servers & {*target_hosts}:
         if servers:  # otherwise all servers are already reported as assumed
             draft.doubts.append(
-                f"{origin}: {reached[0]} is not a server in your files; it is assumed to be a "
+                f"{origin}: {target_hosts[0]} is not a server in your files; it is assumed to be a "
                 "proxy or an address that routes to the primary immediately"
             )
         return {}
     if (
         connection.driver.store == "mysql"
         and connection.is_java
-        and len(reached) > 1
+        and len(target_hosts) > 1
         and not connection.writes_to_first_host
     ):
         if connection.balances_load or connection.uses_fallback_host:

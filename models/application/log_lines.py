@@ -32,7 +32,7 @@ GENERIC_ERRORS: Final = (
     "Connect call failed",
     " bytes read on a total of ",
 )
-"""Generic connection errors, which programs without a data store log too."""
+"""Generic connection errors, which are also logged by programs that use no data store."""
 
 DRIVER_ERROR_WORDS: Final = (
     "timed out",

@@ -37,10 +37,11 @@ class Pool(Entity):
     Attributes:
         connection: Represents all open connections; None if there are none.
         abandoned: The connections on which requests still wait for an unresponsive server, while
-        later requests use new ones.
+            later requests use new ones.
         reads: The pool through which the same instance reads from replicas, if any.
         awaits_slots: Whether requests are blocked until a cluster client has its slot map.
-        held_ns: How long the store blocks a request that arrives just before a planned swap.
+        held_ns: Returns how long the store blocks a request that arrives just before a planned
+            swap.
         co_writers: Returns the servers that replicate the same writes as a given server.
         waited_for_silent: Whether the current attempt has already waited for unresponsive hosts.
     """
@@ -184,7 +185,7 @@ class Pool(Entity):
 
     @computed
     def success_share(self) -> float:
-        """The share of its requests that succeed, weighting reads and writes by their rates."""
+        """The share of the pool's requests that succeed; reads and writes are weighted by rate."""
         reads = self.reads
         if reads is None:
             return self._on_time_share()
@@ -287,7 +288,7 @@ class Pool(Entity):
     def _is_rejected(self) -> bool:
         """Whether the pool drops its connection because of a read-only error.
 
-        It keeps the connection if every new one would reach a read-only server too.
+        The connection is kept if every new connection would reach a read-only server too.
         """
         server = self.reached_server if self.spec.leaves_on_read_only else None
         if server is None or not server.read_only:
@@ -330,7 +331,7 @@ class Pool(Entity):
         return abandoned
 
     def _switch_back(self, abandoned: Connection | None) -> None:
-        """Switch back to the abandoned connections: most pools reuse the last one returned."""
+        """Switch back to the abandoned connections: most pools reuse connections in LIFO order."""
         if abandoned is not None:
             self.disconnect("given back")
             self.connection = abandoned
@@ -457,12 +458,12 @@ class Pool(Entity):
         next_attempt_ns = started_ns + self.spec.next_attempt_ns(takes_ns)
         if prediction.attempt.takes_ns or not previous.resolution.has_same_destination(resolution):
             return next_attempt_ns
-        tries: Iterable[int] = (started_ns + after_ns for after_ns in self.network.syns_ns)
+        syn_times_ns: Iterable[int] = (started_ns + after_ns for after_ns in self.network.syns_ns)
         if resolution.relays and relays:
             # A proxy retries after its own, shorter timeout: about one SYN a second.
-            tries = range(started_ns, times_out_ns, NS_PER_S)
+            syn_times_ns = range(started_ns, times_out_ns, NS_PER_S)
         arrives_ns = next(
-            (at_ns for at_ns in tries if at_ns >= self._reachable_since_ns(resolution)),
+            (at_ns for at_ns in syn_times_ns if at_ns >= self._reachable_since_ns(resolution)),
             times_out_ns,
         )
         if arrives_ns >= times_out_ns:
@@ -487,7 +488,7 @@ class Pool(Entity):
         if broken:
             reason = "read-only" if self._is_rejected else "closed"
             self.disconnect("timeout" if self.stalled.due else reason)
-            # A pool that had idle connections to try has opened new ones in the meantime.
+            # While a pool was trying its idle connections, it has already opened new ones.
             self.waited_for_silent = (self.spec.workers or self.spec.min_idle) < self.spec.min_idle
             if reason == "read-only" and self.spec.pool_size == 1:
                 self._await_blocked_request()
@@ -528,7 +529,10 @@ class Pool(Entity):
 
 
 class ReadPool(Pool):
-    """Connections to a replica. Any reply counts as success, and the rate is that of the reads."""
+    """A pool of connections to a replica.
+
+    Any reply counts as a success. ``spec.write_rate`` holds the read rate.
+    """
 
     @property
     def is_serving(self) -> bool:

@@ -56,11 +56,11 @@ def _describe_hang(connection: Connection) -> tuple[str, str, str]:
     """Return how long a connection can hang, the suggested fix, and its documentation URL."""
     driver, unset = connection.driver, ""
     if driver.code:
-        instead = f"{driver.code} {driver.where}"
+        instead = f"{driver.code} {driver.code_location}"
     else:
-        instead = connection.format_options(driver.write)
+        instead = connection.format_options(driver.advised)
         name = next(
-            name for name in driver.write if connection.options[name].key in READ_TIMEOUT_KEYS
+            name for name in driver.advised if connection.options[name].key in READ_TIMEOUT_KEYS
         )
         unset = f", {name} not set"
     if driver.clients:
@@ -115,7 +115,7 @@ def timeout_in_milliseconds(deployment: Deployment) -> Iterator[Breach]:
     source="https://github.com/brettwooldridge/HikariCP#gear-configuration-knobs-baby",
 )
 def timeout_in_seconds(deployment: Deployment) -> Iterator[Breach]:
-    """Find durations that are in milliseconds but are so short that seconds were intended."""
+    """Find durations in milliseconds that are so short that seconds were probably intended."""
     for connection in connections(deployment):
         for name, option in connection.options.items():
             line = connection.option(name)
@@ -141,8 +141,8 @@ def timeout_in_seconds(deployment: Deployment) -> Iterator[Breach]:
 def takes_any_host(deployment: Deployment) -> Iterator[Breach]:
     """Find connections to several hosts whose driver does not look for the primary.
 
-    Read pools that use load balancing are exempt, and so are proxies, which listen on a different
-    port.
+    Read pools that use load balancing are exempt. So are connections to proxies, which are
+    recognised by their port.
     """
     for connection in connections(deployment):
         if len(connection.hosts) > 1 and connection.writes_to_first_host:
@@ -287,7 +287,7 @@ _RECYCLE_OPTION: Final = {"sqlalchemy": "pool_recycle=300", "django": '"CONN_MAX
     source="https://docs.sqlalchemy.org/en/20/core/pooling.html#setting-pool-recycle",
 )
 def keeps_connections(deployment: Deployment) -> Iterator[Breach]:
-    """Find pools that have no maximum lifetime, although their file could set one."""
+    """Find pools that are configured in code without a maximum connection lifetime."""
     for connection in connections(deployment):
         if (
             connection.client in _RECYCLE_OPTION

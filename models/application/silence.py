@@ -24,10 +24,12 @@ VALIDATION_BYPASS_NS: Final = from_seconds(0.5)
 
 
 class Silence(NamedTuple):
-    """The times at which a pool times out and reconnects, in ns after its server stops replying.
+    """When a pool times out and reconnects, in ns after its server stops replying.
 
-    ``free_slots`` is the number of requests that can connect at once while the others are blocked.
-    They start ``every_ns`` apart, and each occupies its slot for ``connect_ns``.
+    ``ends_ns`` is when the pool gives up on its open connections, and ``opens_ns`` is when it first
+    opens a new one. ``free_slots`` is the number of requests that can connect at once while the
+    others are blocked. These requests start ``every_ns`` apart, and each occupies its slot for
+    ``connect_ns``.
     """
 
     ends_ns: int
@@ -84,7 +86,7 @@ def _count_recently_used(spec: StoreUseSpec) -> int:
 class WaitingRequests:
     """The requests that wait for a silent server, and those that arrive after them.
 
-    ``timed_out`` is due once the first of them has timed out.
+    ``timed_out`` is due once the first waiting request has timed out.
     """
 
     def __init__(

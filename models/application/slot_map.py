@@ -1,10 +1,10 @@
 """Slot map refresh of a Redis Cluster client, and the requests that wait for it.
 
 Source: redis-py 8.2.1 and 6.4.0, ``redis/cluster.py``. A request that gets CLUSTERDOWN sleeps for
-0.25 s and calls ``NodesManager.initialize``. That queries the nodes one by one, and waits for a
-timeout at each unresponsive node. Version 8 uses a random order, and other requests that got the
-error wait for the result; earlier versions use a fixed order. New requests keep using the old map
-while the instance has free workers.
+0.25 s and calls ``NodesManager.initialize``. This method queries the nodes one by one, and waits
+for a timeout at each unresponsive node. Version 8 uses a random order, and other requests that got
+the error wait for the result; earlier versions use a fixed order. New requests keep using the old
+map while the instance has free workers.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ class SlotMap(Entity):
     """The slot map shared by an instance's pools, of which there is one per shard.
 
     All pools block once every worker is waiting for an unresponsive node. ``down_since_ns`` is when
-    a master started to reject commands, and ``fetch_ends_ns`` when the first refresh gets its
+    a master started to reject commands, and ``fetch_ends_ns`` is when the first refresh gets its
     answer.
     """
 

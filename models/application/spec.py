@@ -41,7 +41,7 @@ TCP_DEFAULT_TIMEOUT_NS: Final = from_seconds(924.6)
 """The time after which Linux drops a connection with unacknowledged data (``tcp_retries2`` 15)."""
 
 _SHORT_LIFETIME_NS: Final = from_seconds(1)
-"""Assumed: connections that live at most this long are averaged instead of being replaced."""
+"""The longest lifetime that is modelled as one connection per request (an assumption)."""
 
 Runtime = Literal["libc", "go", "jvm", "nginx", "pool"]
 
@@ -82,7 +82,7 @@ def _require_client_or_timeouts(schema: dict[str, Any]) -> None:
 
 
 def _request_interval(values: dict[str, Any]) -> str:
-    """Return the time between two writes. Most clients connect when a request needs it."""
+    """Return the time between two writes. Most clients connect on demand."""
     rate = values.get("write-rate", values.get("write_rate"))
     try:
         return f"{1000.0 / TypeAdapter(PerSecond).validate_python(rate):.6f}ms"
@@ -105,15 +105,15 @@ class StoreUseSpec(StrictModel):
     """The method by which the client finds the master. `consul` queries the DNS of the local Consul
     agent. `system` uses the C library's resolver, and needs `names` or `hosts-file`. `sentinel`
     asks the Sentinels, and `cluster` the nodes of a `redis-cluster`. `router` and `proxysql`
-    connect to the local `mysql-router` or `proxysql`, or else to the first one. `hosts` tries each
-    server until one accepts writes, like libpq's `target_session_attrs=read-write` and pgjdbc's
-    `targetServerType=primary`. `first-host` uses the first server in name order that responds,
-    whatever its role, like Connector/J with `failOverReadOnly=false`. `keepalived`, `vip-manager`
-    and `address` connect to a virtual IP, and `endpoint` to the store's managed address. `fixed`
-    always uses the initial master.
+    connect to the local `mysql-router` or `proxysql` instance if there is one, and otherwise to the
+    first instance. `hosts` tries each server until one accepts writes, like libpq's
+    `target_session_attrs=read-write` and pgjdbc's `targetServerType=primary`. `first-host` uses the
+    first server in name order that responds, whatever its role, like Connector/J with
+    `failOverReadOnly=false`. `keepalived`, `vip-manager` and `address` connect to a virtual IP, and
+    `endpoint` to the store's managed address. `fixed` always uses the initial master.
     """
     lookup: str | None = Field(default=None, pattern=r"^[A-Za-z0-9][A-Za-z0-9_.-]*$")
-    """The name to look up, which is required for MySQL. A plain name such as `shop-db-master` is
+    """The name to look up; required for MySQL. A plain name such as `shop-db-master` is
     read from the hosts file; `shop-db-master.node.dc1.consul` and any name with a tag are resolved
     by Consul. With `keepalived`, `vip-manager` and `address`, this is the name of the virtual IP.
     Default: the name of the store's service, or the only address
@@ -126,13 +126,13 @@ class StoreUseSpec(StrictModel):
     """
     keeps_slots: YesNo = False
     """Whether a client with resolver `cluster` fetches the slot map only at start-up, like lettuce
-    before 7.0 without topology refresh. Such a client finds a new master only when the old one
-    returns and redirects it.
+    before 7.0 without topology refresh. Such a client finds a new master only when the old master
+    returns and sends a redirect.
     """
     haproxy: Name | None = None
     """The HAProxy `listen` section to connect to, instead of the servers. Resolver `fixed` uses the
-    local HAProxy, or else the first one; `keepalived` and `vip-manager` use the one on the host
-    that holds the address.
+    local HAProxy if there is one, and otherwise the first HAProxy. `keepalived` and `vip-manager`
+    use the HAProxy on the host that holds the virtual IP.
     """
     write_rate: PerSecond = Field(gt=0)
     """The write rate of one instance."""
@@ -143,8 +143,9 @@ class StoreUseSpec(StrictModel):
     the client has no such timeout. Default: from `client`, or `1s` (assumed)
     """
     tcp_user_timeout: PositiveDuration = TCP_DEFAULT_TIMEOUT_NS
-    """How long packets may stay unacknowledged before Linux drops the connection. It does not apply
-    to a hung process, whose host still acknowledges them. Default: `924600ms`, as in Linux
+    """How long packets may stay unacknowledged before Linux drops the connection. This timeout does
+    not apply to a hung process, because its host still acknowledges packets. Default: `924600ms`,
+    as in Linux
     """
     retry_interval: PositiveDuration
     """The time between two connection attempts. Default: from `client`, or `1s` (assumed)"""
@@ -157,8 +158,8 @@ class StoreUseSpec(StrictModel):
     is shorter.
     """
     client: ClientName | None = None
-    """The client library. It supplies the defaults for timeouts and retries, and for the options
-    below, up to `leaves-on-read-only`. The application model card lists the libraries.
+    """The client library. It supplies the defaults for timeouts, for retries, and for the options
+    from `pool-size` to `leaves-on-read-only`. The application model card lists the libraries.
     """
     pool_size: int = Field(default=1, ge=1)
     """The maximum number of connections per instance. Once all are blocked on an unresponsive
@@ -200,7 +201,7 @@ class StoreUseSpec(StrictModel):
     """
     passes_silent_hosts: YesNo = True
     """Whether a client with resolver `hosts` tries the next host after `connect-timeout`. `asyncpg`
-    does not, because it has one timeout for all hosts.
+    does not, because a single timeout covers all hosts.
     """
     leaves_on_read_only: YesNo = False
     """Whether the client drops its connection after a read-only error and looks up the master
@@ -245,8 +246,8 @@ class StoreUseSpec(StrictModel):
     def attempt_times(self, first_ns: int, trying_ns: int) -> Grid:
         """Return the times of connection attempts that fail at once, starting at ``first_ns``.
 
-        ``trying_ns`` is the time already spent retrying by then. With exponential backoff it
-        determines the length of the next wait.
+        ``trying_ns`` is the time already spent retrying at ``first_ns``. With exponential backoff,
+        it determines the length of the next wait.
         """
         growth, longest_ns = self.retry_factor, self.longest_retry_interval or YEAR_NS
         if growth == 1.0:
@@ -292,8 +293,8 @@ class StoreUseSpec(StrictModel):
     def first_retry_ns(self, reason: str) -> int:
         """Return the time from losing the connections to opening a new one, in ns.
 
-        A known client connects as soon as a request needs it; ``retry-interval`` applies only
-        between failed attempts.
+        A known client connects as soon as a request needs a connection; ``retry-interval`` applies
+        only between failed attempts.
         """
         if self.client is None:
             return self.retry_interval
@@ -335,8 +336,9 @@ class CallSpec(StrictModel):
     `fixed` needs `haproxy`.
     """
     haproxy: Name | None = None
-    """The HAProxy `listen` section to call. Resolver `fixed` uses the local HAProxy, or else the
-    first one; a virtual IP uses the one on the host that holds the address.
+    """The HAProxy `listen` section to call. Resolver `fixed` uses the local HAProxy if there is
+    one, and otherwise the first HAProxy. With a virtual IP, calls go to the HAProxy on the host
+    that holds the address.
     """
     lookup: str | None = Field(default=None, pattern=r"^[A-Za-z0-9][A-Za-z0-9_.-]*$")
     """The name to look up, or the name of the virtual IP. Default: the name of the application's
@@ -383,14 +385,15 @@ class ApplicationSpec(StrictModel):
     instance per host.
     """
     traffic: Literal["public", "internal"] = "public"
-    """The source of the requests. A `public` instance gets an equal share while its host can reach
-    the public network. An `internal` instance gets the requests that its callers send to it.
+    """The source of the requests. A `public` instance gets an equal share of the requests while its
+    host can reach the public network. An `internal` instance gets the requests that its callers
+    send to it.
     """
     stores: dict[Name, StoreUseSpec] = Field(default={})
     """The data stores that the application writes to. Every request needs all of them."""
     calls: dict[Name, CallSpec] = Field(default={})
     """The other applications that this one calls."""
     capacity: PerSecond | None = Field(default=None, gt=0)
-    """The maximum rate of requests from callers that one instance can serve. Above this rate, all
-    requests queue. Default: unlimited
+    """The maximum rate at which one instance can serve requests from other applications. Above this
+    rate, all requests queue. Default: unlimited
     """

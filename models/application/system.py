@@ -44,7 +44,7 @@ def propose_master_discovery(design: DesignSpec, system: System) -> Iterator[Pro
 
 
 def propose_client_timeout(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose a timeout that drops a silent connection before Linux does."""
+    """Propose a client timeout, so that a silent connection is dropped before the TCP timeout."""
     for name, application in design.applications.items():
         for store, use in application.stores.items():
             if min(use.read_timeout, use.tcp_user_timeout) > _ADVISED_TIMEOUT_NS:
@@ -98,7 +98,7 @@ def propose_second_instance(design: DesignSpec, system: System) -> Iterator[Prop
 
 
 def _find_driver(design: DesignSpec, store: str, client: str | None) -> Driver | None:
-    """Return the description of a client library's driver for a store, if it is known.
+    """Return the driver that a client library uses for a store, or None if it is unknown.
 
     The options depend on the kind of store: HikariCP's ``socketTimeout=30`` is 30 s with
     PostgreSQL, and 30 ms with MySQL.
@@ -115,7 +115,7 @@ def _timeout_option(driver: Driver | None) -> tuple[str, str]:
     """
     if driver is None:
         return "tcp_user_timeout 30 s", "tcp-user-timeout"
-    for option, value in driver.write.items():
+    for option, value in driver.advised.items():
         if (key := driver.options[option].key) in READ_TIMEOUT_KEYS:
             return f"{option}={value}", key
     if not driver.code or driver.code == KERNEL:

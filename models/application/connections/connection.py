@@ -43,10 +43,10 @@ def connection(
 ) -> Directive:
     """Build the directive of a connection, keeping only the relevant settings.
 
-    If the client is unknown, the settings of every driver that can read such a URL are kept.
+    If the client is unknown, the settings of every driver that supports the URL scheme are kept.
     """
-    read_by = find_driver_names(driver) if driver.endswith("://") else ()
-    relevant = {name for reader in (driver, *read_by) for name in DRIVERS[reader].options}
+    candidate_drivers = find_driver_names(driver) if driver.endswith("://") else ()
+    relevant = {name for reader in (driver, *candidate_drivers) for name in DRIVERS[reader].options}
     relevant.update(POOLS.get(client, {}))
     inside = [
         Directive((setting.name, setting.prefix, setting.value), setting.mark)

@@ -14,7 +14,7 @@ class Option:
     """An option of a driver or a pool.
 
     Attributes:
-        unit: the unit of a bare number, ``s`` or ``ms``; empty if it is not a duration.
+        unit: the unit of a bare number, ``s`` or ``ms``; empty if the option is not a duration.
         key: the corresponding key of a store in a design, if any.
         min_ms: the shortest value that is accepted and useful.
     """
@@ -38,33 +38,33 @@ READ_TIMEOUT_KEYS: Final = ("read-timeout", "tcp-user-timeout")
 class Driver:
     """A database driver, or a generic one that is known only by its URL scheme.
 
-    The advised settings limit the wait for an unresponsive server. All were tested with the real
-    clients: ``tests/fidelity/data/clients-advised``.
+    The recommended settings limit the wait for an unresponsive server. All were tested with the
+    real clients: ``tests/fidelity/data/clients-advised``.
 
     Attributes:
         store: the kind of data store.
         similar_client: the simulated client with the same timeouts.
-        source: the URL that documents its options.
-        options: the relevant options of its file or URL, by name.
-        write: the advised values of these options.
-        code: the setting to advise if none of these options limits the wait.
-        where: where to put ``code``, and the versions that support it.
-        times: its default timeouts, where they differ from those of ``similar_client``.
+        source: the URL of the documentation for the driver's options.
+        options: the relevant options that a file or URL can set, by name.
+        advised: the recommended values of these options.
+        code: the setting to recommend if none of these options limits the wait.
+        code_location: where to put ``code``, and the versions that support it.
+        default_timeouts: the driver's defaults, where they differ from those of ``similar_client``.
         role: the option and value that select the primary among several hosts.
-        clients: the clients that understand ``write``, if the URL does not identify one.
-        skips_silent_since: the first version that skips a silent host; empty for all, and
-            ``never`` if one timeout covers all hosts.
-        writes_to_first_host: whether it allows writes only on the first host.
+        clients: the clients that support ``advised``, if the URL does not identify a client.
+        skips_silent_since: the first version that skips a silent host; empty if every version does,
+            and ``never`` if one timeout covers all hosts.
+        writes_to_first_host: whether the driver allows writes only on the first host.
     """
 
     store: Store
     similar_client: str
     source: str
     options: Mapping[str, Option] = field(default_factory=dict)
-    write: Mapping[str, str] = field(default_factory=dict)
+    advised: Mapping[str, str] = field(default_factory=dict)
     code: str = ""
-    where: str = ""
-    times: Mapping[str, str] = field(default_factory=dict)
+    code_location: str = ""
+    default_timeouts: Mapping[str, str] = field(default_factory=dict)
     role: tuple[str, str] | None = None
     clients: str = ""
     skips_silent_since: str = ""
@@ -72,7 +72,7 @@ class Driver:
 
 
 KERNEL: Final = "net.ipv4.tcp_retries2 = 8"
-"""Makes Linux drop the connection to a silent host after 100 s instead of 15 min."""
+"""The sysctl that makes Linux drop a connection to a silent host after 100 s instead of 15 min."""
 
 KERNEL_DOCS: Final = "https://docs.kernel.org/networking/ip-sysctl.html"
 
@@ -89,6 +89,6 @@ def driver_without_timeout(
         KERNEL_DOCS,
         options or {},
         code=KERNEL,
-        where="in the sysctl settings of the application's host or container, which limits the "
-        f"wait to 2 min ({client} has no such option)",
+        code_location="in the sysctl settings of the application's host or container, which "
+        f"limits the wait to 2 min ({client} has no such option)",
     )

@@ -52,8 +52,8 @@ DRIVERS: Final[Mapping[str, Driver]] = {
     "libpq": _LIBPQ_DRIVER,
     # CHANGELOG.md of ruby-pg, 1.6.0
     "libpq for Ruby": replace(_LIBPQ_DRIVER, skips_silent_since="pg 1.6 for Ruby"),
-    # asyncpg/connection.py, connect: both are arguments, which SQLAlchemy also reads from a URL. It
-    # then passes timeout as a string, which makes every connection attempt fail.
+    # asyncpg/connection.py, connect: both timeouts are arguments, which SQLAlchemy also reads from
+    # a URL. SQLAlchemy then passes timeout as a string, which makes every connection attempt fail.
     "asyncpg": Driver(
         "postgresql",
         "asyncpg",
@@ -64,7 +64,7 @@ DRIVERS: Final[Mapping[str, Driver]] = {
             "target_session_attrs": Option(),
         },
         {"command_timeout": "30"},
-        times={"connect-timeout": "60s"},
+        default_timeouts={"connect-timeout": "60s"},
         role=_READ_WRITE,
         skips_silent_since="never",
     ),
@@ -98,7 +98,7 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         "https://mariadb.com/docs/connectors/mariadb-connector-j/about-mariadb-connector-j",
         _CONNECTOR_J,  # failOverReadOnly for jdbc:mariadb:replication
         _SOCKET_MS,
-        times={"connect-timeout": "30s"},
+        default_timeouts={"connect-timeout": "30s"},
     ),
     # pymysql/connections.py, Connection
     "PyMySQL": Driver(
@@ -107,7 +107,7 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         "https://pymysql.readthedocs.io/en/latest/modules/connections.html",
         {"connect_timeout": CONNECT_S, "read_timeout": READ_S},
         {"read_timeout": "30"},
-        times={"connect-timeout": "10s"},
+        default_timeouts={"connect-timeout": "10s"},
     ),
     "mysqlclient": Driver(
         "mysql",
@@ -123,7 +123,7 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         "https://github.com/brianmario/mysql2#connection-options",
         {"connect_timeout": CONNECT_S, "read_timeout": READ_S},
         {"connect_timeout": "5", "read_timeout": "30"},
-        times={"connect-timeout": "120s"},
+        default_timeouts={"connect-timeout": "120s"},
     ),
     "PgBouncer": Driver(
         "postgresql",
@@ -196,7 +196,7 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         "https://magicstack.github.io/asyncpg/current/api/index.html",
         _ROLE,
         code="command_timeout=30",
-        where="in the arguments of create_pool",
+        code_location="in the arguments of create_pool",
         role=_READ_WRITE,
         skips_silent_since="never",
     ),
@@ -215,7 +215,7 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         "https://github.com/porsager/postgres#connection-details",
         {"connect_timeout": CONNECT_S, "query_timeout": READ_S, **_ROLE},
         code="query_timeout: 30",
-        where="in the options of postgres(), version 4",
+        code_location="in the options of postgres(), version 4",
         role=_READ_WRITE,
     ),
     # sequelize 6, dialects/postgres/connection-manager.js
@@ -225,16 +225,16 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         "https://sequelize.org/docs/v6/other-topics/dialect-specific-things/",
         {"query_timeout": READ_MS},
         code="dialectOptions: { query_timeout: 30000 }",
-        where="in the options of Sequelize",
+        code_location="in the options of Sequelize",
     ),
-    # knex 3, lib/execution/internal/query-runner.js: after a timeout of pg, the busy connection
+    # knex 3, lib/execution/internal/query-runner.js: after a timeout in pg, the busy connection
     # stays in the pool; only knex's own timeout discards it.
     "knex": Driver(
         "postgresql",
         "knex",
         "https://knexjs.org/guide/query-builder.html#timeout",
         code=".timeout(30000)",
-        where="after each query",
+        code_location="after each query",
     ),
     "typeorm": driver_without_timeout("postgresql", "typeorm"),
     "prisma": Driver(
@@ -242,22 +242,22 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         "prisma",
         "https://www.prisma.io/docs/orm/overview/databases/postgresql",
         code="query_timeout: 30000",
-        where="in the options of PrismaPg, version 7",
+        code_location="in the options of PrismaPg, version 7",
     ),
-    # pgsql_driver.c, pdo_pgsql_handle_factory: libpq reads the rest of it
+    # pgsql_driver.c, pdo_pgsql_handle_factory: the rest of the DSN is passed to libpq
     "pdo": Driver(
         "postgresql",
         "pdo",
         "https://www.php.net/manual/en/ref.pdo-pgsql.connection.php",
         code="tcp_user_timeout=30000",
-        where="in the DSN",
+        code_location="in the DSN",
     ),
     "pgbouncer": Driver(
         "postgresql",
         "pgbouncer",
         "https://github.com/pgbouncer/pgbouncer/blob/master/doc/config.md#tcp_user_timeout",
         code="tcp_user_timeout = 30000",
-        where="in pgbouncer.ini",
+        code_location="in pgbouncer.ini",
     ),
     "npgsql": Driver("postgresql", "npgsql", "https://www.npgsql.org/doc/"),
     # pgx 4 and 5, pgconn.go: asyncClose, and ConnectConfig
@@ -267,7 +267,7 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         "https://pkg.go.dev/github.com/jackc/pgx/v5/pgconn",
         {"connect_timeout": CONNECT_S, **_ROLE},
         code="context.WithTimeout(ctx, 30*time.Second)",
-        where="for each query",
+        code_location="for each query",
         role=_READ_WRITE,
         skips_silent_since="pgx 5",
     ),
@@ -294,7 +294,7 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         "ioredis",
         "https://github.com/redis/ioredis/blob/main/CHANGELOG.md",
         code="socketTimeout: 30000",
-        where="in the options of Redis, version 5.4.2 or later",
+        code_location="in the options of Redis, version 5.4.2 or later",
     ),
     # client/socket.ts: every new command resets socketTimeout.
     "node-redis": driver_without_timeout("redis", "node-redis"),

@@ -37,7 +37,7 @@ _JAVA: Final = {
     for name in options
 }
 _WORDS: Final = "|".join(re.sub(r"(?<!^)(?=[A-Z])", "[-_]?", name) for name in _JAVA.values())
-_POOLED: Final = re.compile(
+_POOL_SETTING: Final = re.compile(
     rf"(?<![A-Za-z0-9?&])(?P<key>{_WORDS})(?P<sign>[\"']?\s*[=:,]\s*[\"']?)"
     r"(?P<value>\$\{[^{}]*\}|\w+)",
     re.IGNORECASE,
@@ -83,7 +83,7 @@ def _substitute_defaults(line: str) -> str:
 
 
 def is_auxiliary(words: str) -> bool:
-    """Return whether a line is for monitoring, migrations or replication, not for users."""
+    """Return whether a line configures monitoring, migrations or replication."""
     return _NO_APPLICATION.search(words) is not None
 
 
@@ -92,12 +92,14 @@ def find_connections(lines: Iterable[Line]) -> list[Directive]:
     relevant = [
         (mark, _substitute_defaults(line)) for mark, line in lines if not is_auxiliary(line)
     ]
-    pooled: dict[str, dict[str, Setting]] = {}
+    settings_by_source: dict[str, dict[str, Setting]] = {}
     for mark, line in relevant:
         for setting in _parse_settings(mark, line):
-            pooled.setdefault(_data_source_name(line), {})[setting.name] = setting
-    # A URL gets the settings of its own data source, or all settings if that has none.
-    all_settings = {name: value for scope in pooled.values() for name, value in scope.items()}
+            settings_by_source.setdefault(_data_source_name(line), {})[setting.name] = setting
+    # A URL gets the settings of its own data source. If there are none, it gets all settings.
+    all_settings = {
+        name: value for scope in settings_by_source.values() for name, value in scope.items()
+    }
     text = "\n".join(line for _, line in relevant)
     pool = "hikaricp" if _HIKARI.search(text) and not _OTHER_POOL.search(text) else ""
     connections = [
@@ -106,7 +108,10 @@ def find_connections(lines: Iterable[Line]) -> list[Directive]:
         if "=" in line or "://" in line
         for directive in (
             *parse_urls(
-                line, mark, pool, [*pooled.get(_data_source_name(line), all_settings).values()]
+                line,
+                mark,
+                pool,
+                [*settings_by_source.get(_data_source_name(line), all_settings).values()],
             ),
             *parse_libpq_strings(line, mark),
         )
@@ -123,13 +128,13 @@ def _data_source_name(line: str) -> str:
 def _parse_settings(mark: Mark, line: str) -> Iterator[Setting]:
     """Yield the Java pool and driver settings found in a line."""
     in_pool = _POOL_CONTEXT.search(line)
-    for match in _POOLED.finditer(line):
+    for match in _POOL_SETTING.finditer(line):
         name = _JAVA[_normalise(match["key"])]
-        before = line[max(0, match.start() - _MAX_PREFIX) : match.start()]
-        is_unqualified = not re.search(r"[\w.]$", before)
+        preceding_text = line[max(0, match.start() - _MAX_PREFIX) : match.start()]
+        is_unqualified = not re.search(r"[\w.]$", preceding_text)
         is_foreign = name not in POOLS["hikaricp"] and match["value"].endswith("000")
         if in_pool or (is_unqualified and not is_foreign):
-            word = re.split(r"[^\w-]", before)[-1] + match["key"]
+            word = re.split(r"[^\w-]", preceding_text)[-1] + match["key"]
             yield Setting(name, word + match["sign"].rstrip("\"'"), match["value"], mark)
 
 

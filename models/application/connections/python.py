@@ -18,7 +18,7 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 
 _ENGINES: Final = {"postgres": "libpq", "postgis": "libpq", "mysql": "mysqlclient"}
-"""The driver of each Django backend, by a word in its name."""
+"""The driver of each Django backend, keyed by a substring of the backend's name."""
 
 _DEFAULT: Final = {"postgresql://": "libpq", "mysql://": "mysqlclient"}
 """SQLAlchemy's default drivers."""
@@ -57,7 +57,7 @@ class _Source:
     def django_connections(self) -> Iterator[Directive]:
         """Yield the connections in ``DATABASES`` and ``CACHES``."""
         for setting, read in (("DATABASES", self._read_database), ("CACHES", self._read_cache)):
-            node = self.values.named.get(setting)
+            node = self.values.assignments.get(setting)
             for alias, value in self.values.entries(node).items():
                 yield from read(
                     value,
@@ -131,8 +131,10 @@ class _Source:
                 yield from self._read_engine(
                     node.args[0] if node.args else keywords.get("url"), keywords
                 )
-        options = self.values.entries(self.values.named.get("SQLALCHEMY_ENGINE_OPTIONS"))
-        yield from self._read_engine(self.values.named.get("SQLALCHEMY_DATABASE_URI"), options)
+        options = self.values.entries(self.values.assignments.get("SQLALCHEMY_ENGINE_OPTIONS"))
+        yield from self._read_engine(
+            self.values.assignments.get("SQLALCHEMY_DATABASE_URI"), options
+        )
 
     def _read_engine(
         self, url: ast.expr | None, keywords: Mapping[str, ast.expr]

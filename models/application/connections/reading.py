@@ -31,7 +31,7 @@ _NO_APPLICATION: Final = re.compile(r"^\s+(?:runs-on|script):|^scrape_configs:",
 
 
 def read_connections(text: str, name: str) -> Directive:
-    """Return a directive for each connection, as ``connection.py`` defines it."""
+    """Return a directive for each connection, in the format defined in ``connection.py``."""
     return Directive((), Mark(name, 1, 1), tuple(_read(text, name)))
 
 
@@ -57,7 +57,7 @@ def _read(text: str, name: str) -> list[Directive]:
 
 
 def _parse_documents(text: str, name: str) -> list[Directive]:
-    """Return the documents of a YAML or JSON file; none for other or invalid files."""
+    """Return the documents of a YAML or JSON file; an empty list for other or invalid files."""
     if not is_yaml(name) and not text.lstrip().startswith("{"):
         return []
     try:

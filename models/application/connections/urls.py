@@ -20,10 +20,11 @@ SCHEMES: Final = (
 )
 
 MULTI_HOST_MODES: Final = "loadbalance|load-balance|sequential|failover|replication"
-"""The multi-host modes of both Connector/J drivers. The last writes only to the first host."""
+"""The multi-host modes of both Connector/J drivers. ``replication`` writes only to the first host.
+"""
 
 _URL: Final = re.compile(
-    rf"(?<![\w+:-])(?P<scheme>{SCHEMES})(?::(?P<way>{MULTI_HOST_MODES}))?://"
+    rf"(?<![\w+:-])(?P<scheme>{SCHEMES})(?::(?P<mode>{MULTI_HOST_MODES}))?://"
     r"(?:[^\s\"'?]*@)?(?P<hosts>[^/\s\"'?]*)"
     r"[^?\s\"'<]*\??(?P<options>[^\s\"'<]*)"
 )
@@ -48,7 +49,7 @@ _DRIVERS: Final = {
 """The driver that each URL scheme implies."""
 
 _WORD: Final = r"(?:'[^']{0,200}+'|[^\s'\"]{0,200}+(?<!,))"
-"""A value. Its length is limited, or a long line without spaces would take hours to match."""
+"""A libpq value. Without the length limit, a long line with no spaces would take hours to match."""
 
 _LIBPQ: Final = re.compile(
     r"(?<![\w.-])(?:(?:host|hostaddr|port|dbname|user|password|passfile|sslmode|sslrootcert|sslcert"
@@ -60,11 +61,11 @@ _PAIR: Final = re.compile(rf"(\w+)=({_WORD})")
 
 
 def parse_urls(
-    text: str, mark: Mark, java_pool: str = "", pooled: Sequence[Setting] = ()
+    text: str, mark: Mark, java_pool: str = "", pool_settings: Sequence[Setting] = ()
 ) -> Iterator[Directive]:
     """Yield the connection of each URL in a line.
 
-    JDBC URLs also get the settings of their pool, which the URL overrides.
+    JDBC URLs also get ``pool_settings``; options in the URL take precedence.
     """
     for url in _URL.finditer(text):
         scheme = url["scheme"]
@@ -78,12 +79,14 @@ def parse_urls(
         pairs = (pair.partition("=") for pair in re.split("&(?:amp;)?", url["options"]))
         settings = [Setting(name, f"{name}=", value, mark) for name, _, value in pairs]
         client = "sqlalchemy" if dialect_driver and kind != "redis" else ""
-        if url["way"]:
-            at_first = str(url["way"] == "replication").lower()
-            settings.append(Setting("failOverReadOnly", "failOverReadOnly=", at_first, mark))
-            settings.append(Setting(MULTI_HOST_MODE, ":", url["way"], mark))
+        if url["mode"]:
+            is_read_only_on_failover = str(url["mode"] == "replication").lower()
+            settings.append(
+                Setting("failOverReadOnly", "failOverReadOnly=", is_read_only_on_failover, mark)
+            )
+            settings.append(Setting(MULTI_HOST_MODE, ":", url["mode"], mark))
         if kind.startswith("jdbc:"):
-            client, settings = java_pool, [*pooled, *settings]
+            client, settings = java_pool, [*pool_settings, *settings]
         yield connection(driver, client, "URL", split_hosts(url["hosts"]), settings, mark)
 
 

@@ -58,15 +58,15 @@ class Values:
 
     def __init__(self, program: ast.Module) -> None:
         self.lines: set[int] = set()
-        self.named: dict[str, ast.expr] = {}
+        self.assignments: dict[str, ast.expr] = {}
         for node in ast.walk(program):
             match node:
                 case ast.Assign(targets=[ast.Name(id=name)], value=value):
-                    self.named[name] = value
+                    self.assignments[name] = value
                 case ast.Expr(value=ast.Constant()):  # a docstring
                     self.lines.update(range(node.lineno, (node.end_lineno or node.lineno) + 1))
                 case ast.AnnAssign(target=ast.Name(id=name), value=ast.expr() as value):
-                    self.named[name] = value
+                    self.assignments[name] = value
 
     def text(self, node: ast.expr | None, depth: int = 0) -> str:
         """Evaluate an expression to a string, with ``${UNKNOWN}`` for unknown parts."""
@@ -88,8 +88,8 @@ class Values:
                 )
             case ast.BoolOp(values=[*_, last]):
                 return self.text(last, depth + 1)
-            case ast.Name(id=name) if name in self.named:
-                return self.text(self.named[name], depth + 1)
+            case ast.Name(id=name) if name in self.assignments:
+                return self.text(self.assignments[name], depth + 1)
             case ast.Call(args=[first]) if last_name(node) in _CASTS and not node.keywords:
                 return self.text(first, depth + 1)
             case ast.Call(args=[_, default]) if last_name(node) in _ENV_LOOKUPS:
@@ -105,8 +105,9 @@ class Values:
     def entries(self, node: ast.expr | None) -> Mapping[str, ast.expr]:
         """Return the entries of a dict literal, a ``dict(...)`` call, or a name bound to one."""
         match node:
-            case ast.Name(id=name) if name in self.named:
-                return self.entries(self.named.pop(name))  # popped, in case it refers to itself
+            case ast.Name(id=name) if name in self.assignments:
+                # Remove the assignment, in case its value refers to the same name.
+                return self.entries(self.assignments.pop(name))
             case ast.Dict(keys=keys, values=values):
                 return dict(self._dict_items(keys, values))
             case ast.Call(keywords=keywords) if last_name(node) == "dict":

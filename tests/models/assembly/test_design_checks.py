@@ -227,7 +227,10 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
             f"{STORES}={{sessions: {USE}hosts}}}}",
         ),
     ),
-    ("can have only one per host", ("applications.api.instances={api1: api01, api2: api01}",)),
+    (
+        "can have only one instance per host",
+        ("applications.api.instances={api1: api01, api2: api01}",),
+    ),
     (
         "resolver 'consul' needs a consul block",
         (
