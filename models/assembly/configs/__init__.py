@@ -8,12 +8,12 @@ non_config.py     files that are not configuration: logs, tables, binaries
 repository.py     false matches and missed programs in a whole repository
 text.py           decoding of files
 paths.py          choosing among files by their paths
-reading.py        from a path to configurations
-parsing.py        a program's own file, or a template of it; includes.py: its includes
+reading.py        reading one file into configurations
+parsing.py        parsing of a program's file or template; includes.py: included files
 config.py         one configuration, and the instance that reads it
 embedded.py       files and settings inside manifests and containers
 processes.py      the programs that a container runs, and their settings
-compose.py        Docker Compose: the container of each service; dockerfile.py: its image
+compose.py        the container of each Compose service; dockerfile.py: the container's image
 compose_file.py   a Compose project; compose_merge.py: merging; interpolation.py: variables
 scripts.py        set-up scripts: the files that they write and the containers that they run
 ansible/          Ansible: the files and commands that playbooks give each host

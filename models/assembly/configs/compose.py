@@ -48,7 +48,7 @@ _PUBLIC_IMAGES: Final = (
 """Images published by the programs' vendors, and Docker's official images."""
 
 _GATEWAYS: Final = re.compile(r"nginx|traefik|envoy|caddy|pgbouncer|pgcat|odyssey")
-"""General-purpose proxies. They matter only if their files name a data store's server."""
+"""General-purpose proxies. They matter only if their configuration mentions a database server."""
 
 
 def read_compose(
@@ -57,10 +57,10 @@ def read_compose(
     files: Mapping[str, Text] | None = None,
     overrides: Sequence[str] | None = None,
 ) -> list[Config]:
-    """Return the configuration of each container, followed by those of scripts and applications.
+    """Return the configurations of the containers, then of their scripts and applications.
 
     A data store with only one container is either a development database or one host's part of a
-    cluster, so it does not count as a host. The arguments are those of `ComposeFile`.
+    cluster, so it does not count as a host. The arguments are the same as for `ComposeFile`.
     """
     project = ComposeFile(documents, lines, files or {}, overrides)
     services = _select_running([_Service(entry, project) for entry in project.entries], project)
@@ -152,7 +152,7 @@ class _Service(ContainerPrograms):
         super().__init__(container, names, project.lines)
 
     def _resolve_image(self, entry: Directive) -> Image:
-        """Return the service's image, which may be built by this or by another service."""
+        """Return the service's image, which may be built by this service or by another one."""
         build = entry.last("build") or self.project.builds.get(entry.text("image") or "?")
         if build is None:
             return self._find_local_image(split_image(entry.text("image"))[0])
@@ -164,7 +164,8 @@ class _Service(ContainerPrograms):
     def _find_local_image(self, name: str) -> Image:
         """Find the Dockerfile of an image that is built outside Compose.
 
-        It is in the directory named after the image, or is the only one with a similar base image.
+        Use the Dockerfile in the directory named after the image. Failing that, use the Dockerfile
+        whose base image has a similar name, if there is exactly one.
         """
         directory, short_name = self.project.directory, name.rpartition("/")[2]
         if not short_name or re.fullmatch(_PUBLIC_IMAGES, name) or TOOLS.search(short_name):
@@ -178,8 +179,8 @@ class _Service(ContainerPrograms):
         }
         bases = ((image, split_image(image.base)[0]) for image in images.values())
         similar = [image for image, base in bases if base != name and base[:5] == short_name[:5]]
-        named = images.get(short_name) or (similar[0] if len(similar) == 1 else Image())
-        return Image() if split_image(named.base)[0] == name else named
+        local_image = images.get(short_name) or (similar[0] if len(similar) == 1 else Image())
+        return Image() if split_image(local_image.base)[0] == name else local_image
 
     def _mount_volumes(self, entry: Directive, image: Image) -> None:
         mounts = [
@@ -245,7 +246,7 @@ class _Service(ContainerPrograms):
 
     @property
     def label(self) -> str:
-        """The service's name, and its image if the name does not include that."""
+        """The service's name, followed by its image unless the name already includes the image."""
         name, image = self.names[0], self.container.image.rpartition("/")[2]
         return name if image in name else f"{name} ({image})"
 
@@ -326,7 +327,7 @@ def _drop_unrelated(configs: Sequence[Config]) -> list[Config]:
     """Drop data stores that have no settings and that nothing refers to, such as test databases.
 
     All MySQL servers behind a proxy or failover manager are kept. So are servers whose names differ
-    only by a number or a role, because a script or an operator may join them.
+    only by a number or a role, because a script or an operator may join them into a cluster.
     """
     lines = (line for config in configs for line in config.root.everywhere())
     words = {part for line in lines for word in line.words for part in re.split(r"[:/,@]", word)}

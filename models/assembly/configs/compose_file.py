@@ -43,7 +43,7 @@ _EXAMPLE_NAMES: Final = (".env.example", ".env.sample", ".env.template", ".env.d
 _RENDERED: Final = re.compile(
     r'(?ms)\A(?:\{\s*")?name"?: "?([\w-]+)"?,?$.*^ +"?name"?: "?\1_[\w-]+"?,?$'
 )
-"""``docker compose config`` prints the project's name first, and prefixes its networks with it."""
+"""``docker compose config`` prints the project name first, and adds it to each network name."""
 
 _MAX_EXTENDS: Final = 20
 
@@ -101,18 +101,18 @@ class ComposeFile:
     """The services of a Compose project.
 
     Args:
-        documents: the YAML documents of its first file.
-        overrides: the files that are merged into it; by default its override file.
+        documents: the YAML documents of the project's first file.
+        overrides: the files to merge into the first one; defaults to the standard override file.
 
     Attributes:
         document: all files, merged and interpolated.
-        entries: its services.
+        entries: the project's services.
         variables: the directives in ``.env``; ``values`` has their values.
         files: in-memory files of the Docker host.
         inputs: the other Compose files that were read.
         builds: the ``build`` section of each image that a service builds.
         aliases: the service behind each unambiguous link or network alias.
-        remedy: the command that gives an exact reading.
+        remedy: the command that lets sengu read the project without guessing.
     """
 
     def __init__(
@@ -207,7 +207,7 @@ class ComposeFile:
         return next(filter(None, files), {})
 
     def _fill_from_examples(self, line: Directive) -> Directive:
-        """Fill unset variables from a file such as ``.env.example``, which Compose ignores."""
+        """Fill in unset variables from a file such as ``.env.example``, which Compose ignores."""
         if self.variables or self.is_rendered or not self._examples:
             return line
         mark = line.mark

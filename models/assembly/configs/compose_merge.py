@@ -17,7 +17,7 @@ _REPLACED: Final = ("command", "entrypoint")
 _VARIABLES: Final = ("environment", "args")
 _MOUNTS: Final = ("volumes", "configs", "secrets")
 _LISTS: Final = ("env_file", "links", "aliases", "profiles", *_MOUNTS)
-"""The sequences that sengu reads. A later file appends to them."""
+"""The sequences that sengu reads. Items from a later file are appended to these."""
 
 
 def normalise_service(service: Directive) -> Directive:
@@ -80,7 +80,7 @@ def join_variables(service: Directive) -> Directive:
 
 
 def resolve(section: Directive, variables: Mapping[str, Directive]) -> Directive:
-    """Remove nulls and merge markers, and fill in valueless variables from ``variables``."""
+    """Remove nulls and merge tags, and fill in valueless variables from ``variables``."""
 
     def children() -> Iterator[Directive]:
         reset_keys = {line.words[0] for line in section.inside if line.value == "!reset"}

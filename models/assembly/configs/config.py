@@ -32,14 +32,14 @@ class Instance:
     """A process that a Compose file or an Ansible inventory declares.
 
     Attributes:
-        mark: the position of its service or host.
-        files: the files that it reads.
+        mark: the position of the service or host that declares the process.
+        files: the files that the process reads.
         release: its version, if the image tag states one.
-        is_container: whether it is a container, which may share its machine with others.
+        is_container: whether it runs in a container, which may share a machine with others.
         unread: neighbouring services that look like cluster components but were not read.
         inputs: its Dockerfile and env files.
-        uncertain, guesses: the assumptions of its reader, as in `Inventory`.
-        inventory: the first file of its Ansible inventory, which may have several.
+        uncertain, guesses: the assumptions made while reading its files; see `Inventory`.
+        inventory: the first file of its Ansible inventory (an inventory may span several files).
     """
 
     mark: Mark
@@ -58,14 +58,16 @@ class Config:
     """One program's configuration.
 
     Attributes:
-        program: the program that reads it.
+        program: the program that reads the configuration.
         name: the path as it was given.
-        root: its directives, including those of included files.
+        root: the configuration's directives, including those of included files.
         unread: notes on the parts that were not read.
         hosts: the names of its container, pod or Ansible host.
         pod_set: the set of Kubernetes pods that it belongs to.
-        perhaps: for a template, the root including its conditional lines; otherwise None.
-        instance: the declared process that reads it; None if nothing assigns it to a host.
+        perhaps: for a template, the variant of ``root`` that includes conditional lines; otherwise
+            None.
+        instance: the declared process that reads the configuration; None if the configuration is
+            not assigned to a host.
     """
 
     program: ConfiguredProgram

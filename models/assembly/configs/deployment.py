@@ -29,7 +29,7 @@ _SKIPPED_FILE: Final = re.compile(
     r"(?:.*: not read|left out): (?P<file>\S+)"
     r"(?:, which was (?P<missing>not found)| \((?P<other>another deployment) .*)"
 )
-"""A note on a missing include or mount, or on a file of a second deployment."""
+"""Matches a note about a missing include or mount, or about a file from another deployment."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -41,9 +41,11 @@ class Deployment:
         sites: the site of each host pattern, such as ``10.1.*``.
         versions: program versions by lower-case name: ``{"redis": "3.0.6"}``.
         unread: files that were left out, and why.
-        mentions: programs whose names appear in file paths, each with one such path.
-        copies: directories that each hold one host's files, and are named after it.
-        by_login: prefer the host names of directories and /etc/hosts to Patroni's or HAProxy's.
+        mentions: programs whose names appear in file paths, each with an example path.
+        copies: directories that each hold a copy of one host's files, and are named after that
+            host.
+        by_login: prefer host names from directories and /etc/hosts to the names used by Patroni or
+            HAProxy.
         overlooked: timers in files that no reader understood.
         places: the hosts that the user assigned to each program.
         gaps: the parts of the input that were skipped or guessed.
@@ -62,7 +64,7 @@ class Deployment:
 
     @cached_property
     def relevant_gaps(self) -> list[Gap]:
-        """The gaps that may change the design, including those of files with unknown lines."""
+        """The gaps that may change the design, including gaps that hide lines of a file."""
         configs = [config for config in self.configs if config.program.block != "applications"]
         marks = [line.mark for config in configs for line in config.root.everywhere()]
         marks += (config.instance.mark for config in configs if config.instance)
@@ -89,7 +91,7 @@ class Deployment:
         return any(line.mark.gap or is_placeholder(line.value) for line in lines)
 
     def host_in(self, path: str) -> tuple[str, ...]:
-        """Return the host that a file was copied from, if its directory names one."""
+        """Return the host that a file was copied from, if a directory is named after that host."""
         directories = (
             directory.name for directory in self.copies if directory in PurePath(path).parents
         )
@@ -169,7 +171,7 @@ class Deployment:
 
     @cached_property
     def machines(self) -> Machines:
-        """The index of host aliases in these files, used by most rules on addresses."""
+        """The index of host aliases in these files, which most address-related rules use."""
         return Machines(self)
 
     @cached_property
@@ -221,10 +223,10 @@ def _parse_version(version: str) -> tuple[int, ...]:
 
 
 def merge_parts(configs: Sequence[Config]) -> list[Config]:
-    """Merge the files of each server into one configuration, at the position of the first.
+    """Merge the files of each server into one configuration, at the position of its first file.
 
-    A file in a directory such as ``conf.d`` belongs to the file beside that directory, if there is
-    only one. ``one.cnf`` and ``two.cnf`` configure two servers.
+    A file in a directory such as ``conf.d`` belongs to the main file next to that directory,
+    provided there is only one main file. ``one.cnf`` and ``two.cnf`` configure two servers.
     """
     by_directory: dict[str, list[Config]] = {}
     for position, config in enumerate(configs):

@@ -46,7 +46,7 @@ class Image:
     """A container image.
 
     Attributes:
-        base: the reference of the public image that it is built on.
+        base: the reference of the public image that this image is built on.
         skipped: the instructions that were not evaluated, each with its position.
     """
 
@@ -101,8 +101,8 @@ def read_dockerfile(file: Path, context: Path, arguments: dict[str, str]) -> Ima
 
 def _parse_instructions(file: Path) -> Iterator[tuple[str, str, Mark]]:
     """Yield the keyword, arguments and position of each instruction."""
-    # Replace each comment with a continuation: it may be inside an instruction, and line numbers
-    # must not change.
+    # Replace each comment with a continuation: a comment may be inside an instruction, and line
+    # numbers must not change.
     text = _COMMENT.sub(r"\\", read_text_or_empty(file))
     for match in _INSTRUCTION.finditer(text):
         mark = Mark(os.path.normpath(file), text.count("\n", 0, match.start()) + 1, 1)
@@ -128,7 +128,7 @@ def _parse_exec_form(text: str) -> list[str]:
 
 
 def _copy(image: Image, context: Path, words: list[str]) -> None:
-    """Mount the sources of ``COPY`` at its destination, the last word."""
+    """Mount the sources of a ``COPY`` instruction at the destination, which is the last word."""
     for pattern in words[:-1]:
         target = posixpath.normpath(posixpath.join(image.directory, words[-1]))
         path = context / pattern.lstrip("/")

@@ -1,7 +1,7 @@
 """Draft a design from an inventory, recording the origin of each value.
 
-A value that no file sets gets a plausible default, marked as assumed. Every option that is neither
-used nor known to be harmless is reported.
+A value that is not set in any file gets a plausible default, and is marked as assumed. Every option
+that is neither used nor known to be harmless is reported.
 """
 
 from __future__ import annotations
@@ -29,13 +29,15 @@ class Draft(Inventory):
     """An inventory, extended with the blocks of a design.
 
     Attributes:
-        outline: skip the conversion of options, which loads specs; ``sengu check`` uses this.
+        outline: whether to skip converting options, so that no specs need to be loaded. ``sengu
+            check`` sets this.
         blocks: the design's blocks, such as ``redis``, by their keys in the file.
         stores: each data store, and how an application finds its primary.
         services: the applications that the assumed application calls, with their hosts.
-        client_hosts: the hosts of the assumed application; empty if they are a guess.
-        service_resolvers: how it resolves the applications that are not registered in Consul.
-        left_out: by file, settings that are not simulated, with the reason.
+        client_hosts: the hosts of the assumed application; empty if they must be guessed.
+        service_resolvers: how the assumed application resolves services that are not registered in
+            Consul.
+        left_out: the settings in each file that are not simulated, with the reason.
         unfilled: options whose values are placeholders, or are not understood.
         zones: the zone of each host that a manifest pins or spreads.
         sites_note: how the sites were inferred, if the user did not specify them.
@@ -90,9 +92,10 @@ class Draft(Inventory):
         )
 
     def _drop_unused_groups(self) -> None:
-        """Remove programs without a block, such as a stray etcd, and hosts that run nothing else.
+        """Remove programs that have no design block, and the hosts that run only such programs.
 
-        A proxy on known hosts stays in the summary, with the guess that clients bypass it.
+        A stray etcd is an example. A proxy on known hosts stays in the summary, with the guess that
+        clients bypass it.
         """
         simulated = {
             (block, name): group
@@ -119,7 +122,7 @@ class Draft(Inventory):
 
     @property
     def assumed_hosts(self) -> frozenset[str]:
-        """The hosts that no file names and that have no file of their own."""
+        """The hosts that are not mentioned in any file and have no file of their own."""
         assumed = (name for name, origin in self.hosts.items() if origin == ASSUMED)
         return frozenset(name for name in assumed if name not in self.files)
 
@@ -163,7 +166,7 @@ class Draft(Inventory):
         return {"version": Sourced(default, ASSUMED)} if default else {}
 
     def restart_option(self, program: str) -> dict[str, Any]:
-        """Return a program's ``restart`` delay, from its systemd unit or else assumed."""
+        """Return a program's ``restart`` delay, from its systemd unit or an assumed default."""
         unit = self.deployment.unit_of(program)
         if unit is None:
             return {"restart": Sourced(RESTART, ASSUMED)}
@@ -177,7 +180,10 @@ class Draft(Inventory):
         return {"restart": Sourced(delay or "100ms", self.origin(*filter(None, (restart, wait))))}
 
     def add_operator(self, store: str, monitor: str) -> None:
-        """Add an assumed operator, who restores redundancy and fails over if no monitor does."""
+        """Add an assumed operator, who restores redundancy.
+
+        If the design has no ``monitor`` block, the operator also performs failovers.
+        """
         operator = self.blocks.setdefault("operator", {"alert-after": Sourced("2min", ASSUMED)})
         if monitor not in self.blocks:
             origin = f"{ASSUMED}, as no file configures {monitor}"
@@ -196,7 +202,8 @@ class Draft(Inventory):
         by_file: dict[str, dict[str, None]] = {}
         configs = self.deployment.configs
         lines = [(config.program, line) for config in configs for line in config.root.everywhere()]
-        # A design has one value for all servers, so it also covers the same line in other files.
+        # A design has one value for all servers, so a used line also covers identical lines
+        # elsewhere.
         used_settings = {(program, line.words) for program, line in lines if line.mark in self.used}
         used = self.used | {
             line.mark

@@ -33,9 +33,9 @@ class EmbeddedConfig:
         name: the name of the embedded file, or of the container.
         text: the content of the file; empty for a container.
         program: the program that the container runs.
-        root: its settings, as directives.
+        root: the container's settings, as directives.
         hosts: the container's host names.
-        mark: its first position.
+        mark: the position at which the embedded configuration starts.
     """
 
     name: str
@@ -54,7 +54,7 @@ class EmbeddedConfig:
 
 
 def scalar_lines(text: str, mark: Mark, lines: Sequence[str]) -> Text:
-    """Return the lines of a YAML scalar. Each line of a literal block gets its own number."""
+    """Return the lines of a YAML scalar. Each line of a literal block gets its own line number."""
     first = text.split("\n", 1)[0].strip()
     in_place = mark.line < len(lines) and lines[mark.line].strip() == first
     return lines_at(text, replace(mark, line=mark.line + in_place), numbered=in_place)

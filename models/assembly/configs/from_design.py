@@ -1,7 +1,7 @@
 """Convert a design to configuration files, so that the same lint rules apply to both.
 
-A design uses the real programs' option names. Only options that a rule inspects and that the design
-sets are written; the others keep the program's default.
+A design uses the real programs' option names. An option is written only if the design sets it and a
+rule inspects it. All other options keep the program's default.
 """
 
 from __future__ import annotations

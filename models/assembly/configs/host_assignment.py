@@ -35,7 +35,7 @@ def place_group(inventory: Inventory, group: Group) -> Group:
 
     A member that is already on one of these hosts keeps its settings. The settings of the other
     members go to the remaining hosts, in order. A Redis Cluster cannot be placed, because a list of
-    hosts does not say which shard each belongs to.
+    hosts does not say which shard each host belongs to.
     """
     if group.block == "redis-cluster" or group.origin == PLACED:
         return group
@@ -62,8 +62,8 @@ def require_known_programs(inventory: Inventory) -> None:
 def find_host_for_file(inventory: Inventory, config: Config) -> str:
     """Return the host that a configuration belongs to, or an empty string if that is unknown.
 
-    This is its declared host, the directory above ``etc``, or the innermost directory that is
-    named after a known machine.
+    The candidates are, in order: the declared host, the name of the directory above ``etc``, and
+    the innermost directory that is named after a known machine.
     """
     if config.instance:
         return inventory.machine(HostAliases(config.hosts[:1]))

@@ -71,11 +71,11 @@ class Includes:
 def _resolve(pattern: str, directory: Path) -> list[Path]:
     """Find the files of an include at the given path, or else next to the including file.
 
-    A glob is resolved only at its own path, because beside the file it could match other programs'
-    files.
+    A glob is resolved only at the given path, because it could match other programs' files in the
+    directory of the including file.
     """
     path = _locate(pattern, directory)
-    beside = directory / Path(pattern).name
+    sibling = directory / Path(pattern).name
     if path.is_dir():
         return sorted(file for file in path.iterdir() if file.suffix in (".cnf", ".conf"))
     try:
@@ -83,7 +83,7 @@ def _resolve(pattern: str, directory: Path) -> list[Path]:
     except (OSError, ValueError):
         matches = []
     is_pattern = re.search(r"[*?\[]", pattern) is not None
-    return matches or ([beside] if not is_pattern and beside.is_file() else [])
+    return matches or ([sibling] if not is_pattern and sibling.is_file() else [])
 
 
 def _locate(pattern: str, directory: Path) -> Path:

@@ -1,7 +1,7 @@
 """The inventory of a deployment: which program runs on which hosts, and which hosts are guessed.
 
-It is built before any rule runs or any option is drafted, so that both count the same servers. Each
-system's ``locate`` adds its groups: first the instances that Compose, Ansible or Kubernetes
+The inventory is built first, so that the lint rules and the design draft count the same servers.
+Each system's ``locate`` adds its groups: first the instances that Compose, Ansible or Kubernetes
 declare, then the servers' own files, then member lists, and last the server lists of proxies.
 """
 
@@ -53,24 +53,25 @@ class Inventory:
     """The hosts and programs of a deployment.
 
     Attributes:
-        deployment: its files, excluding those of additional Kubernetes clusters.
+        deployment: the configurations, excluding any additional Kubernetes clusters.
         groups: the instances of each program, by block and name.
-        hosts: each host, with the file and line that name it.
+        hosts: each host, with the file and line where it is mentioned.
         machines: the names and addresses of each host.
-        instances: the containers and hosts that Compose or Ansible declares, by each name.
+        instances: the containers and hosts that Compose or Ansible declares, keyed by each of their
+            names.
         pods: the hosts that are Kubernetes pods, each with its kind of pre-stop switchover.
-        shared: the hosts that each run a copy of one Compose file, by that file.
-        files: the configuration file of each host that the file itself does not name.
-        has_co_primaries: whether several servers take writes where the design has one primary.
-            A proxy without a role check would send writes to a simulated replica, so clients
-            bypass it.
+        shared: for each Compose file that is deployed to several hosts, those hosts.
+        files: the configuration file of each host, where the file itself does not mention the host.
+        has_co_primaries: whether several real servers accept writes, although the design has only
+            one primary. A proxy without a role check would then send writes to a simulated replica,
+            so the simulated clients bypass the proxy.
         used: the positions of the directives that were used.
         gaps: the parts of the input that were skipped or guessed, and affect the design.
         uncertain: guesses about the kind or size of a data store; ``guesses`` has all others.
         doubts: open questions about the files, and how to resolve them.
         omitted: parts of the deployment that are not simulated.
         placeable: the programs that ``--place`` can name in this deployment.
-        errors: the reasons why systems refused their files.
+        errors: the reasons why systems rejected their files.
     """
 
     def __init__(self, deployment: Deployment) -> None:
@@ -173,7 +174,7 @@ class Inventory:
         return f"{self.label(directive.mark.source)}:{directive.mark.line}"
 
     def label(self, file: str) -> str:
-        """Return the base name of a file; its whole path if two files have the same name."""
+        """Return the base name of a file, or its whole path if two files have the same name."""
         name = Path(file).name
         return file if self._file_names[name] > 1 else name
 
@@ -241,7 +242,7 @@ class Inventory:
         assumed: Sequence[str] = (),
         files: Sequence[Config] = (),
     ) -> Group:
-        """Add a program's instances on its declared hosts, hosts from file paths, or assumed hosts.
+        """Add a program's instances, on hosts that are declared, inferred from paths, or assumed.
 
         By default, each copy of a file is assumed to be on a separate host. The exception is a
         single file in a deployment without scripts or declared hosts: that program is assumed to

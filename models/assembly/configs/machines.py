@@ -1,7 +1,8 @@
 """Host identity: merge the names and addresses that the files use for one machine.
 
-One host may be ``db1`` to itself, ``db1.example`` to others and 192.0.2.11 to HAProxy. Aliases come
-from each server's own file, from HAProxy's ``server`` lines, and from /etc/hosts.
+A host may call itself ``db1``, while other hosts know it as ``db1.example`` and HAProxy as
+192.0.2.11. Aliases come from each server's own file, from HAProxy's ``server`` lines, and from
+/etc/hosts.
 """
 
 from __future__ import annotations
@@ -105,7 +106,7 @@ class Machines:
         return self.name(known or plain) if known or plain else ""
 
     def name(self, alias: str) -> str:
-        """Return a machine's name in a design: its first alias that is not a placeholder."""
+        """Return a machine's name in the design, which is its first non-placeholder alias."""
         words = self.words(alias)
         return next((alias for alias in words if not is_placeholder(alias)), words[0])
 
@@ -180,12 +181,12 @@ def _select_unambiguous_aliases(aliases: Iterable[HostAliases]) -> Iterator[tupl
     """
     machines = [*aliases]
     users: dict[str, set[tuple[str, ...]]] = {}
-    firsts: dict[str, set[str]] = {}
+    first_addresses: dict[str, set[str]] = {}
     addresses_of: dict[str, set[tuple[str, ...]]] = {}
     for machine in machines:
         for word in machine.addresses:
             users.setdefault(word, set()).add((*machine.names, machine.file))
-            firsts.setdefault(word, set()).add(machine.addresses[0])
+            first_addresses.setdefault(word, set()).add(machine.addresses[0])
         for name in machine.names:
             addresses_of.setdefault(name, set()).update({machine.addresses} - {()})
     for machine in machines:
@@ -193,7 +194,7 @@ def _select_unambiguous_aliases(aliases: Iterable[HostAliases]) -> Iterator[tupl
             word
             for word in machine.addresses
             if (not is_placeholder(word) or len(users[word]) == 1)
-            and (word == machine.addresses[0] or len(firsts[word]) == 1)
+            and (word == machine.addresses[0] or len(first_addresses[word]) == 1)
         )
         names = (
             name
@@ -206,7 +207,7 @@ def _select_unambiguous_aliases(aliases: Iterable[HostAliases]) -> Iterator[tupl
 def _find_own_aliases(configs: Sequence[Config]) -> Iterator[HostAliases]:
     """Yield the aliases in one program's files, except those used by several containers.
 
-    Such duplicates arise from copied files, and from equal service names on several hosts.
+    Such duplicates arise from copied files, and from identical service names on several hosts.
     """
     placed = {(_source_path(c), c.hosts): c for c in configs if c.hosts and not c.pod_set}.values()
     owners = Counter(name for config in placed for name in config.hosts)
@@ -241,7 +242,10 @@ def _find_directory_aliases(deployment: Deployment, config: Config) -> Iterator[
 
 
 def _find_listed_aliases(declared: set[str], config: Config) -> Iterator[HostAliases]:
-    """Yield the aliases of the machines that a file lists, without merging two containers."""
+    """Yield the aliases of the machines listed in a file.
+
+    Entries that would merge two declared containers into one machine are skipped.
+    """
     listed = config.program.lists(config.root)
     return (
         aliases

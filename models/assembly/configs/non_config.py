@@ -29,7 +29,8 @@ _LOGS: Final[Mapping[str, re.Pattern[str]]] = {
     **{program.name: re.compile(program.log) for program in PROGRAMS},
     "PostgreSQL": re.compile(r"postgres\[|\b(?:LOG|FATAL|PANIC|STATEMENT): "),
 }
-"""The log line pattern of each program; the one with the most matching lines wins."""
+"""The log line pattern of each program; a log is attributed to the program that matches most lines.
+"""
 
 _POSTGRESQL: Final = re.compile(
     r"^[ \t]*#?[ \t]*(?:listen_addresses|shared_buffers|wal_level|max_wal_senders|hot_standby"
@@ -45,7 +46,10 @@ _EXPLAIN_HINT: Final = "to see what happened: sengu explain FILES"
 
 
 def describe_non_config(text: str, name: str) -> str:
-    """Explain why a file is not configuration; empty if it may be configuration or a design."""
+    """Return the reason why a file is not configuration.
+
+    The result is empty if the file may be a configuration or a design.
+    """
     lines = [line for line in text.split("\n", _SAMPLE_LINES)[:_SAMPLE_LINES] if line.strip()]
     if not text.strip():
         return "the file is empty"

@@ -1,6 +1,7 @@
-"""Cross-check the readers by searching all files for failover timers that they missed.
+"""Search all files for failover timers that the configuration readers missed.
 
-Otherwise, a script that the readers cannot evaluate would silently leave a default in effect.
+Without this check, a script that the readers cannot evaluate would silently leave a default in
+effect.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ _MAX_CHARACTERS: Final = 250_000
 
 
 class OverlookedTimer(NamedTuple):
-    """A timer setting, with its program's block and its file and line."""
+    """A timer setting, with the design block that it belongs to and its ``file:line``."""
 
     block: str
     setting: str

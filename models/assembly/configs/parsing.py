@@ -36,7 +36,7 @@ _WITH_TEMPLATES: Final = (CONSUL_TEMPLATE_FILES, HOSTS_TEMPLATES)
 
 
 def parse_plain(text: str, name: str) -> list[Config]:
-    """Detect which program a text configures, and parse it; empty if no program matches."""
+    """Detect which program a text configures, and parse it; return [] if no program matches."""
     program = program_of(text, name)
     return parse_detected(program, text, name) if program else []
 
@@ -70,7 +70,7 @@ def parse_lines(lines: Text, name: str, parse: Parser = parse_plain) -> list[Con
 
 
 def parse_synthetic(program: ConfiguredProgram, text: str, mark: Mark) -> tuple[Directive, ...]:
-    """Parse the settings that an operator, image or role implies, all at one position."""
+    """Parse the settings that an operator, image or role implies, placing them all at ``mark``."""
     configs = parse_lines(lines_at(text, mark), "pod", partial(parse_as, program))
     return tuple(line for config in configs for line in config.root.inside)
 
@@ -84,9 +84,8 @@ def parse_detected(program: ConfiguredProgram, text: str, name: str) -> list[Con
             return []
         raise
     if program in (SYSTEMD, MYSQLFAILOVER_FILES) and is_unit(text):
-        other_program = (
-            APPLICATION_FILES if program is SYSTEMD else SYSTEMD
-        )  # the program that it starts, or the unit
+        # The file is both a systemd unit and the configuration of the program that it starts.
+        other_program = APPLICATION_FILES if program is SYSTEMD else SYSTEMD
         configs += parse_as(ETCD_FILES, text, name) if "initial-cluster" in text else []
         return [
             *configs,

@@ -24,7 +24,7 @@ _DEFAULT_STEMS: Final = ("compose", "docker-compose")
 
 
 def place_files(configs: Sequence[Config]) -> list[Config]:
-    """Drop unassigned files that duplicate one already assigned to an instance. Idempotent."""
+    """Drop unassigned files that duplicate a file of a declared instance. This is idempotent."""
     if not any(config.instance for config in configs):
         return [*configs]
     assigned = {os.path.realpath(file) for config in configs for file in _instance_files(config)}
@@ -102,7 +102,7 @@ def _is_ansible_host(config: Config) -> bool:
 
 
 def choose_platform(configs: list[Config]) -> list[Config]:
-    """Keep one platform for each data store: Ansible, else Kubernetes, else Compose."""
+    """Keep one platform for each data store, preferring Ansible, then Kubernetes, then Compose."""
     pods = {
         config.pod_set.store: config.pod_set.mark.source for config in configs if config.pod_set
     }
@@ -119,7 +119,7 @@ def choose_platform(configs: list[Config]) -> list[Config]:
 
 
 def _drop_declared(configs: list[Config], others: Mapping[str, str]) -> list[Config]:
-    """Drop the configurations from the files in ``others``, which maps each to its replacement."""
+    """Drop the configurations of replaced files; ``others`` maps each file to its replacement."""
     reasons = {}
     for config in configs:
         file = (
@@ -173,13 +173,13 @@ def _drop_unused_files(configs: list[Config]) -> list[Config]:
         for config in declared
         if not (_instance_files(config) or config.root.last("sentinel", "monitor"))
     }
-    spare = {
+    unused = {
         id(config): f"{config.name} (no container or host uses it)"
         for config in configs
         if config.program in complete
         and not (config.instance or config.pod_set or config.hosts or "mysqld-auto" in config.name)
     }
-    return _exclude_configs(configs, spare)
+    return _exclude_configs(configs, unused)
 
 
 def _rank(file: str) -> tuple[bool, int, bool, str]:
@@ -188,7 +188,7 @@ def _rank(file: str) -> tuple[bool, int, bool, str]:
 
 
 def _attach_unassigned_files(configs: list[Config]) -> list[Config]:
-    """Assign a program's only unassigned file to the instances that have no file."""
+    """If a program has exactly one unassigned file, assign it to the instances without a file."""
     for program in dict.fromkeys(config.program for config in configs if config.instance):
         of_program = [config for config in configs if config.program is program]
         unassigned = [
@@ -196,7 +196,7 @@ def _attach_unassigned_files(configs: list[Config]) -> list[Config]:
             for config in of_program
             if not config.instance and any(program.machines(config.root))
         ]
-        bare = [
+        without_file = [
             config
             for config in of_program
             if config.instance and config.hosts and not _instance_files(config)
@@ -208,15 +208,15 @@ def _attach_unassigned_files(configs: list[Config]) -> list[Config]:
         names = [
             name for file in unassigned for aliases in own_aliases(file) for name in aliases.names
         ]
-        is_shared = len(bare) == 1 or all(map(is_placeholder, names))
+        is_shared = len(without_file) == 1 or all(map(is_placeholder, names))
         if (
             program.images
-            and bare
+            and without_file
             and len(unassigned) == 1
             and not unassigned[0].hosts
             and is_shared
         ):
-            adopted = {id(config): _attach_file(config, unassigned[0]) for config in bare}
+            adopted = {id(config): _attach_file(config, unassigned[0]) for config in without_file}
             configs = [
                 adopted.get(id(config), config) for config in configs if config is not unassigned[0]
             ]

@@ -57,7 +57,7 @@ _VERSIONED: Final = {
     "mysql": re.compile(r"mysql(?:-server)?|community-server|percona(?:-server|-xtradb-cluster)?"),
     "redis": re.compile(r"redis(?:-sentinel|-cluster)?"),
 }
-"""Images whose tag is the version of a program, by its name in ``--version``."""
+"""The images whose tag is a program's version, keyed by the program's name in ``--version``."""
 
 
 def split_image(reference: str) -> tuple[str, str]:
@@ -92,8 +92,9 @@ class ContainerPrograms:
 
     Attributes:
         container: the container.
-        names: its host names.
-        inline_configs: the settings in its command and variables, whatever the image.
+        names: the container's host names.
+        inline_configs: the settings found in the container's command and environment, regardless of
+            its image.
     """
 
     def __init__(self, container: Container, names: tuple[str, ...], lines: Sequence[str]) -> None:
@@ -140,7 +141,10 @@ class ContainerPrograms:
         return [*dict.fromkeys(programs)]
 
     def _infer_programs_from_image(self) -> list[ConfiguredProgram]:
-        """Infer the programs from the image, or else a proxy from the service or image name."""
+        """Infer the programs from the base image.
+
+        If that fails, a proxy may still be inferred from the name of the service or its image.
+        """
         base, label = self.container.image.rpartition("/")[2], self.container.service.text("image")
         if not base or re.search(r"[$<]", base):
             base = self.names[0]
@@ -154,7 +158,7 @@ class ContainerPrograms:
         )
 
     def _parse_file(self, path: str, program: ConfiguredProgram | None = None) -> list[Config]:
-        """Parse a file of the container, detecting its program unless that is given."""
+        """Parse a file of the container, detecting its program unless ``program`` is given."""
         if path not in self._parsed or (program and not self._parsed[path]):
             parse = partial(parse_as, program) if program else parse_plain
             try:
@@ -174,7 +178,7 @@ class ContainerPrograms:
                 yield line
 
     def _find_config_files(self, program: ConfiguredProgram) -> list[Config]:
-        """Return the files named in a program's command, or else all files of its type."""
+        """Return the files named on a program's command line, or else all files in its format."""
         files = self.container.files
 
         def parse_all(
@@ -219,7 +223,7 @@ class ContainerPrograms:
         return attach_notes(configs, self._describe_unread_variables(configs))
 
     def _report_start_gaps(self, config: Config) -> None:
-        """Report a gap if the start command is ambiguous, or names a file that was not found."""
+        """Report a gap if the start command is ambiguous, or refers to a missing file."""
         is_redis = config.program in (REDIS_FILES, SENTINEL_FILES)
         commands = [
             *self._find_commands(config.program),

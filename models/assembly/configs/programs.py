@@ -40,7 +40,8 @@ from sengu.models.sentinel.config import SENTINEL_FILES
 from sengu.models.vip_manager.config import VIP_MANAGER_FILES
 
 SYSTEMD: Final = ConfiguredProgram(
-    # All sections count as one signature word, so that mysqlfailover wins in its own unit.
+    # All sections count as one signature word, so that mysqlfailover's unit is detected as
+    # mysqlfailover.
     "systemd",
     read_unit,
     re.compile(r"^[ \t]*(\[)(?:Unit|Service|Install)\]", re.MULTILINE),
@@ -114,7 +115,7 @@ PROGRAMS_IN_DESIGN_ORDER: Final = tuple(
     for program in PROGRAMS
     if program.block == block
 )
-"""The programs that have a block, each after those that it depends on."""
+"""The programs that have a design block, in dependency order."""
 
 STORES: Final = ("postgresql", "redis", "mysql")
 """The kinds of data store, named as their blocks in a design."""
@@ -139,14 +140,14 @@ _HOST: Final = re.compile(r"[A-Za-z0-9_{$]")
 _SHARED: Final = re.compile(
     "bind|port|dir|timeout|pidfile|logfile|loglevel|include|tcp-keepalive|cluster-[a-z-]+"
 )
-"""Redis options that other programs have too. They imply Redis only if a file has no others."""
+"""Redis options that other programs have too. They imply Redis only if a file has nothing else."""
 
 
 _LOOKALIKES: Final = re.compile(
     r"^\s*(client|server|plugin|job|listener|storage|seal)\b[^=\n{]*\{[ \t]*$|^baseurl[ \t]*=",
     re.MULTILINE,
 )
-"""Blocks of Nomad and Vault, which resemble Consul's; a Yum repository such as ``[mariadb]``."""
+"""Lookalikes: Nomad or Vault blocks (similar to Consul's), and Yum repositories (``[mariadb]``)."""
 
 
 _IMPORT: Final = re.compile(r"^(?:from [\w.]+ )?import [\w.*({'\"]", re.MULTILINE)
@@ -160,7 +161,7 @@ _SOURCE_FILES: Final = (".js", ".jsx", ".ts", ".tsx", ".py", ".java", ".go", ".p
 
 @lru_cache(maxsize=2)  # called several times for each file
 def program_of(text: str, name: str) -> ConfiguredProgram | None:
-    """Detect the program by its signature words; None for a design or an unknown file."""
+    """Detect a file's program by its signature words; return None for a design or unknown file."""
     text = text[:_SAMPLE_CHARACTERS]
     if _LOOKALIKES.search(text):
         return None

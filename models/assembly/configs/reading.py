@@ -68,11 +68,11 @@ _HAS_CONTAINERS: Final = re.compile(
 )
 
 _IN_SCRIPTS: Final = (MYSQLFAILOVER_FILES, APPLICATION_FILES, CONSUL_SCRIPTS, TOPOLOGY_FILES)
-"""Programs whose settings are read from scripts. For any other, a script only writes files."""
+"""Programs whose settings are read from scripts. For other programs, only written files count."""
 
 
 def assign_clients(configs: Iterable[Config], clients: Iterable[str]) -> list[Config]:
-    """Assign these clients to the URLs that do not name their client library."""
+    """Assign these client libraries to the URLs that do not identify one."""
     assigned = [*configs]
     for client in clients:
         assigned = [
@@ -128,13 +128,14 @@ def read_configs(
     patches: Sequence[Patch] = (),
     overrides: Sequence[str] | None = None,
 ) -> list[Config]:
-    """Return the configurations in a file; none if it may be a design or a profile.
+    """Return the configurations in a file, or an empty list if it may be a design or a profile.
 
     Args:
         path: the file, or the URL of a data store.
-        text: its content, if it has already been read.
-        patches: the patches that Kustomize applies to its resources.
-        overrides: the files that Compose merges into it; by default its override file.
+        text: the file's content, if it has already been read.
+        patches: the patches that Kustomize applies to the file's resources.
+        overrides: the files that Compose merges into this one; defaults to the standard override
+            file.
 
     Raises SpecError if the file is unreadable, truncated or larger than 10 MB, and
     ForeignFileError if it is not the configuration of a known program.
@@ -204,7 +205,7 @@ def parse_configs(
 def _parse_containers(
     text: str, name: str, patches: Sequence[Patch], overrides: Sequence[str] | None
 ) -> list[Config] | None:
-    """Parse a manifest or a Compose file; None for any other file."""
+    """Parse a manifest or a Compose file; return None for any other file."""
     errors: list[SpecError] = []
     documents, template = render_documents(text, name, errors)
     manifests = [
@@ -249,7 +250,7 @@ def _parse_containers(
 def _read_collecting_errors(
     errors: list[SpecError], read: Callable[[], Iterable[Config]], mark: Mark | None = None
 ) -> list[Config]:
-    """Call a reader, adding any SpecError to ``errors``; ``mark`` overrides its position."""
+    """Call a reader, adding any SpecError to ``errors``; ``mark`` relocates the error."""
     try:
         return [*read()]
     except SpecError as error:

@@ -1,8 +1,8 @@
 """Separate a deployment's files from the rest of a repository, and note missed programs.
 
 File types are detected by content, which gives false matches among hundreds of unrelated files. A
-file found in a directory must therefore also pass the tests here; a file that the user names is
-exempt.
+file found in a directory must therefore also pass the tests here; a file that the user passes
+explicitly is exempt.
 """
 
 from __future__ import annotations

@@ -74,7 +74,10 @@ def _extract_inline_scripts(vagrantfile: str) -> Iterator[str]:
 
 
 def read_script(text: str, name: str, parse: Parser) -> list[Config]:
-    """Evaluate a script as if run from its directory or the parent; return its configurations."""
+    """Evaluate a script, and return the configurations that it creates.
+
+    The script is assumed to run from its own directory, or from the parent directory.
+    """
     if not _RELEVANT.search(text):
         return []
     if _is_makefile(name):

@@ -26,7 +26,7 @@ _STORES: Final = {
     "redis": ("Redis", _REDIS),
     "redis-cluster": ("Redis Cluster", _REDIS),
 }
-"""By block: the name of a data store, and the programs in ``--version`` that give its version."""
+"""For each block, the data store's display name and the ``--version`` keys that apply to it."""
 
 _PROXIES: Final = (
     *("HAProxy", "ProxySQL", "MySQL Router", "PgBouncer"),
@@ -43,8 +43,8 @@ class Summary:
 
     Attributes:
         programs: each group with the name of its program; data stores first.
-        uncertain: guesses that make the reading inconclusive: the kind of data store, the
-            number of its servers, or settings that sengu could not evaluate.
+        uncertain: guesses that make the reading inconclusive: the kind of data store, the number of
+            its servers, or settings that sengu could not evaluate.
         guesses: all other guesses.
     """
 
@@ -66,16 +66,16 @@ class Summary:
                 guesses.append(f"{name} on {_format_hosts(guessed)}")
         instances = [config.instance for config in draft.deployment.configs if config.instance]
         for name in (name for instance in instances for name in instance.unread):
-            level = uncertain if MANAGERS.search(name) else guesses
-            level.append(f"that the service {name} is irrelevant")
+            target_list = uncertain if MANAGERS.search(name) else guesses
+            target_list.append(f"that the service {name} is irrelevant")
         uncertain += (guess for instance in instances for guess in instance.uncertain)
         guesses += (guess for instance in instances for guess in instance.guesses)
         uncertain += self._list_store_guesses()
         for name, path in self._find_unsimulated_programs(" ".join((*uncertain, *guesses))):
             # If this manager were in use, the Compose file would have a service for it.
             is_absent = MANAGERS.search(name.lower()) and any(i.is_container for i in instances)
-            level = guesses if name in _PROXIES or is_absent else uncertain
-            level.append(f"that {name} is irrelevant (see {path})")
+            target_list = guesses if name in _PROXIES or is_absent else uncertain
+            target_list.append(f"that {name} is irrelevant (see {path})")
         timers = (timer for timer in draft.deployment.overlooked if timer.block in draft.blocks)
         guesses += [f"that {timer.setting} ({timer.place}) is not in effect" for timer in timers][
             :3
@@ -256,7 +256,7 @@ def _guessed_hosts(group: Group) -> list[str]:
 
 
 def _source_files(group: Group) -> list[str]:
-    """Return the files that name a group's members, without line numbers."""
+    """Return the files that mention a group's members, without line numbers."""
     evidence = (member.evidence for member in group.members if member.host in group.known_hosts)
     places = (place for places in evidence for place in places.split("; ") if place)
     return [*dict.fromkeys(re.sub(r":[\d,]+$", "", place) for place in places)]

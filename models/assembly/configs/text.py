@@ -27,7 +27,10 @@ _STREAMS: Final = ContextVar[tuple[str, ...]]("streams", default=())
 
 @contextmanager
 def allow_streams(words: Iterable[str]) -> Iterator[None]:
-    """Allow reading from the streams in these arguments. Paths inside files are never streams."""
+    """Allow reading from the streams, such as standard input, among these command-line arguments.
+
+    A path that is mentioned inside a file is never read as a stream.
+    """
     token = _STREAMS.set(tuple(filter(is_stream, words)))
     try:
         yield

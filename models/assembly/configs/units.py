@@ -44,8 +44,9 @@ def find_started_program(unit: Directive) -> str:
 def restarts_itself(unit: Directive) -> bool:
     """Return whether a unit's program restarts itself after a crash, regardless of ``Restart=``.
 
-    ProxySQL's parent process does so, except in the foreground or with ``--exit-on-error``
-    (``handleProcessRestart`` in ``src/main.cpp``). Its own unit therefore has ``Restart=no``.
+    ProxySQL's parent process restarts its child, except in the foreground or with
+    ``--exit-on-error`` (``handleProcessRestart`` in ``src/main.cpp``). ProxySQL's packaged unit
+    therefore has ``Restart=no``.
     """
     flags = {*unit.text("service", "execstart").split()}
     without_parent = {"-f", "--foreground", "-e", "--exit-on-error"}
@@ -55,7 +56,7 @@ def restarts_itself(unit: Directive) -> bool:
 def apply_unit_options(configs: Sequence[Config]) -> list[Config]:
     """Append the options in each unit's ``ExecStart=`` to the nearest files of its program.
 
-    They come last, because the command line overrides the file. The function is idempotent.
+    The options come last, because the command line overrides the file. The function is idempotent.
     """
     result = [*configs]
     for unit in (config for config in configs if config.program is SYSTEMD):

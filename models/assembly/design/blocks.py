@@ -64,8 +64,8 @@ class HostSpec(StrictModel):
     `busy-hosts`.
     """
     pod: YesNo = False
-    """Whether the host is a Kubernetes pod on a dedicated node. If so, operators drain the node for
-    maintenance, and log in with `kubectl exec`.
+    """Whether the host is a Kubernetes pod on a dedicated node. If so, a human operator drains the
+    node for maintenance, and logs in with `kubectl exec`.
     """
     hands_over: Literal["plain", "safely"] | None = None
     """The kind of switchover that the Kubernetes operator or a `preStop` hook performs before a
@@ -88,8 +88,8 @@ class NetworkSpec(StrictModel):
     """
     sites: Literal["zones", "rooms", "regions", "offices"] | None = None
     """The type of the sites: zones of one cloud region, on-premises server rooms, regions connected
-    by a WAN, or offices with ordinary internet connections. It is used to select a suitable
-    profile. Default: inferred from the site names or the latency
+    by a WAN, or offices with ordinary internet connections. This setting is used to select a
+    suitable profile. Default: inferred from the site names or the latency
     """
     tcp_syn_linear_timeouts: Literal[0, 4] = 4
     """The Linux sysctl of the same name, which controls SYN retransmissions and is 4 since kernel

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 MAX_FSYNC_NS: Final = 60 * NS_PER_S
 MIN_SWAP_INTERVAL_NS: Final = 60 * NS_PER_S
 MAX_SWAP_INTERVAL_NS: Final = 100 * YEAR_NS
-"""Assumed limits. They are wider than any real design needs, but keep a year cheap to simulate."""
+"""Assumed limits. They are wider than any real design needs, but keep simulations fast."""
 
 
 def check_design(design: DesignSpec) -> None:

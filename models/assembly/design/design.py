@@ -117,7 +117,7 @@ class DesignSpec(StrictModel):
     haproxy: dict[Name, HaproxySpec] = Field(default={})
     """The HAProxy load balancers between the applications and their dependencies."""
     mysql_router: dict[Name, MySqlRouterSpec] = Field(default={})
-    """The MySQL Routers between the applications and a group, keyed by the name of that group."""
+    """The MySQL Routers in front of a Group Replication store, keyed by the name of that store."""
     proxysql: dict[Name, ProxySqlSpec] = Field(default={})
     """The ProxySQL proxies between the applications and a MySQL or Galera store, keyed by the name
     of that store.
@@ -145,7 +145,7 @@ class DesignSpec(StrictModel):
 
     @property
     def assumed_hosts(self) -> frozenset[str]:
-        """The hosts that no configuration file names; none unless the design was drafted."""
+        """The hosts of a drafted design that are not mentioned in any configuration file."""
         return frozenset(self.provenance.assumed_hosts if self.provenance else ()) & {*self.hosts}
 
     @property
@@ -175,7 +175,7 @@ class DesignSpec(StrictModel):
 
     @property
     def used_stores(self) -> tuple[str, ...]:
-        """The names of the data stores as applications use them, with a cluster counted once."""
+        """The store names that applications can use. A Redis Cluster has a single name."""
         shards = {shard for name in self.redis_cluster for shard in self.parts_of(name)}
         return (*(store for store in self.stores if store not in shards), *self.redis_cluster)
 
@@ -211,7 +211,10 @@ class DesignSpec(StrictModel):
                 yield (key,), "", block
 
     def hosts_of(self, block: object, name: str) -> Iterable[str]:
-        """Return the hosts on which a block may run: those of the group it serves, or else all."""
+        """Return the hosts on which a block may run.
+
+        These are the hosts of the group that the block serves, or all hosts if it serves no group.
+        """
         groups = (getattr(self, key).get(name) for key in getattr(block, "host_blocks", ()))
         group = next((candidate for candidate in groups if candidate is not None), None)
         return self.hosts if group is None else group.hosts

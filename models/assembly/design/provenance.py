@@ -11,8 +11,8 @@ from sengu.models.base.spec.base import Name, StrictModel
 class ProvenanceSpec(StrictModel):
     """A record of how a design was drafted from configuration files.
 
-    It affects no result. Commands, the review page and the board display it. Delete an entry once
-    you have corrected the design.
+    The record does not affect any result. It is shown in command output, on the review page and on
+    the board. Delete an entry once you have corrected the design.
     """
 
     kind: ClassVar[str] = "provenance"
@@ -23,7 +23,7 @@ class ProvenanceSpec(StrictModel):
     guessed: tuple[str, ...] = ()
     """All other guesses that were made while drafting."""
     assumed_hosts: tuple[Name, ...] = ()
-    """The hosts that were assumed, because no configuration file names them."""
+    """The hosts that were assumed, because they are not mentioned in any configuration file."""
     not_simulated: tuple[str, ...] = ()
     """Skipped files, and options that may matter but are not in the design."""
     doubts: tuple[str, ...] = ()

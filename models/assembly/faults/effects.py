@@ -284,13 +284,13 @@ def stall_disk(fault: FaultContext) -> Effect:
 )
 def isolate_host(fault: FaultContext) -> Effect:
     """Block the network paths of one host."""
-    around = partial(
+    find_paths = partial(
         fault.targets.network.host_fault_paths,
         fault.target.text,
         inward=fault.options.direction != "outbound",
         outward=fault.options.direction != "inbound",
     )
-    return _block(around, refuse=fault.options.refuse)
+    return _block(find_paths, refuse=fault.options.refuse)
 
 
 @register_effect(
@@ -309,8 +309,8 @@ def isolate_host(fault: FaultContext) -> Effect:
 )
 def cut(fault: FaultContext) -> Effect:
     """Block the paths between two hosts or sites, or between a group and all other hosts."""
-    between = partial(fault.targets.paths, fault.target, one_way=fault.options.one_way)
-    return _block(between, refuse=fault.options.refuse)
+    find_paths = partial(fault.targets.paths, fault.target, one_way=fault.options.one_way)
+    return _block(find_paths, refuse=fault.options.refuse)
 
 
 @register_effect(
@@ -345,9 +345,12 @@ def flap(fault: FaultContext) -> Effect:
     return Effect(toggle, end)
 
 
-def _block(find: Callable[[], Iterable[Path]], *, refuse: bool) -> Effect:
-    """Block network paths. They are looked up lazily, since some are created after the effect."""
-    paths = cache(lambda: tuple(find()))
+def _block(find_paths: Callable[[], Iterable[Path]], *, refuse: bool) -> Effect:
+    """Block the network paths that ``find_paths`` returns.
+
+    The paths are looked up lazily, because some are created after the effect is built.
+    """
+    paths = cache(lambda: tuple(find_paths()))
 
     def add(count: int) -> None:
         for path in paths():
@@ -504,7 +507,7 @@ def add_latent_fault(fault: FaultContext) -> Effect:
     def await_notice(callback: Callable[[], object]) -> None:
         nonlocal notify
         if process.latent_noticed:
-            # Another latent fault is already known, and its repair finds this one too.
+            # Another latent fault is already known, and repairing it also reveals this one.
             callback()
         else:
             notify = callback

@@ -1,13 +1,14 @@
 """The kinds of faults, with their valid targets and options.
 
-``FAULT_KINDS`` lists them, each with its effects from ``effects.py`` and ``operations.py``. It is
-the source of ``docs/reference/faults.md``, and scripts and profiles are validated against it.
-:func:`build_effect` builds an :class:`~sengu.sim.faults.Effect`.
+``FAULT_KINDS`` lists each kind, with its effects from ``effects.py`` and ``operations.py``. This
+table is the source of ``docs/reference/faults.md``, and scripts and profiles are validated against
+it. :func:`build_effect` builds an :class:`~sengu.sim.faults.Effect`.
 
 Three distinctions matter throughout:
 
 - Silence or refusal. A host that is down or paused does not respond, nor does a path that drops
-  packets. The host of a killed process sends RST at once, and a refusing path ICMP unreachable.
+  packets. The host of a killed process sends RST at once, and a refusing path sends ICMP
+  unreachable.
 - Crash or pause. A crash loses memory and connections; a pause preserves both. A hung process still
   accepts connections, and reads the queued data later.
 - The fault or its aftermath. A kill is instantaneous; the supervisor's delay follows it.
@@ -30,8 +31,11 @@ from sengu.models.base.hosts.host import Host
 from sengu.sim.faults import Effect
 
 Duration = Literal["at once", "needed", "open", "a boot"]
-"""The kind of duration that a fault has: none (``at once``), required (``needed``), or optional
-with a default of the rest of the run (``open``) or the host's boot time (``a boot``).
+"""Whether a kind of fault takes a duration.
+
+``at once`` faults are instantaneous, and ``needed`` faults require a duration. For the others, the
+duration is optional: ``open`` defaults to the rest of the run, and ``a boot`` to the host's boot
+time.
 """
 
 
@@ -40,8 +44,8 @@ class FaultKind:
     """A kind of fault, with its duration and options.
 
     ``options`` lists the fields of :class:`~sengu.models.assembly.faults.options.FaultOptions` that
-    it reads. At least one option of each group in ``needs`` is required. ``programs`` restricts the
-    fault to these programs; if it is empty, any program can have the fault.
+    apply to this kind. At least one option of each group in ``needs`` is required. ``programs``
+    restricts the fault to these programs; if it is empty, any program can have the fault.
     """
 
     name: str

@@ -22,7 +22,7 @@ Measured with systemd 252: the median ``off`` of 51 reboots of a Redis replica, 
 """
 
 _POLL_NS: Final = from_seconds(1)
-"""The interval at which the hooks of ``bitnami/redis`` and ``redis-ha`` check the failover."""
+"""The interval at which the hooks of ``bitnami/redis`` and ``redis-ha`` poll for a failover."""
 
 
 @register_effect(
@@ -55,7 +55,7 @@ def reboot(fault: FaultContext) -> Effect:
     "stop-all",
     "store",
     during="all hosts or pods of the store are shut down cleanly at the same time",
-    after="all hosts boot at the same time, once the last of them is off",
+    after="all hosts boot at the same time, once the last of them has powered off",
 )
 def stop_all(fault: FaultContext) -> Effect:
     """Shut down every host of a data store, as before an announced power cut."""
@@ -124,37 +124,38 @@ def drain(fault: FaultContext) -> Effect:
 def _evict(fault: FaultContext, waits_for_switchover: Callable[[], bool]) -> Effect:
     """Poll every second until the pod may be evicted, and stop it one second later."""
     shutdown, kernel = (
-        _shut_down(fault, includes_boot=True, waits=True),
+        _shut_down(fault, includes_boot=True, waits_for_exit=True),
         fault.host.kernel,
     )
-    poll, is_over = Timer(kernel, f"{fault.host.path}/{fault.cause}/drain"), False
+    poll, has_ended = Timer(kernel, f"{fault.host.path}/{fault.cause}/drain"), False
 
     def begin() -> None:
-        nonlocal is_over
-        is_over = False
+        nonlocal has_ended
+        has_ended = False
         if waits_for_switchover():
             check(0)
         else:
             stop()
 
-    def check(waited_ns: int, *, confirms: bool = False) -> None:
+    def check(waited_ns: int, *, is_confirmation: bool = False) -> None:
         # Check twice: another eviction may have used up the budget in between.
         is_allowed = fault.targets.pods.may_evict(fault.target.text, waited_ns)
-        if is_allowed and confirms:
+        if is_allowed and is_confirmation:
             stop()
         else:
             poll.set(
-                kernel.now + _POLL_NS, partial(check, waited_ns + _POLL_NS, confirms=is_allowed)
+                kernel.now + _POLL_NS,
+                partial(check, waited_ns + _POLL_NS, is_confirmation=is_allowed),
             )
 
     def stop() -> None:
         shutdown.begin()
-        if is_over:
+        if has_ended:
             shutdown.end()
 
     def end() -> None:
-        nonlocal is_over
-        is_over = True
+        nonlocal has_ended
+        has_ended = True
         if not poll.is_pending:
             shutdown.end()
 
@@ -186,10 +187,10 @@ def boot_time_ns(targets: Targets, name: str) -> int:
     return 0 if boot is None else boot.sample_ns(host.kernel.stream(host.path, "reboot"))
 
 
-def _shut_down(fault: FaultContext, *, includes_boot: bool, waits: bool = False) -> Effect:
+def _shut_down(fault: FaultContext, *, includes_boot: bool, waits_for_exit: bool = False) -> Effect:
     """Send SIGTERM to all units at once, and then power the host off.
 
-    Units have until the end of the fault to exit, or longer if ``waits``. With ``includes_boot``,
+    Units must exit before the fault ends, unless ``waits_for_exit`` is set. With ``includes_boot``,
     they start as soon as the fault ends. A managed process exits with the program that manages it.
     """
     host = fault.host
@@ -231,7 +232,7 @@ def _shut_down(fault: FaultContext, *, includes_boot: bool, waits: bool = False)
     def end() -> None:
         nonlocal should_power_on
         should_power_on = not is_redundant
-        if should_power_on and not (waits and host.halting):
+        if should_power_on and not (waits_for_exit and host.halting):
             halt()
 
     def power_on() -> None:
@@ -269,7 +270,7 @@ def reload(fault: FaultContext) -> Effect:
 @register_effect(
     "swap",
     "store",
-    during="not a fault: operators start a planned swap, if master and replica are healthy",
+    during="not a fault: operators start a planned swap if the master and the replica are healthy",
     after="the swap ends after the time specified in the design's `swaps`",
 )
 def swap(fault: FaultContext) -> Effect:

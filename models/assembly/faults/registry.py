@@ -48,7 +48,8 @@ def combine_effects(effects: Sequence[Effect]) -> Effect:
 class EffectDefinition(NamedTuple):
     """The effect of one kind of fault on one type of target.
 
-    ``during`` and ``after`` describe it in the fault reference.
+    ``during`` and ``after`` describe the effect in the fault reference. ``sort`` is the target
+    type.
     """
 
     kind: str

@@ -1,9 +1,9 @@
 """Fault targets and their syntax: a process, a host, a site, a link or a data store.
 
-``redis@a01`` is a process (a bare ``s2`` works if only one host runs an ``s2``), ``a01`` a host,
-``east`` a site, and ``a01-a02`` and ``east-west`` are pairs. Names may contain ``-``, so a pair is
-matched against the known names instead of being split at the first dash. ``a01,west`` is a group:
-one side of a network partition.
+``redis@a01`` is a process (a bare ``s2`` works if only one host runs an ``s2``), ``a01`` is a host,
+``east`` is a site, and ``a01-a02`` and ``east-west`` are pairs. Names may contain ``-``, so a pair
+is matched against the known names instead of being split at the first dash. ``a01,west`` is a
+group: one side of a network partition.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ _MAX_LISTED: Final = 12
 
 
 class Target(NamedTuple):
-    """A resolved target: its type, its full name, and the names of its parts."""
+    """A resolved target: its type (``sort``), full name (``text``), and the names of its parts."""
 
     sort: TargetType
     text: str
@@ -70,7 +70,10 @@ class TargetNames:
     leaders: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
     def find_leader_alias(self, text: str) -> str | None:
-        """Return the leader alias that a target uses, unless a host or process has that name."""
+        """Return the leader alias in ``text``, or None.
+
+        An alias is ignored if it is part of the name of a host, site, process or store.
+        """
         names = (*self.link_endpoints, *self.also, *self.processes, *self.stores)
         aliases = (alias for alias in self.leaders if alias in text)
         return next((alias for alias in aliases if all(alias not in name for name in names)), None)
@@ -232,12 +235,12 @@ class PodOperations(NamedTuple):
 class Targets:
     """The hosts, processes and network of a world that faults can target.
 
-    ``processes`` is keyed by full name (``redis@a01``). ``swaps`` starts the planned swap of a
-    store, and ``switchovers`` a single switchover (fenced if its argument is true). For ``also``
-    and ``members``, see :class:`TargetNames`.
+    ``processes`` is keyed by full name (``redis@a01``). For each store, ``swaps`` holds a function
+    that starts the planned swap, and ``switchovers`` holds one that starts a single switchover
+    (fenced if its argument is true). For ``also`` and ``members``, see :class:`TargetNames`.
 
-    ``slow_factors`` and ``held_down`` track active faults that their target cannot count itself, so
-    that overlapping faults end independently.
+    ``slow_factors`` and ``held_down`` track the active slowdowns of each host and the active stops
+    of each process, so that overlapping faults end independently.
     """
 
     hosts: Mapping[str, Host]
@@ -271,8 +274,8 @@ class Targets:
     def paths(self, target: Target, *, one_way: bool = False) -> tuple[Path, ...]:
         """Return the directed paths that a fault affects, sorted by name.
 
-        For a host these are all paths to and from it. ``one_way`` selects only those from the first
-        end of a pair to the second, or those that leave a group.
+        For a host, these are all paths to and from that host. ``one_way`` selects only the paths
+        from the first end of a pair to the second, or the paths that leave a group.
         """
         if target.sort == "host":
             return tuple(

@@ -28,7 +28,8 @@ def find_aliases(inventory: AnsibleInventory) -> dict[tuple[str, str], list[str]
 def merge_aliases(inventory: AnsibleInventory, configs: list[Config]) -> list[Config]:
     """Put the programs of a machine's aliases on one host.
 
-    Aliases that run the same program stay separate, because their address is probably an example.
+    Aliases that run the same program stay separate, because their shared address is probably just
+    an example.
     """
     merged: dict[str, tuple[str, ...]] = {}
     for (address, _), names in find_aliases(inventory).items():

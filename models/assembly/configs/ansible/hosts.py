@@ -39,8 +39,8 @@ class AnsibleInventory:
     """An Ansible inventory.
 
     Attributes:
-        assumed: the groups whose size no file states.
-        is_resolved: whether it is the output of ``ansible-inventory --list``.
+        assumed: the groups whose size is not stated in any file.
+        is_resolved: whether the inventory is the output of ``ansible-inventory --list``.
     """
 
     file: str
@@ -78,14 +78,14 @@ class AnsibleInventory:
                 self.add(name, host, {})
 
     def merge(self, other: AnsibleInventory, *, is_part: bool = False) -> bool:
-        """Merge in a later file of the same inventory; return False if it is a separate inventory.
+        """Merge ``other``, a later file, into this inventory; return False if it is unrelated.
 
-        Without ``is_part``, the file must be in the same inventory directory and define other
-        groups.
+        Unless ``is_part`` is set, ``other`` must be in the same inventory directory and define
+        different groups.
         """
         directory = Path(self.file).parent
-        is_beside = directory == Path(other.file).parent and directory.name.startswith("inventor")
-        if not is_part and (not is_beside or self.members.keys() & other.members.keys()):
+        is_sibling = directory == Path(other.file).parent and directory.name.startswith("inventor")
+        if not is_part and (not is_sibling or self.members.keys() & other.members.keys()):
             return False
         self.marks |= {host: mark for host, mark in other.marks.items() if host not in self.marks}
         for names, additions in ((self.members, other.members), (self.children, other.children)):
@@ -137,7 +137,7 @@ class AnsibleInventory:
                 word[0] in "!&" and all(w[0] in "!&" for w in split_pattern(pattern))
             )
             name, _, index = word.lstrip("!&").rstrip("]").partition("[")
-            named = [
+            matched_hosts = [
                 host
                 for key, members in hosts_by_name.items()
                 if fnmatchcase(key, name)
@@ -145,11 +145,11 @@ class AnsibleInventory:
             ]
             if span := _SUBSCRIPT.fullmatch(index):
                 last = span["last"] if span["colon"] else span["first"]
-                named = named[int(span["first"] or 0) : int(last or -1) + 1 or None]
+                matched_hosts = matched_hosts[int(span["first"] or 0) : int(last or -1) + 1 or None]
             if word[0] in "!&":
-                hosts = [host for host in hosts if (host in named) == (word[0] == "&")]
+                hosts = [host for host in hosts if (host in matched_hosts) == (word[0] == "&")]
             else:
-                hosts += named
+                hosts += matched_hosts
         return [*dict.fromkeys(hosts)]
 
 
@@ -162,9 +162,10 @@ def split_pattern(pattern: object) -> list[str]:
 def read_hosts(
     file: str, text: str, terraform: str = "", *, is_part: bool = False
 ) -> AnsibleInventory | None:
-    """Parse an inventory; None if the file is not one.
+    """Parse an inventory; return None if the file is not one.
 
-    ``terraform`` is the code that renders it. With ``is_part``, it may have no hosts.
+    ``terraform`` is the Terraform code that renders the file. Set ``is_part`` if the file is one
+    part of an inventory, and therefore need not list any hosts.
     """
     inventory = AnsibleInventory(file)
     try:

@@ -32,7 +32,7 @@ from sengu.models.base.files.gaps import Gap, attach_gap, unevaluated_gap
 from sengu.models.base.files.shell.files import Span, Text, lines_at, taint_lines
 
 _LINE: Final = re.compile("\x1e(\\d+)\x1f")
-"""A marker with a template's line number. It is unambiguous, as input has no control characters."""
+"""A line-number marker. It is unambiguous because the input has no control characters."""
 
 _EXPRESSION: Final = re.compile(r"\{\{-?((?:(?!\{\{|\}\}).)*?)-?\}\}\n?", re.DOTALL)
 """A template that is a single ``{{ expression }}``."""
@@ -42,7 +42,7 @@ _FAILURES: Final = (
     *(RecursionError, AttributeError, re.error),
 )
 _INTERFACE: Final = re.compile(r"(ansible_)?(?:(?:eth|en[ops]|bond)\d\w*|(?(1)<\w+>|(?!)))")
-"""The facts of a network interface, which is assumed to have the host's address."""
+"""The name of a network interface's fact. Each interface is assumed to have the host's address."""
 
 _AT_RUN_TIME: Final = "defined, but known only at run time"
 _SECRET: Final = re.compile("(?i)pass|secret|token|user")
@@ -64,7 +64,8 @@ class Renderer:
         undefined_conditions: the tested variables that are neither facts nor defined in any file.
         truth_values: the sequence of truth values that placeholders evaluate to.
         work: a measure of the time spent; compiling counts as twenty evaluations.
-        gaps: the gaps of the values that were read since the caller cleared this list.
+        gaps: the gaps (unevaluated constructs) in the values read since the caller cleared this
+            list.
         mark: the position of the current task.
         oversized_template: the first template that exceeded a limit.
     """
@@ -95,10 +96,10 @@ class Renderer:
         tables: Any = (environment.filters, FILTERS), (environment.tests, TESTS)
         for table, ansible_functions in tables:
             for name, function in (table | ansible_functions).items():
-                is_aware = name in ("defined", "undefined")
+                handles_undefined = name in ("defined", "undefined")
                 table[name] = (
                     function
-                    if is_aware
+                    if handles_undefined
                     else _propagate_undefined(budget.with_limits(name, function))
                 )
         environment.filters |= dict.fromkeys(("default", "d"), self._apply_default)
@@ -285,7 +286,7 @@ class Scope(Mapping[str, Any]):
 
 
 def taint_lines_with_value(lines: Text, gap: Gap) -> Text:
-    """Attach a variable's gap to the lines that contain its value, or to all if none does."""
+    """Attach a gap to the lines that contain its value, or to every line if none contains it."""
     word = re.compile(rf"(?<![\w.]){re.escape(gap.value)}(?![\w.])")
     uses = {line for line in lines if gap.value and word.search(line.text)}
     return tuple(
@@ -333,7 +334,7 @@ def _make_placeholder_class(renderer: Renderer) -> type[Undefined]:
 
 
 def _propagate_undefined(function: Callable[..., Any]) -> Callable[..., Any]:
-    """Wrap a filter or test, so that an undefined argument becomes its result."""
+    """Wrap a filter or test so that its result is undefined if any argument is undefined."""
 
     @wraps(function)
     def call(*arguments: Any, **kwargs: Any) -> Any:

@@ -28,12 +28,13 @@ class Host:
     """The state of a host.
 
     Attributes:
-        names: its name in the inventory, then its addresses.
+        names: the host's name in the inventory, followed by its addresses.
         variables: its inventory variables and gathered facts.
         facts: the variables from ``set_fact`` and ``register``.
         included: the variables from ``include_vars``.
-        rendered: for each rendered template, its conditional variant and undefined variables.
-        unread: files whose source is missing, or that cannot be parsed.
+        rendered: maps each rendered template to its variant with all unknown conditions true, and
+            to the names of its undefined variables.
+        unread_files: files whose source is missing, or that cannot be parsed.
     """
 
     names: tuple[str, ...]
@@ -42,7 +43,7 @@ class Host:
     facts: Variables = field(default_factory=dict)
     included: Variables = field(default_factory=dict)
     rendered: dict[Text, tuple[Text, list[str]]] = field(default_factory=dict)
-    unread: list[str] = field(default_factory=list)
+    unread_files: list[str] = field(default_factory=list)
 
 
 @dataclass
@@ -75,7 +76,8 @@ def _copy(call: ModuleCall) -> None:
     elif is_true(call.text("remote_src")):
         call.run("cp", source, target)
     elif file := call.sources.find(source, call.directories):
-        # An unknown name is also treated as a directory; otherwise two files would share it.
+        # An unknown name is also treated as a directory; otherwise two files would get the same
+        # path.
         directory = r"(?:/|\.d|>)$" if call.module == "template" else r"(?:/[^.]*|\.d)$"
         is_directory = re.search(directory, target)
         shell.write(
@@ -83,7 +85,7 @@ def _copy(call: ModuleCall) -> None:
         )
     else:
         if target.endswith((".cnf", ".conf", ".cfg", ".yml")):
-            call.host.unread.append(target)
+            call.host.unread_files.append(target)
         for file in call.sources.glob(f"{source}/*", call.directories):
             call.sources.used.add(file)
             shell.write(f"{target}/{Path(file).name}", _render_file(call, file))
@@ -156,7 +158,7 @@ def _replace(call: ModuleCall, lines: list[Span]) -> None:
 
 
 def _apply_ini_file(call: ModuleCall, lines: list[Span]) -> None:
-    if call.text("state") != "absent":  # a later section of the same name overrides
+    if call.text("state") != "absent":  # a later section of the same name takes precedence
         text = f"[{call.text('section')}]\n{call.text('option')} = {call.text('value')}"
         lines += lines_at(text, call.mark)
 
@@ -170,7 +172,7 @@ def _run_shell(call: ModuleCall) -> None:
     shell.directory = posixpath.join("/", call.text("chdir"))
     if words := as_list(call.arguments.get("argv")):
         call.run(*map(str, words))
-    # A placeholder in angle brackets would be a redirection.
+    # A placeholder in angle brackets would be parsed as a redirection.
     shell.run(lines_at(re.sub(r"<(\w+)>", r"${\1}", script), call.mark))
 
 

@@ -1,7 +1,8 @@
 """Evaluate plays task by task across all their hosts, like Ansible's linear strategy.
 
 A task runs unless its condition is certainly false. If the condition is unknown, the lines and
-variables that the task changes carry a gap.
+variables that the task changes are marked with a gap (a record of something that could not be
+evaluated).
 
 Sources: Ansible's "Ansible playbooks", "Roles", "Loops" and "Controlling where tasks run".
 """
@@ -69,7 +70,8 @@ class PlaybookRun(InventoryState):
 
     Attributes:
         missing: the roles and task files that are not in the repository, with their hosts.
-        overwritten: data store files that a later playbook overwrites, each with that playbook.
+        overwritten: data store files that a later playbook overwrites, each with the name of that
+            playbook.
         undefined_conditions: undefined variables that decide whether a role or template is used.
         gaps: the constructs that were not evaluated.
     """
@@ -82,10 +84,10 @@ class PlaybookRun(InventoryState):
         self.undefined_conditions: set[str] = set()
         self.gaps: list[Gap] = []
         for file, plays in playbooks.items():
-            self._top, before = file, self._store_file_sources()
+            self._top_playbook, previous = file, self._store_file_sources()
             self._run_playbook(file, plays)
             for (host, path), origin in self._store_file_sources().items():
-                if before.get((host, path), origin) != origin:
+                if previous.get((host, path), origin) != origin:
                     self.overwritten.append((path, Path(file).name))
 
     def _store_file_sources(self) -> dict[tuple[str, str], str]:
@@ -100,8 +102,8 @@ class PlaybookRun(InventoryState):
     @property
     def is_exhausted(self) -> bool:
         """Whether the run has exceeded its work or size limit."""
-        is_long = self.renderer.work + self.sources.loaded // 4 > _MAX_WORK
-        return is_long or bool(self.renderer.oversized_template)
+        exceeds_work_limit = self.renderer.work + self.sources.loaded_length // 4 > _MAX_WORK
+        return exceeds_work_limit or bool(self.renderer.oversized_template)
 
     def _record_skipped(self, subject: str, file: str, located: object) -> None:
         mark = Mark(file, getattr(located, "line", 1), 1)
@@ -176,7 +178,7 @@ class PlaybookRun(InventoryState):
                 self._register(str(task["register"]), str(task.get(key)), hosts)
 
     def _register(self, variable: str, command: str, hosts: list[str]) -> None:
-        """Register a task's result, which is unknown unless it is the host's address."""
+        """Register a task's result, which is unknown unless the task prints the host's address."""
         for name in hosts:
             host = self.hosts[name]
             if _PRINTS_ADDRESS.search(command):
@@ -230,18 +232,18 @@ class PlaybookRun(InventoryState):
                 for part, gap in ((key, inner.gap), ("rescue", rescue), ("always", inner.gap)):
                     self._run_tasks(task.get(part), members, inner._replace(gap=gap))
             else:
-                follow = self._run_role if "role" in module else self._run_include
-                follow(arguments, members, inner)
+                run_included = self._run_role if "role" in module else self._run_include
+                run_included(arguments, members, inner)
 
     def _apply(self, call: ModuleCall, gap: Gap | None) -> None:
         """Evaluate a module, and attach gaps to the lines whose change is uncertain."""
         written, value_gaps = call.host.shell.files.written, [*self.renderer.gaps]
-        before = dict(written)
+        previous = dict(written)
         MODULES[call.module](call)
         unknown = find_unknown_arguments(call.module, call.arguments)
-        for path in [path for path in written if written[path] is not before.get(path)]:
+        for path in [path for path in written if written[path] is not previous.get(path)]:
             keeps_existing = (
-                path in before and "force" in call.arguments and not is_true(call.text("force"))
+                path in previous and "force" in call.arguments and not is_true(call.text("force"))
             )
             if unknown or keeps_existing:
                 subject = f"{(*unknown, 'force')[0]} of {call.module}"
@@ -251,8 +253,8 @@ class PlaybookRun(InventoryState):
             for value_gap in value_gaps[:5]:
                 if not value_gap.value or value_gap.value not in path:
                     written[path] = taint_lines_with_value(written[path], value_gap)
-            if gap and (path in before or call.module not in ("template", "copy")):
-                written[path] = taint_changed_lines(before.get(path, ()), written[path], gap)
+            if gap and (path in previous or call.module not in ("template", "copy")):
+                written[path] = taint_changed_lines(previous.get(path, ()), written[path], gap)
             elif gap and COMPONENT_NAME.search(path) and CONFIG_NAME.search(path):
                 guess = f"that {Path(path).name} is installed despite an unknown condition"
                 self.gaps.append(Gap(guess, gap.place, is_minor=True))
@@ -281,12 +283,12 @@ class PlaybookRun(InventoryState):
             results = (
                 scope.evaluate_condition(condition) for condition in as_list(task.get("when"))
             )
-            possible = [*takewhile(lambda result: result is not False, results)]
-            if not self.is_exhausted and len(possible) == len(as_list(task.get("when"))):
+            non_false_results = [*takewhile(lambda result: result is not False, results)]
+            if not self.is_exhausted and len(non_false_results) == len(as_list(task.get("when"))):
                 if self.renderer.undefined_conditions and _SELECTING_MODULE.search(str([*task])):
                     self.undefined_conditions |= self.renderer.undefined_conditions
                 gap = inner.gap or next(iter(self.renderer.gaps), None)
-                if None in possible:
+                if None in non_false_results:
                     subject = "a condition that is known only at run time"
                     gap = unevaluated_gap(subject, self.renderer.mark, REMEDY)
                 yield inner._replace(gap=gap and replace(gap, value="")), scope
@@ -298,7 +300,9 @@ class PlaybookRun(InventoryState):
         if call.module == "group_by" and host in self.inventory.marks:
             self.inventory.add(call.text("key"), host, {})
             self.groups |= self.inventory.groups()
-            if self.sources.variables(Path(self._top).parent / "group_vars" / call.text("key")):
+            if self.sources.variables(
+                Path(self._top_playbook).parent / "group_vars" / call.text("key")
+            ):
                 self._record_skipped("the variables of a group_by group", call.mark.source, task)
         elif call.module == "include_vars":
             name = call.text("file", "free_form") or f"{call.text('dir')}/*"
@@ -331,10 +335,14 @@ class PlaybookRun(InventoryState):
 
     def _run_role(self, arguments: Variables, hosts: list[str], frame: Frame) -> None:
         name, start = str(arguments.get("name")), str(arguments.get("tasks_from", "main"))
-        if (role := self.sources.role(name, Path(self._top))) is None:
+        if (role := self.sources.role(name, Path(self._top_playbook))) is None:
             return self.missing.setdefault(name, []).extend(hosts)
-        top = self._top  # later playbooks repeat roles of the main one
-        hosts = [host for host in hosts if self._done.setdefault((role, start, host), top) == top]
+        top_playbook = self._top_playbook  # later playbooks repeat roles of the main one
+        hosts = [
+            host
+            for host in hosts
+            if self._done.setdefault((role, start, host), top_playbook) == top_playbook
+        ]
         defaults, variables, meta = (
             self.sources.variables(role / kind / "main") for kind in _ROLE_PARTS
         )

@@ -1,7 +1,7 @@
 """Choose the inventory and the playbooks of an Ansible repository, and read what they deploy.
 
-Without an inventory, the plays name the hosts and groups. Without a playbook, each template goes
-to the groups that are named after its program.
+If there is no inventory, the hosts and groups are inferred from the plays. If there is no playbook,
+each template is installed on the groups that are named after its program.
 """
 
 from __future__ import annotations
@@ -67,7 +67,7 @@ class Project:
 
     Attributes:
         configs: the configuration of each program on each host.
-        used: the files from which they were built.
+        used: the files from which the configurations were built.
         skipped: the unused inventories and templates, each with the reason.
     """
 
@@ -77,7 +77,10 @@ class Project:
 
 
 def read_project(files: Sequence[str], parse: Parser) -> Project:
-    """Read the deployment that the playbooks set up; empty if it has no known data store."""
+    """Read the deployment that the playbooks set up.
+
+    The result has no configurations if the playbooks install no known data store.
+    """
     sources = Sources(files)
     playbooks = _find_playbooks(sources)
     inventories = _find_inventories(sources, playbooks)
@@ -111,7 +114,7 @@ def read_project(files: Sequence[str], parse: Parser) -> Project:
 
 
 def _refuse_template(template: str, sources: Sources) -> None:
-    """Refuse the file that contains a template that exceeded the limits."""
+    """Reject the file that most likely contains an oversized template."""
     words = re.findall(r"\w+", template)[:50]
     files = sorted(file for file in sources.used if file)
     file = max(files, key=lambda file: sum(word in sources.text(file) for word in words))
@@ -201,7 +204,7 @@ def _find_host_patterns(sources: Sources) -> list[str]:
 
 
 def _find_inventories(sources: Sources, playbooks: list[str]) -> list[AnsibleInventory]:
-    """Parse and rank the inventories, preferring those for production that match the plays."""
+    """Parse and rank the inventories, preferring production ones that match the plays."""
     names = _find_host_patterns(sources) if playbooks else []
     # Whatever its name, an inventory has a connection variable, "hosts:", or a targeted group.
     headings = (rf"^\[{re.escape(name)}\]" for name in names)
@@ -274,7 +277,7 @@ def _iter_candidates(
 
 
 def _find_templates(sources: Sources) -> Iterator[tuple[str, str]]:
-    """Yield each template of a known program, with a pattern of the groups that run it."""
+    """Yield each template of a known program, with a regex for the groups that run the program."""
     for file in filter(_TEMPLATE.search, sources.files):
         program = program_of(strip_template(sources.text(file), keep_conditionals=True).text, file)
         if program and (program.store or program.block not in ("", "applications")):

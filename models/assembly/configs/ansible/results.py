@@ -40,8 +40,7 @@ COMPONENT_NAME: Final = re.compile(
     r"(?i)(haproxy|keepalived|proxysql|etcd|maxscale|pgbouncer)|mysql|maria|galera|percona|pxc"
     r"|redis|sentinel|valkey|patroni|postgres|orchestrator|consul"
 )
-"""Role names of cluster components. Those in the capture group do not affect the data store itself.
-"""
+"""Role names of cluster components; the capture group matches those outside the data store."""
 
 _ROLES: Final = (
     ("galera|xtradb.cluster|pxc", MYSQL_FILES, "[mysqld]\nwsrep_on=ON"),
@@ -80,7 +79,7 @@ def collect_configs(run: PlaybookRun, parse: Parser) -> list[Config]:
 
 
 def _assume_missing_roles(run: PlaybookRun, known: list[Config]) -> list[Config]:
-    """Assume that a missing role installs the program it is named after, with its defaults."""
+    """Assume that a missing role installs the program it is named after, with default settings."""
     present = {config.program for config in known if config.root.inside}
     marks = run.inventory.marks
     configs = {
@@ -101,7 +100,7 @@ def _assume_missing_roles(run: PlaybookRun, known: list[Config]) -> list[Config]
 
 
 def _parse_proxysql_rows(command: Command) -> tuple[Directive, ...]:
-    """Return the rows that a command inserts into a ProxySQL on its own host."""
+    """Return the rows that a command inserts into the tables of a local ProxySQL."""
     is_local = is_generic_host(command.option("-h", "--host"))
     return (*ADMIN_SQL.in_script(command),) if is_local else ()
 
@@ -117,7 +116,7 @@ def collect_guesses(
             guesses[f"that the group {group} has {len(hosts)} hosts (no size found)"] = any(stores)
     unread: dict[str, list[str]] = {}
     for name, host in run.hosts.items():
-        for path in host.unread:
+        for path in host.unread_files:
             unread.setdefault(path, []).append(name)
     for parts, reason in ((run.missing, "it was not found"), (unread, "it cannot be read")):
         for name, hosts in parts.items():
@@ -137,12 +136,12 @@ def collect_guesses(
         guesses[f"that no host is called {name} (a condition in {file})"] = False
     if run.is_exhausted:
         guesses["what the last tasks do (the playbooks are too long)"] = True
-    on_store = tuple(guess for guess in guesses if guesses[guess])
-    return on_store, tuple(guess for guess in guesses if not guesses[guess])
+    store_guesses = tuple(guess for guess in guesses if guesses[guess])
+    return store_guesses, tuple(guess for guess in guesses if not guesses[guess])
 
 
 def _find_unknown_hostnames(run: PlaybookRun) -> Iterator[tuple[str, str]]:
-    """Yield the host names that conditions test but the inventory lacks, each with its file."""
+    """Yield each host name that is used in a condition but not in the inventory, with its file."""
     known = {name for host in run.hosts.values() for name in host.names}
     for file in sorted(run.sources.used):
         names = dict.fromkeys(_HOSTNAME.findall(run.sources.text(file)))
@@ -154,18 +153,20 @@ def _collect_host_configs(host: Host, instance: Instance, parse: Parser) -> list
     by_key: dict[tuple[object, ...], Config] = {}
     files = [*_parse_files(host, parse)]
     with_file = {config.program for config in files}
-    started = [
+    from_commands = [
         config
         for config in _parse_command_line_configs(host, files)
         if config.program not in with_file
     ]
     if rows := [row for command in host.shell.commands for row in _parse_proxysql_rows(command)]:
         root = Directive((), rows[0].mark, (*rows,))
-        started.append(Config(PROXYSQL_FILES, root.mark.source, root, instance=instance))
+        from_commands.append(Config(PROXYSQL_FILES, root.mark.source, root, instance=instance))
     for path, lines in host.shell.files.written.items():
         if lines and re.search(r"pgbouncer[^/]*\.ini$", path):
-            started.append(Config(PGBOUNCER, lines[0].mark.source, Directive((), lines[0].mark)))
-    for config in (*files, *read_docker_runs(host.shell), *started):
+            from_commands.append(
+                Config(PGBOUNCER, lines[0].mark.source, Directive((), lines[0].mark))
+            )
+    for config in (*files, *read_docker_runs(host.shell), *from_commands):
         program = config.program
         if config.instance and config.instance.is_container and config.hosts:
             key: tuple[object, ...] = program, config.hosts[0]
@@ -211,7 +212,7 @@ def _parse_files(host: Host, parse: Parser) -> Iterator[Config]:
         undefined = [name for name in names if not re.search("(?i)pass|secret|token", name)]
         configs = _try_parse(lines, path, parse)
         if configs is None and CONFIG_NAME.search(path):
-            host.unread.append(path)
+            host.unread_files.append(path)
         for config in configs or ():
             if not is_false_match(replace(config, name=path), join_lines(lines)):
                 # Included files were either written by other tasks, or come from a package.
@@ -249,8 +250,8 @@ def _parse_command_line_configs(host: Host, files: list[Config]) -> Iterator[Con
 def _combine(first: Config, second: Config) -> Config:
     """Combine two configurations of one program.
 
-    MySQL option files are merged, and so is a file with flags or tables. Otherwise the longer file
-    wins.
+    MySQL option files are merged. A file is also merged with settings from command-line flags or
+    SQL tables. Otherwise, the longer file is used.
     """
     if not first.program.in_parts and not (second.hosts or second.instance):
         return max(second, first, key=lambda config: len([*config.root.everywhere()]))

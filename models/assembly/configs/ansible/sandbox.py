@@ -65,7 +65,7 @@ class Budget:
             yield item
 
     def check_call(self, name: str, arguments: Iterable[Any]) -> None:
-        """Raise LimitExceeded before a filter or method allocates too much."""
+        """Raise LimitExceeded if a filter or method would allocate too much memory."""
         self.spend(10)
         values = [*arguments]
         sizes = sorted(

@@ -21,7 +21,7 @@ _ROLE: Final = ("tasks", "meta")
 
 
 def load_yaml(text: str, name: str = "an Ansible expression") -> Any:
-    """Load YAML as Ansible does; None if the text is invalid or too large."""
+    """Load YAML as Ansible does; return None if the text is invalid or too large."""
     from sengu.models.base.files.formats.yaml_1_1 import load  # ruamel is slow to import
 
     return load(text, name)
@@ -44,7 +44,8 @@ class Sources:
 
     Attributes:
         roles: the directories that have ``tasks`` or ``meta``.
-        used: the files that were found or loaded; ``loaded`` is the total length of the latter.
+        used: the files that were found or loaded.
+        loaded_length: the total length of the loaded files, in characters.
         gaps: the variables files that are unreadable, or are only examples.
         inventory_parts: the files that ``ansible.cfg`` combines into one inventory.
     """
@@ -52,22 +53,22 @@ class Sources:
     def __init__(self, files: Sequence[str]) -> None:
         self.files = [*map(os.path.normpath, files)]
         self.used: set[str] = set()
-        self.loaded = 0
+        self.loaded_length = 0
         self.gaps: dict[str, Gap] = {}
         self.inventory_parts: set[str] = set()
         self.text = cache(read_text_or_empty)
         self._content: Variables = {}
         self._by_stem = {_ENDING.sub("", file, 1): file for file in reversed(self.files)}
         self._by_stem |= {file: file for file in self.files}
-        self._within: dict[str, list[str]] = {}
+        self._files_by_directory: dict[str, list[str]] = {}
         for file in self.files:
-            self._within.setdefault(os.path.dirname(file), []).append(file)
+            self._files_by_directory.setdefault(os.path.dirname(file), []).append(file)
         self._directories = {
-            str(parent) for name in self._within for parent in Path(name, "_").parents
+            str(parent) for name in self._files_by_directory for parent in Path(name, "_").parents
         }
         self.yaml = [file for file in self.files if file.endswith((".yml", ".yaml"))]
         self._depth = shared_path_depth(min(self.files, default=""), max(self.files, default=""))
-        directories = map(Path, self._within)
+        directories = map(Path, self._files_by_directory)
         self.roles = [
             *dict.fromkeys(directory.parent for directory in directories if directory.name in _ROLE)
         ]
@@ -76,11 +77,17 @@ class Sources:
         """Return whether a file is in a test directory below the directory that the user passed."""
         return bool({"test", "tests", "molecule"} & {*Path(file).parts[self._depth : -1]})
 
-    def load(self, file: str, needed: str = "") -> Any:
-        """Load a YAML file. To save time, return None if its text does not match ``needed``."""
+    def load(self, file: str, required_pattern: str = "") -> Any:
+        """Load a YAML file.
+
+        To save time, return None if the text does not match ``required_pattern``.
+        """
         self.used.add(file)
-        if file not in self._content and re.search(needed, text := self.text(file)):
-            self._content[file], self.loaded = load_yaml(text, file), self.loaded + len(text)
+        if file not in self._content and re.search(required_pattern, text := self.text(file)):
+            self._content[file], self.loaded_length = (
+                load_yaml(text, file),
+                self.loaded_length + len(text),
+            )
         return self._content.get(file)
 
     def variables(self, path: Path) -> Variables:
@@ -107,7 +114,7 @@ class Sources:
     def glob(self, pattern: str, directories: Sequence[Path]) -> list[str]:
         """Return the files that match a pattern, in the first directory that has any."""
         for path in (os.path.normpath(directory / pattern) for directory in directories):
-            siblings = self._within.get(os.path.dirname(path), ())
+            siblings = self._files_by_directory.get(os.path.dirname(path), ())
             exact = self._by_stem.get(path) or self._by_stem.get(_ENDING.sub("", path, 1))
             if (
                 matches := [exact]
@@ -128,7 +135,7 @@ class Sources:
         return file
 
     def read_included(self, name: str, template: str) -> str:
-        """Return the text of a template that another one includes."""
+        """Return the text of a template that is included by ``template``."""
         if not (file := self.find(name, Path(template).parents[:3])):
             self.gaps[name] = Gap(f"that {name} has no settings", f"{template} includes it")
         return self.text(file)
@@ -136,8 +143,10 @@ class Sources:
     def role(self, name: str, playbook: Path) -> Path | None:
         """Find the nearest role with this name, or else the role that contains the playbook."""
         names = {Path(name).name, name.rpartition(".")[2]}
-        named = [role for role in self.roles if role.name in names]
+        name_matches = [role for role in self.roles if role.name in names]
         enclosing = [role for role in self.roles if playbook.is_relative_to(role)]
         return max(
-            named or enclosing, key=lambda role: shared_path_depth(role, playbook), default=None
+            name_matches or enclosing,
+            key=lambda role: shared_path_depth(role, playbook),
+            default=None,
         )

@@ -76,7 +76,7 @@ def edits_settings(handlers: object) -> bool:
 
 
 def find_unknown_module(task: Variables) -> str:
-    """Return the module of a task if it is not evaluated and may change a known program."""
+    """Return a task's module if the module is not evaluated and may affect a known program."""
     for key, arguments in task.items():
         module = str(key).rpartition(".")[2]
         if module == "add_host" or (module == "meta" and str(arguments).startswith("end_")):
@@ -108,7 +108,7 @@ def find_unknown_arguments(module: str, arguments: Variables) -> list[str]:
 
 
 def find_unknown_settings(text: str) -> Iterator[tuple[str, int]]:
-    """Yield the settings of ``ansible.cfg`` that may change a result, each with its line."""
+    """Yield the settings of ``ansible.cfg`` that may change a result, with their line numbers."""
     section = ""
     for number, line in enumerate(text.split("\n"), 1):
         section = line.strip() if line.startswith("[") else section

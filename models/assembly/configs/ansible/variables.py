@@ -32,8 +32,9 @@ class Frame(NamedTuple):
     """The context of a task.
 
     Attributes:
-        directories: the directories of its roles and its playbook.
-        parameters: loop items and the parameters of roles and includes, which override all others.
+        directories: the directories of the task's roles and playbook.
+        parameters: loop items and the parameters of roles and includes, which override all other
+            variables.
         variables: the variables of the play and its roles.
         task_variables: the variables of the enclosing blocks and the task.
         gap: set if it is uncertain whether the task runs.
@@ -116,7 +117,7 @@ class InventoryState:
         return [*dict.fromkeys(text for text in usable if not is_generic_host(text))]
 
     def _gather_facts(self, names: tuple[str, ...], variables: Variables) -> None:
-        """Gather the facts that identify a host. Its address is the one Ansible connects to."""
+        """Gather the facts that identify a host. Its address is the one used by Ansible."""
         name, address = names[0], names[:2][-1]
         facts: Variables = dict.fromkeys(("hostname", "fqdn", "nodename"), name)
         facts |= {"default_ipv4": {"address": address}, "all_ipv4_addresses": [address]}
@@ -133,7 +134,7 @@ class InventoryState:
         self.set_facts(name, {})
 
     def set_facts(self, name: str, facts: Variables) -> None:
-        """Set variables of a host, which other hosts see in ``hostvars``."""
+        """Set variables on a host. Other hosts can read them through ``hostvars``."""
         host = self.hosts[name]
         host.facts |= facts
         self.hostvars[name] = Scope(

@@ -55,9 +55,9 @@ _BITNAMI_KEYS: Final = (
     r"|downAfterMilliseconds|failoverTimeout|(?:master|primary)Set"
 )
 _REDIS_HA_KEYS: Final = r"replicas|redis|sentinel|\w*[pP]assword|authKey"
-"""Keys of values that are read here or harmless; any other one is reported.
+"""The keys that are read here or are harmless; any other key is reported.
 
-Compared with ``values.yaml`` and the templates of ``redis`` 23.1.1 and ``redis-ha`` 4.39.0.
+Checked against ``values.yaml`` and the templates of ``redis`` 23.1.1 and ``redis-ha`` 4.39.0.
 """
 
 _REDIS_HA_UNREAD: Final = (
@@ -114,10 +114,10 @@ def _bitnami_redis_files(values: Directive, release: str) -> Iterator[PodFile]:
     sections = (values, values.section(first), replica, sentinel)
     unknown = [key for section in sections for key in unknown_keys(section, _BITNAMI_KEYS)]
     unknown += enabled_paths(values, "sentinel.persistence.enabled", "sentinel.configuration")
-    is_alone = values.values("architecture") == ("standalone",)
-    if is_alone or not is_enabled(sentinel.last("enabled")):
+    is_standalone = values.values("architecture") == ("standalone",)
+    if is_standalone or not is_enabled(sentinel.last("enabled")):
         master = _bitnami_pods(f"{name}-{first}", values.section(first), "count", 1)
-        others = 0 if is_alone else min(read_int(replica.last("replicaCount"), 3), 99)
+        others = 0 if is_standalone else min(read_int(replica.last("replicaCount"), 3), 99)
         pods = replace(
             master,
             pods=(master.pods[0], *pod_names(f"{name}-replicas", others)),
@@ -211,11 +211,11 @@ def _cloudnative_pg_files(values: Directive, release: str) -> Iterator[PodFile]:
     """Yield the resources of the ``cluster`` chart, which forwards only some keys to ``spec``."""
     cluster = values.section("cluster")
     mark = cluster.mark
-    passed = [line for line in cluster.inside if re.fullmatch(_CLUSTER_KEYS, line.words[0])]
+    forwarded = [line for line in cluster.inside if re.fullmatch(_CLUSTER_KEYS, line.words[0])]
     defaults = directive(mark, "instances", 3), directive(mark, "primaryUpdateMethod", "switchover")
     zones = directive(mark, "topologyKey", ZONE)
     affinity = directive(mark, "affinity", inside=(zones, *cluster.inside_of("affinity")))
-    spec = directive(mark, "spec", inside=(*defaults, *passed, affinity))
+    spec = directive(mark, "spec", inside=(*defaults, *forwarded, affinity))
     metadata = directive(mark, "metadata", inside=cluster.each("annotations"))
     resource = directive(mark, inside=[metadata, spec])
     for file in cloudnative_pg_files(resource, spec, _full_name(values, release, "cluster")):

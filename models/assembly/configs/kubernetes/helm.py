@@ -1,7 +1,7 @@
 """Render the templates of a Helm chart with its values, like ``helm template``.
 
 The release is named after the chart. An action that cannot be evaluated is reported as a gap, and
-becomes a placeholder, or false in a condition.
+becomes a placeholder (or false, if it is a condition).
 
 Sources: Go's ``text/template``; Helm's "Chart Template Guide".
 """
@@ -44,7 +44,7 @@ _TOKEN: Final = re.compile(rf"{_STRING}|\)[.\w]*|[(|]|[^\s()|]+")
 _ASSIGNMENT: Final = re.compile(r"\s*((?:\$\w*\s*,?\s*)+)(:?)=")  # $key, $value :=
 _BLOCKS: Final = ("if", "with", "range", "define")
 _LINE_MARKER: Final = re.compile("\0(\\d+)\0")
-"""Marks the output with the line of the template that it comes from."""
+"""A marker in the output that holds the number of the originating template line."""
 
 _ERRORS: Final = (LookupError, TypeError, ValueError, AttributeError, ArithmeticError)
 _COSMETIC: Final = re.compile(r"checksum/|sha256sum")
@@ -72,15 +72,15 @@ def is_values_file(path: str) -> bool:
     return is_applied and file.with_name("templates").is_dir()
 
 
-def render(text: str, path: str, *, reports: bool = True) -> Text | None:
-    """Return the output of a template, each line with its origin; None if it is not a template.
+def render(text: str, path: str, *, report_gaps: bool = True) -> Text | None:
+    """Render a template, keeping the origin of each line; return None if it is not a template.
 
-    If ``reports`` is false, actions that fail are not reported as gaps.
+    If ``report_gaps`` is false, actions that fail are not reported as gaps.
     """
     if (directory := find_chart_directory(path)) is None:
         return None
     files = ChartFiles(directory)
-    if reports:
+    if report_gaps:
         files.report_if_ignored(path)
     if "{{" not in text:
         return None
@@ -91,7 +91,7 @@ def render(text: str, path: str, *, reports: bool = True) -> Text | None:
             lines.append(Span(_LINE_MARKER.sub("", line), Mark(path, number, 1)))
     except RecursionError:
         chart.record_skipped("a template that includes itself")
-    for subject, number in chart.skipped.items() if reports else ():
+    for subject, number in chart.skipped.items() if report_gaps else ():
         files.report_unevaluated(subject, Mark(path, number, 1))
     return tuple(lines) or None
 
@@ -104,16 +104,16 @@ def _parse(text: str, *, marked: bool = False) -> list[_Node]:
     blocks: list[tuple[list[_Node], _Node | None]] = [(top, None)]
     parts, number = [*_TAG.split(text), "", ""], 1  # the last text has no tag after it
     for position in range(0, len(parts), 4):
-        before, trims, action = parts[position : position + 3]
-        plain = before.lstrip() if position and parts[position - 1] else before
-        first_line = number + before.count("\n") - plain.count("\n")
+        preceding_text, trims, action = parts[position : position + 3]
+        plain = preceding_text.lstrip() if position and parts[position - 1] else preceding_text
+        first_line = number + preceding_text.count("\n") - plain.count("\n")
         if trims:
             plain = plain.rstrip()
         if marked and not any(block and block.action.startswith("define") for _, block in blocks):
             plain = _add_line_markers(plain, first_line)
         branch, parent = blocks[-1]
         branch.append(_Node("", plain, [], []))
-        number += before.count("\n")
+        number += preceding_text.count("\n")
         keyword, rest = _split_keyword(action)
         node = _Node(rest if keyword == "else" else action, "", [], [], number if marked else 0)
         number += action.count("\n")
@@ -167,7 +167,7 @@ class _Chart:
                 **{"IsInstall": True, "IsUpgrade": False},
             },
         }
-        # Named templates are global; those of the chart itself come last, and win.
+        # Named templates are global; the chart's own are loaded last, so they take precedence.
         libraries = sorted(
             top.directory.glob("**/templates/_*"),
             key=lambda file: file.parents[1] == files.directory,
@@ -175,7 +175,7 @@ class _Chart:
         blocks = (
             node for file in libraries for node in _parse(read_text_or_empty(file)) if node.body
         )
-        self.named = {node.action.split()[-1].strip('"'): node.body for node in blocks}
+        self.named_templates = {node.action.split()[-1].strip('"'): node.body for node in blocks}
         self.functions = FUNCTIONS | {
             **dict.fromkeys(("include", "template"), self._include),
             "tpl": lambda text, dot: self.run(_parse(text), dot),
@@ -197,11 +197,12 @@ class _Chart:
         return read_text_or_empty(file) if file.is_relative_to(self.directory.resolve()) else ""
 
     def _include(self, name: str, dot: Any = None) -> str:
-        if name not in self.named and name.endswith("name"):  # defined by a missing library chart
+        if name not in self.named_templates and name.endswith("name"):
+            # Assume that a missing library chart defines this template.
             return as_text(self.root["Release"]["Name"])
-        if name not in self.named:
+        if name not in self.named_templates:
             raise _UnsupportedError(f"the template {name}")
-        return self.run(self.named[name], dot)
+        return self.run(self.named_templates[name], dot)
 
     def run(self, nodes: list[_Node], dot: Any = None) -> str:
         """Return the output of a template."""
@@ -222,9 +223,9 @@ class _Chart:
             keyword, rest = _split_keyword(node.action)
             is_block = keyword in _BLOCKS
             source = rest if is_block else node.action
-            before = nodes[position - 1].text
+            preceding_text = nodes[position - 1].text
             if node.line:
-                last_line = before.rpartition("\n")[2]
+                last_line = preceding_text.rpartition("\n")[2]
                 self._line, self._is_cosmetic = (
                     node.line,
                     bool(_COSMETIC.search(last_line + source)),
@@ -232,8 +233,8 @@ class _Chart:
             assigned = _ASSIGNMENT.match(source)
             names = re.findall(r"\$\w*", assigned[1]) if assigned else []
             # A placeholder on a line of its own would break the YAML.
-            is_alone = re.search(r"(?:^|\n) *(?:\0\d+\0)?$", before)
-            fallback = "" if is_block or is_alone or "indent" in source else "<value>"
+            is_on_own_line = re.search(r"(?:^|\n) *(?:\0\d+\0)?$", preceding_text)
+            fallback = "" if is_block or is_on_own_line or "indent" in source else "<value>"
             value = self._evaluate(
                 source[assigned.end() if assigned else 0 :], dot, variables, fallback
             )
@@ -246,7 +247,7 @@ class _Chart:
                 )
                 next(owners, inner)[name] = value
             if keyword == "define":
-                self.named[as_text(value)] = node.body
+                self.named_templates[as_text(value)] = node.body
             elif keyword == "range" and value:
                 for pair in self._range_items(value):
                     inner.update(zip(reversed(names), reversed(pair), strict=False))

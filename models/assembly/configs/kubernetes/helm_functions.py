@@ -1,4 +1,4 @@
-"""The Helm template functions that sengu implements; a call to any other is reported.
+"""The Helm template functions that sengu implements; calls to other functions are reported.
 
 A function raises ValueError if its result might differ from Helm's for the given arguments.
 
@@ -80,7 +80,7 @@ def _printf(form: str, *values: Any) -> str:
 
 
 def _merge(target: dict[str, Any], *sources: dict[str, Any]) -> dict[str, Any]:
-    """Fill the missing and empty values of a mapping, in place."""
+    """Fill in the missing and empty values of a mapping, in place."""
     for key, value in (pair for source in sources for pair in [*source.items()]):
         if isinstance(value, dict) and isinstance(target.get(key), dict):
             _merge(target[key], value)

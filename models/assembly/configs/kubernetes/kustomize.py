@@ -1,7 +1,7 @@
 """Apply Kustomize patches to their resources, preserving the source line of each value.
 
-If a base has several overlays, the one for production is read, and the others are reported.
-Whatever is not implemented here is reported as a gap; see ``kustomize_gaps.py``.
+If a base has several overlays, the production overlay is read, and the others are reported. Any
+feature that is not implemented here is reported as a gap; see ``kustomize_gaps.py``.
 
 Sources: "The Kustomization File" in the Kustomize reference (``resources``, ``patches``,
 ``replicas``); RFC 7386 (merge patch); RFC 6902 (JSON Patch: ``add``, ``replace``, ``remove``).
@@ -38,7 +38,10 @@ _OPERATIONS: Final = re.compile(r"(?:\s*(?:#.*|---)\n)*\s*(?=-\s|\[)")
 
 
 class Patch(NamedTuple):
-    """A merge patch, or JSON Patch operations under ``ops``, with its target's kind and name."""
+    """A patch, with the kind and name of its target.
+
+    ``body`` is either a merge patch, or a list of JSON Patch operations under ``ops``.
+    """
 
     kind: str
     name: str
@@ -76,8 +79,8 @@ class _Build:
     used: set[str] = field(default_factory=set)
     skipped: list[tuple[str, Mark]] = field(default_factory=list)
 
-    def follow(self, file: str) -> tuple[dict[str, list[Patch]], list[Patch]]:
-        """Return the patched resource files of a kustomization, and its own patches."""
+    def read_kustomization(self, file: str) -> tuple[dict[str, list[Patch]], list[Patch]]:
+        """Return a kustomization's resource files with all their patches, and its own patches."""
         self.used.add(file)
         root, directory = read_yaml(read_text(Path(file)), file), Path(file).parent
         self.skipped += unknown_keys(root)
@@ -88,15 +91,15 @@ class _Build:
         ):
             path = os.path.normpath(directory / line.value)
             inner = (os.path.normpath(os.path.join(path, name)) for name in _NAMES)
-            below = next(filter(os.path.isfile, inner), None)
-            if below is not None and below not in self.used:
-                nested, nested_patches = self.follow(below)
+            nested_file = next(filter(os.path.isfile, inner), None)
+            if nested_file is not None and nested_file not in self.used:
+                nested, nested_patches = self.read_kustomization(nested_file)
                 resources |= nested
                 patches += nested_patches if line.words[0] == "components" else ()
             elif os.path.isfile(path):
                 resources[path] = []
             else:
-                reason = "is included twice" if below else "was not found"
+                reason = "is included twice" if nested_file else "was not found"
                 self.skipped.append((f"{line.value}, which {reason}", line.mark))
         patches += self._read_patches(root, directory)
         return {path: [*earlier, *patches] for path, earlier in resources.items()}, patches
@@ -125,7 +128,7 @@ class _Build:
             yield Patch("", entry.text("name"), body, self.top)
 
     def report_gaps(self, files: Sequence[str]) -> None:
-        """Report skipped constructs, and nearby manifests that no kustomization lists."""
+        """Report skipped constructs, and nearby manifests not listed in any kustomization."""
         directories = {os.path.dirname(file) for file in self.used if Path(file).name in _NAMES}
         for file in files:
             if os.path.dirname(file) in directories and file not in self.resources:
@@ -150,7 +153,7 @@ def read_overlays(files: Sequence[str]) -> Overlays:
     for file in (file for file in files if Path(file).name in _NAMES):
         build = _Build(file)
         try:
-            build.resources = build.follow(file)[0]
+            build.resources = build.read_kustomization(file)[0]
             builds[file] = build
         except SpecError as error:
             mark = Mark(error.file, error.line or 1, 1)
@@ -237,7 +240,10 @@ def _find_ambiguous_lists(
 
 
 def _merge_patch(base: Directive, patch: Directive) -> Directive:
-    """Apply a merge patch: mappings by key, list items by ``name``. Anything else is replaced."""
+    """Apply a merge patch.
+
+    Mappings are merged by key, and list items by ``name``. Any other value is replaced.
+    """
     inside = [*base.inside]
     for key in dict.fromkeys(line.words[0] for line in patch.inside):
         old, new = [*base.each(key)], [*patch.each(key)]

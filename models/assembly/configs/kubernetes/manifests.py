@@ -1,7 +1,7 @@
 """Split a Kubernetes file into documents, and parse only the relevant kinds.
 
 Rendered output can hold megabytes of schemas and permissions, so a document is parsed only if its
-kind may describe a data store. An invalid document does not stop the others.
+kind may describe a data store. An invalid document does not prevent the others from being read.
 """
 
 from __future__ import annotations
@@ -58,13 +58,16 @@ _STORE_IMAGES: Final = re.compile(r"redis|valkey|sentinel|cloudnative-pg")
 
 @dataclass(frozen=True)
 class Manifest(Config):
-    """A workload, or an object that a workload may refer to; ``lines`` is the text of its file."""
+    """A workload, or an object that a workload may refer to.
+
+    ``lines`` holds the text of the manifest's file.
+    """
 
     lines: Sequence[str] = ()
 
     @cached_property
     def key(self) -> tuple[str, str]:
-        """Its kind and name."""
+        """The object's kind and name."""
         return self.root.text("kind"), self.root.text("metadata", "name")
 
 
@@ -90,17 +93,17 @@ def render_documents(
     errors: list[SpecError] = []
     kinds = IS_MANIFEST.findall(text)
     if output := render(
-        text, name, reports=not (kinds and all(map(_IRRELEVANT_KINDS.fullmatch, kinds)))
+        text, name, report_gaps=not (kinds and all(map(_IRRELEVANT_KINDS.fullmatch, kinds)))
     ):
         documents = [
             _restore_source_lines(part, output)
             for part in parse_documents(join_lines(output), name, errors)
         ]
         if not errors:
-            open_lines = (
+            unresolved_lines = (
                 line.mark.line for line in output if re.match(r"(?!.*checksum).*<value>", line.text)
             )
-            return documents or [_make_stub(Mark(name, 1, 1), "List")], next(open_lines, None)
+            return documents or [_make_stub(Mark(name, 1, 1), "List")], next(unresolved_lines, None)
         if directory := find_chart_directory(name):
             ChartFiles(directory).report_unevaluated(
                 "a template whose output is not valid YAML", Mark(name, 1, 1)
@@ -137,8 +140,8 @@ def expand_items(manifest: Directive) -> list[Directive]:
     return [*manifest.each("items"), *objects] or [manifest]
 
 
-def parse_documents(text: str, name: str, unread: list[SpecError]) -> Iterator[Directive]:
-    """Yield the documents of a file; syntax errors are added to ``unread``."""
+def parse_documents(text: str, name: str, errors: list[SpecError]) -> Iterator[Directive]:
+    """Yield the documents of a file, and append any syntax errors to ``errors``."""
     offset = 0
     for part in _DOCUMENT_START.split(text):
         kind = IS_MANIFEST.search(part)
@@ -148,7 +151,7 @@ def parse_documents(text: str, name: str, unread: list[SpecError]) -> Iterator[D
             try:
                 yield from read_documents(part, name, offset)
             except SpecError as error:
-                unread.append(error)
+                errors.append(error)
         offset += part.count("\n")
 
 

@@ -49,7 +49,7 @@ def galera_files(pods: PodSet, options: Directive | None, *defaults: str) -> Ite
 def percona_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     """Yield the files of a Percona XtraDB Cluster.
 
-    It has 3 or 5 nodes unless unsafe sizes are allowed. HAProxy sends writes to pod 0.
+    The cluster has 3 or 5 nodes unless unsafe sizes are allowed. HAProxy sends writes to pod 0.
     """
     pxc = spec.section("pxc")
     pods = numbered_pod_set("mysql", f"{name}-pxc", pxc, "size", 3)

@@ -2,7 +2,7 @@
 
 Sources: ``pkg/util/config/config.go`` of zalando/postgres-operator 2.0;
 ``internal/patroni/config.go`` and ``postgrescluster/topology.go`` of CrunchyData/postgres-operator
-6.0, which Percona's 3.0 has, too; ``v1/defaults.go`` and ``service/generator.go`` of
+6.0 (also part of Percona's operator 3.0); ``v1/defaults.go`` and ``service/generator.go`` of
 spotahome/redis-operator 1.3; ``api/common`` and ``k8sutils/statefulset.go`` of
 OT-CONTAINER-KIT/redis-operator 0.26; ``pkg/specs/pods.go`` of CloudNativePG 1.30.
 """
@@ -54,7 +54,7 @@ _CRUNCHY_KEYS: Final = (
     r"instances|patroni|proxy|postgresVersion|postGISVersion|crVersion|backups|users|dataSource"
     r"|databaseInitSQL|metadata|openshift|pmm|expose\w*|extensions|disableDefaultPodScheduling"
 )
-"""Top-level keys of ``spec`` that are read here or harmless; any other one is reported.
+"""Top-level keys of ``spec`` that are read here or are harmless; any other key is reported.
 
 Sources: ``PostgresSpec`` in Zalando's ``postgresql_type.go``, ``PostgresClusterSpec`` in Crunchy's
 ``postgrescluster_types.go``, and ``PerconaPGClusterSpec`` in ``perconapgcluster_types.go``.
@@ -205,7 +205,7 @@ def _spotahome_files(resource: Directive, spec: Directive, name: str) -> Iterato
 def _opstree_redis_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     """Yield the files of an OpsTree Redis resource.
 
-    The master fails over before its pod stops only if the resource has Sentinels.
+    A switchover precedes the shutdown of the master's pod only if the resource has Sentinels.
     """
     sentinel = spec.last("sentinel")
     servers = replace(spec, inside=tuple(line for line in spec.inside if line is not sentinel))

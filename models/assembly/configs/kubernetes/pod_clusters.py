@@ -1,7 +1,7 @@
 """Build the configuration files for the pods of each selected cluster and of its proxies.
 
-Start scripts of Redis and Patroni ask the running cluster for their role. That cannot be evaluated,
-so the first pod is assumed to be the initial primary.
+The start scripts of Redis and Patroni query the running cluster for their pod's role. Such a query
+cannot be evaluated, so the first pod is assumed to be the initial primary.
 """
 
 from __future__ import annotations
@@ -54,7 +54,7 @@ _HOOKS: Final = {"safely": re.compile(r"prestop-(?:redis|valkey)"), "plain": re.
 
 
 def expand_pods(configs: Sequence[Config], files: Sequence[str] = ()) -> list[Config]:
-    """Replace manifests with the configurations of their pods; ``files`` lists the repository."""
+    """Replace manifests with the configurations of their pods; ``files`` are all input files."""
     manifests = [config for config in configs if isinstance(config, Manifest)]
     others = [config for config in configs if not isinstance(config, Manifest)]
     if not (workloads := [*_find_workloads(manifests, files)]):
@@ -101,17 +101,17 @@ def expand_pods(configs: Sequence[Config], files: Sequence[str] = ()) -> list[Co
     running = {
         config.program for workload in workloads for config in workload.programs if has_store
     }
-    spare = {
+    superseded = {
         id(config): config.unread
         for config in filter(is_unassigned, others)
         if config.program in (running if config.name in sources else placed) - {MANIFESTS}
     }
-    pod_configs += (config for config in others if id(config) not in spare)
+    pod_configs += (config for config in others if id(config) not in superseded)
     names = map_names_to_pods([*servers, *auxiliary], manifests)
     resolved = [
         replace(config, root=substitute_pod_names(config.root, names)) for config in pod_configs
     ]
-    return attach_notes(resolved, chain(*spare.values()))
+    return attach_notes(resolved, chain(*superseded.values()))
 
 
 def _auxiliary_configs(workload: Workload, others: Sequence[Config]) -> list[Config]:
@@ -121,7 +121,7 @@ def _auxiliary_configs(workload: Workload, others: Sequence[Config]) -> list[Con
 
 
 def _find_workloads(manifests: Sequence[Manifest], files: Sequence[str]) -> Iterator[Workload]:
-    """Yield the workloads that mention a known program, starting with production."""
+    """Yield the workloads that mention a known program, production files first."""
     names = sort_production_first({manifest.name for manifest in manifests})
     order = {name: index for index, name in enumerate(names)}
     by_key: dict[tuple[str, str], list[Manifest]] = {}
@@ -135,7 +135,7 @@ def _find_workloads(manifests: Sequence[Manifest], files: Sequence[str]) -> Iter
 
 
 def _attach_nearest_files(workload: Workload, others: Sequence[Config]) -> Iterator[Config]:
-    """Yield a workload's configurations, filling gaps with the nearest unassigned files."""
+    """Yield a workload's configurations; any without a file gets the nearest unassigned files."""
 
     def rank(file: Config) -> tuple[int, int]:
         roles = {*ROLE.findall(workload.name)} & {*ROLE.findall(file.name)}
@@ -151,7 +151,7 @@ def _attach_nearest_files(workload: Workload, others: Sequence[Config]) -> Itera
             and not _is_container_setting(file, workload)
         ]
         best = None if config.instance.files else max(map(rank, unassigned), default=None)
-        # A manifest among its files would hide the other resources in it.
+        # Listing a manifest among the instance's files would hide the manifest's other resources.
         adopted = replace(config, instance=replace(config.instance, files=()))
         for file in (file for file in reversed(unassigned) if rank(file) == best):
             note = f"{file.name}: assumed to configure {workload.name}, whose file was not found"
@@ -171,7 +171,7 @@ def _merge_pod_sets(workloads: Sequence[Workload], guesses: tuple[str, ...]) -> 
     """Merge the pods of several workloads. Pods pinned to different nodes count as anti-affine."""
     sets = [workload.pod_set for workload in workloads]
     hooks = (line for line in workloads[0].spec.everywhere() if line.words == ("preStop",))
-    runs = " ".join(line.value for hook in hooks for line in hook.everywhere()).lower()
+    hook_commands = " ".join(line.value for hook in hooks for line in hook.everywhere()).lower()
     specs = (workload.spec for workload in workloads)
     selectors = ((*spec.inside_of("nodeSelector"), *spec.each("nodeName")) for spec in specs)
     nodes = {tuple(line.words for line in lines) for lines in selectors} - {()}
@@ -186,7 +186,8 @@ def _merge_pod_sets(workloads: Sequence[Workload], guesses: tuple[str, ...]) -> 
         spread=(*(pair for pod_set in sets for pair in pod_set.spread), *pinned),
         zones=zones if all(pod_set.zones for pod_set in sets) else (),
         hands_over=next(
-            (handover for handover, signature in _HOOKS.items() if signature.search(runs)), ""
+            (handover for handover, signature in _HOOKS.items() if signature.search(hook_commands)),
+            "",
         ),
         is_guess=any(pod_set.is_guess for pod_set in sets),
         guesses=guesses,

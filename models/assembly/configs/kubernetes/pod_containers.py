@@ -62,8 +62,9 @@ class Workload:
     """A StatefulSet, Deployment, Job or similar, with access to the other manifests and files.
 
     Attributes:
-        spec: the specification of its pods.
-        pod_set: its pods; a Deployment's only pod is named after the Deployment.
+        spec: the pod specification.
+        pod_set: the workload's pods. If a Deployment has only one pod, that pod takes the
+            Deployment's name.
     """
 
     def __init__(
@@ -107,17 +108,17 @@ class Workload:
 
     @property
     def pods(self) -> tuple[str, ...]:
-        """The names of its pods."""
+        """The names of the workload's pods."""
         return self.pod_set.pods
 
     @cached_property
     def first_pod_containers(self) -> list[ContainerPrograms]:
-        """The containers of its first pod."""
+        """The containers of the workload's first pod."""
         return [*self._start_containers(self.pods[0])]
 
     @cached_property
     def programs(self) -> list[Config]:
-        """The configuration of each program in its first pod."""
+        """The configuration of each program in the workload's first pod."""
         return [
             config
             for processes in self.first_pod_containers
@@ -236,7 +237,7 @@ class Workload:
         )
 
     def _find_manifest(self, reference: Directive) -> Manifest | None:
-        """Return the nearest ConfigMap or Secret that a reference names."""
+        """Return the nearest ConfigMap or Secret that matches a reference."""
         kind = "Secret" if "".join(reference.words[:1]).startswith("secret") else "ConfigMap"
         key = kind, reference.text("name") or reference.text("secretName")
         candidates = self._others.get(key, ())
@@ -304,7 +305,7 @@ def _make_directive(source: Directive, *words: str) -> Directive:
 
 
 def _move_files(files: dict[str, Text], old: str, new: str) -> dict[str, Text]:
-    """Return the files at or below one path, moved to another."""
+    """Return the files at or below the path ``old``, relocated to ``new``."""
     below = (path for path in files if f"{path}/".startswith(f"{old}/"))
     return {new + path.removeprefix(old): files[path] for path in below}
 

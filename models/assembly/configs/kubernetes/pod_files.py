@@ -125,7 +125,7 @@ def patroni_files(pods: PodSet, settings: Iterable[Directive]) -> Iterator[PodFi
 
 
 def redis_files(pods: PodSet, settings: Iterable[Directive]) -> Iterator[PodFile]:
-    """Yield a Redis file for each pod. All other pods replicate from the first."""
+    """Yield a Redis file for each pod. The first pod is the master, and the others replicate it."""
     mark, first = pods.mark, pods.pods[0]
     per_pod = re.compile(r"(?:replica|slave)(?:of|-announce-.+)|port")
     common = [line for line in settings if not per_pod.fullmatch(line.words[0])]

@@ -51,8 +51,8 @@ def group_into_clusters(workloads: Sequence[Workload]) -> list[list[Workload]]:
         servers, key=lambda new: (is_sentinel_only(new), not _PRIMARY_NAME.search(new.name))
     )
     for new in ordered:
-        if fitting := [cluster for cluster in clusters if _belongs_to(new, cluster)]:
-            _nearest_cluster(fitting, new).append(new)
+        if matching_clusters := [cluster for cluster in clusters if _belongs_to(new, cluster)]:
+            _nearest_cluster(matching_clusters, new).append(new)
         elif not is_sentinel_only(new):
             clusters.append([new])
     return clusters
@@ -110,20 +110,23 @@ def choose_clusters(
 ) -> Iterator[tuple[list[Workload], tuple[str, ...]]]:
     """Yield one cluster of each data store, with a note if there were alternatives.
 
-    Clusters that can fail over come first. A single server is left out, unless it is the only store
-    and a StatefulSet. The output of a running Redis takes precedence over its manifests.
+    Clusters that can fail over come first. A single server is left out, unless it is a StatefulSet
+    and there is no other store. Output captured from a running Redis takes precedence over Redis
+    manifests.
     """
     pod_sets = (config.pod_set for config in others if config.pod_set)
-    taken = {pod_set.store for pod_set in pod_sets if len(pod_set.pods) > 1}
+    covered_stores = {pod_set.store for pod_set in pod_sets if len(pod_set.pods) > 1}
     for file in (file for file in others if is_unassigned(file) and not is_yaml(file.name)):
         if file.program is CLUSTER_NODES or file.root.last("sentinel", "known-sentinel"):
-            taken.add("redis")
+            covered_stores.add("redis")
     large = [cluster for cluster in clusters if _pod_count(cluster) > 1]
     small = [cluster for cluster in clusters if _pod_count(cluster) == 1 and large]
-    single = [cluster for cluster in clusters if cluster[0].kind == "StatefulSet" and not taken]
+    single = [
+        cluster for cluster in clusters if cluster[0].kind == "StatefulSet" and not covered_stores
+    ]
     ranked = sorted(large or single, key=_can_fail_over, reverse=True)
     for store in dict.fromkeys(workload_store(cluster[0]) for cluster in ranked):
-        if store in taken:
+        if store in covered_stores:
             continue
         first, *alternatives = (
             other for other in (*ranked, *small) if workload_store(other[0]) == store
@@ -138,7 +141,10 @@ def choose_clusters(
 def select_auxiliary_workloads(
     workloads: Sequence[Workload], servers: Sequence[Workload]
 ) -> list[Workload]:
-    """Select the proxies, etcd members and Jobs, keeping the duplicate nearest to the servers."""
+    """Select the proxies, etcd members and Jobs.
+
+    If several workloads are duplicates, keep the one whose file is nearest to the servers' files.
+    """
 
     def proximity(workload: Workload) -> int:
         directories = (str(PurePath(server.source).parent) for server in servers)

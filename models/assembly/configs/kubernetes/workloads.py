@@ -1,6 +1,7 @@
 """Complete the pod configurations from workloads, operator settings and ``kubectl get`` output.
 
-An operator's configuration applies to all its clusters. The tables give the pods' real names.
+An operator's configuration applies to all its clusters. The output of ``kubectl get`` provides the
+pods' real names.
 """
 
 from __future__ import annotations
@@ -28,8 +29,8 @@ def resolve_pods(configs: Sequence[Config]) -> list[Config]:
 def select_first_clusters(configs: Sequence[Config]) -> tuple[list[Config], list[PodSet]]:
     """Select one cluster of each kind; return their configurations and the omitted pod sets.
 
-    A cluster that can fail over is preferred, then production; ``db.yaml`` precedes
-    ``db-old.yaml``.
+    Clusters that can fail over are preferred, then production clusters. Ties are broken by file
+    name, so ``db.yaml`` precedes ``db-old.yaml``.
     """
     sets = [*dict.fromkeys(config.pod_set for config in configs if config.pod_set)]
     files = sort_production_first({pods.mark.source.rpartition(".")[0] for pods in sets})

@@ -31,12 +31,12 @@ def _iter_clusters(deployment: Deployment) -> Iterator[tuple[str, list[Config], 
             files.setdefault(scope.value, []).append(config)
     for name, configs in files.items():
         key = "postgresql", "postgresql" if is_placeholder(name) else as_name(name)
-        group = deployment.inventory.groups.get(key)  # only the first cluster is there
+        group = deployment.inventory.groups.get(key)  # the inventory has only the first cluster
         yield name, configs, len(group.known_hosts if group else configs)
 
 
 def _haproxy_write_servers(deployment: Deployment) -> list[str]:
-    """Return the servers to which HAProxy routes writes, as its file names them."""
+    """Return the servers to which HAProxy routes writes, as they appear in its configuration."""
     for backend in backends(deployment):
         if backend.store == "postgresql" and backend.check.passes == "leader":
             return [" ".join(server.line.words[:4]) for server in backend.servers]
@@ -67,7 +67,7 @@ def nobody_may_take_over(deployment: Deployment) -> Iterator[Breach]:
     source=f"{_DOCS}/yaml_configuration.html#global-universal",
 )
 def same_name(deployment: Deployment) -> Iterator[Breach]:
-    """Find members with one ``name`` but different addresses (``patroni/__main__.py``)."""
+    """Find members with the same ``name`` but different addresses (``patroni/__main__.py``)."""
     for _, members, _ in _iter_clusters(deployment):
         addresses: dict[str, str] = {}
         for config in members:
