@@ -13,7 +13,9 @@ from sengu.sim.state import Entity, state
 
 
 class MovedAddress(Entity):
-    """The address on one host. ``has_address`` is true until it is removed or the host goes down.
+    """The state of a floating address on one host.
+
+    ``has_address`` stays true until the address is removed or the host goes down.
 
     ``process`` represents the host's kernel, which answers for the address.
     """
@@ -23,10 +25,14 @@ class MovedAddress(Entity):
     has_address: bool = state(False)
 
     def __init__(
-        self, name: str, process: Process, announce: Callable[[MovedAddress], object], holds: bool
+        self,
+        name: str,
+        process: Process,
+        announce: Callable[[MovedAddress], object],
+        has_address: bool,
     ) -> None:
         super().__init__(process.kernel, f"{process.host.path}/address/{name}")
-        self.process, self.announce, self.has_address = process, announce, holds
+        self.process, self.announce, self.has_address = process, announce, has_address
         host = process.host
         host.power_listeners = (*host.power_listeners, self._on_power)
 
@@ -39,9 +45,9 @@ class MovedAddress(Entity):
         if not on:
             self.has_address = False
 
-    def set(self, holds: bool) -> None:
+    def set(self, has_address: bool) -> None:
         """Handle ``ip address add`` or ``del``. Clients keep using their ARP entries."""
-        self.has_address = holds
+        self.has_address = has_address
 
 
 def build_lane(address: MovedAddress, name: str) -> Lane:

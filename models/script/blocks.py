@@ -72,7 +72,7 @@ Scripts = Annotated[dict[Name, ScriptOnHostsSpec], AfterValidator(_attach_code)]
 
 
 def format_script_options(designs: Iterable[DesignSpec]) -> str:
-    """Return the ``--script`` options for these designs, with a leading space if any."""
+    """Return the ``--script`` options for these designs, with a leading space unless empty."""
     codes = (script.code for design in designs for script in design.scripts.values())
     arguments = format_script_args(code.file for code in codes if code is not None and code.file)
     return f" {join(arguments)}" if arguments else ""

@@ -1,7 +1,7 @@
 """The source code of user scripts, which is supplied separately from the design.
 
 A design contains only a script's name and the hash of its code, so opening someone else's design or
-study never executes their code. This module looks the supplied code up by function name or by hash.
+study never executes code. This module looks up the supplied code by function name or by hash.
 """
 
 from __future__ import annotations
@@ -76,7 +76,11 @@ class Code:
 
     @cached_property
     def may_remember_elsewhere(self) -> bool:
-        """Whether the code may store state that a fingerprint does not capture."""
+        """Whether the code may store state externally, such as in a file or another module.
+
+        A fingerprint (a snapshot of a script's state, see ``fingerprint.py``) does not capture such
+        state, so the script's loop cannot be skipped.
+        """
         return may_have_external_state(self.tree)
 
     def load(self, function: str, builtins: ModuleType = builtins) -> Callable[..., Any]:
@@ -153,7 +157,7 @@ def get_code_by_hash(digest: str) -> Code:
 
 
 def code_warnings(codes: Sequence[Code]) -> Iterator[str]:
-    """Yield warnings about duplicate functions and calls to the real clock or random source."""
+    """Yield warnings about duplicate functions, and about use of the real clock or randomness."""
     first: dict[str, str] = {}
     for code in codes:
         for name in code.functions:

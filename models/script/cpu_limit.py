@@ -15,7 +15,7 @@ _HAS_ITIMER: Final = hasattr(signal, "setitimer")
 
 
 def run_with_cpu_limit(step: Callable[[], None]) -> None:
-    """Run a script until it next yields; raise RuntimeError in it if that takes too long.
+    """Run a script until it next yields; raise RuntimeError in the script on a timeout.
 
     The limit needs signals, so it applies only in the main thread and not on Windows.
     """

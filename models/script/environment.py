@@ -29,10 +29,11 @@ _MAX_EVENTS_PER_INSTANT: Final = 100_000
 
 
 class ScriptEnvironment(simpy.Environment):
-    """One run of a script. It pauses and ends with its process; ``name`` is the host's name.
+    """One run of a script, which pauses and ends together with the script's process.
 
-    Time is stored in nanoseconds, so a loop of 0.1 s does not drift over years. The internal clock
-    excludes the skipped rounds, whose total is ``skipped_ns``.
+    ``name`` is the host's name. Time is stored in nanoseconds, so a loop of 0.1 s does not drift
+    over years. The internal clock excludes the skipped repetitions of the script's loop (see
+    ``rounds.py``), whose total duration is ``skipped_ns``.
     """
 
     def __init__(self, script: Script) -> None:
@@ -56,12 +57,13 @@ class ScriptEnvironment(simpy.Environment):
     def ask(
         self, whom: str, what: str, *, timeout: float = TIMEOUT_S, via: str = ""
     ) -> simpy.Event:
-        """Send a request to a program (``redis@b``) or a host (``b``); yield it for the reply.
+        """Send a request to a program (``redis@b``) or a host (``b``), and return an event.
 
-        ``via`` names another host that sends the request, as with ``ssh``. No reply raises
-        TimeoutError, a closed port ConnectionRefusedError, and an error reply OSError.
+        Yield the event to get the reply. ``via`` names another host from which to send the request,
+        as with ``ssh``. The event raises TimeoutError if there is no reply, ConnectionRefusedError
+        if the port is closed, and OSError if the reply is an error.
         """
-        return Reply(self, self._script.asks(self.name, whom, what, via), timeout)
+        return Reply(self, self._script.build_request(self.name, whom, what, via), timeout)
 
     def log(self, text: object) -> None:
         """Write a line to the trace and the timeline."""
@@ -105,12 +107,12 @@ class ScriptEnvironment(simpy.Environment):
             self.record_side_effect()
             return self._rounds.outcome_of(request)
         if self._is_replaying:
-            return self._rounds.seen[request.key][1]
-        return self._rounds.look(request)
+            return self._rounds.outcomes[request.key][1]
+        return self._rounds.observe(request)
 
     def record_side_effect(self) -> None:
         """Record a side effect, which prevents the current round from being skipped."""
-        self._rounds.begin()
+        self._rounds.reset()
 
     def schedule(
         self, event: simpy.Event, priority: EventPriority = NORMAL, delay: SimTime = 0
@@ -208,7 +210,7 @@ class ScriptEnvironment(simpy.Environment):
     def wake(self) -> None:
         """Wake up: skip the complete rounds, and replay the partial one."""
         kernel, rounds = self._kernel, self._rounds
-        # Like a ticker, it may still be due at the current instant.
+        # Like a ticker, the script may still be due at the current instant.
         has_run = kernel.instant == kernel.now and self._script.rank <= kernel.rank_served
         until_ns = kernel.now if has_run else kernel.now - 1
         complete_rounds = max(0, until_ns - rounds.since_ns) // rounds.round_ns
@@ -216,11 +218,11 @@ class ScriptEnvironment(simpy.Environment):
         self._is_replaying = True
         self._process_until(until_ns)
         self._is_replaying = False
-        rounds.begin()
+        rounds.reset()
         self._schedule_next()
 
     def end(self) -> None:
         """Stop the script, because its process has ended."""
         self._cancel_next()
         self._queue.clear()
-        self._rounds.begin()
+        self._rounds.reset()

@@ -1,9 +1,10 @@
-"""Fingerprints of a script's state. Equal fingerprints imply equal future behaviour.
+"""Fingerprints: serialised snapshots of a script's state.
 
-The state consists of the positions, locals and loop iterators of its generators, its module and
-class variables, the attributes of its host object, and its scheduled events. If any part cannot be
-serialised, there is no fingerprint and the script is simulated in full. State in other modules is
-not captured; ``static_checks.py`` finds the scripts that may have some.
+Equal fingerprints imply equal future behaviour. A script's state consists of the positions, locals
+and loop iterators of its generators, its module and class variables, the attributes of its host
+object, and its scheduled events. If any part cannot be serialised, there is no fingerprint and the
+script is simulated in full. State in other modules is not captured; ``static_checks.py`` finds the
+scripts that may have such state.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The time value that scripts see: a number of seconds that tracks how it is used.
+"""The time value that scripts see: a number of seconds that detects any use of absolute time.
 
 Most scripts only compare the present with an earlier time. Such a loop behaves the same at any
 time, so its rounds can be skipped (``rounds.py``). A script that uses the absolute time, for

@@ -29,7 +29,7 @@ class Request(NamedTuple):
     Attributes:
         process: the target process, or None if the host itself answers.
         answer: returns the reply, or raises OSError.
-        acts: whether it has side effects. If not, ``answer`` reads only observable state.
+        acts: whether the request has side effects. If not, ``answer`` reads only observable state.
         work_ns: the time that the target needs to produce the reply.
     """
 
@@ -56,7 +56,7 @@ class Outcome(NamedTuple):
 
 
 def outcome_of(network: Network, source: str, request: Request) -> Outcome:
-    """Return the outcome of a request from the host ``source``, executing it if it arrives."""
+    """Return the outcome of a request from ``source``; execute the request if it arrives."""
     host, process = request.host, request.process
     route = network.route(source, host.name)
     if not route.open:

@@ -20,34 +20,35 @@ MAX_STEPS: Final = 4096
 """The longest cycle to search for, in steps. The search restarts after each side effect."""
 
 MAX_COMPARED_BYTES: Final = 8_000_000
-"""The bytes of state to compare before giving up, about half a second's work.
+"""The bytes of state to compare before giving up, which takes about half a second.
 
-A growing list reaches this quickly, and the script is then simulated in full.
+A script with a growing list reaches this limit quickly, and is then simulated in full.
 """
 
-Seen: TypeAlias = dict[tuple[str, str], tuple[Request, Outcome]]
+OutcomesByRequest: TypeAlias = dict[tuple[str, str], tuple[Request, Outcome]]
 
 
 class Rounds(Entity):
     """The cycle detector for a script's loop. A *round* is one repetition of the cycle.
 
-    ``seen`` holds the outcome of each request since the state ``anchor``. While the script sleeps,
-    ``rest`` holds those outcomes, ``since_ns`` the start of the sleep and ``round_ns`` the length
-    of a round. Otherwise ``rest`` is None.
+    ``anchor`` is the fingerprint of an earlier state, and ``outcomes`` holds the outcome of each
+    request made since then. While the script sleeps, ``expected_outcomes`` holds those outcomes,
+    ``since_ns`` is when the sleep began, and ``round_ns`` is the length of a round.
+    ``expected_outcomes`` is None while the script is awake.
     """
 
     can_skip: Final[bool]
-    runs: Final[Callable[[], bool]]
+    is_running: Final[Callable[[], bool]]
     outcome_of: Final[Callable[[Request], Outcome]]
-    rest: tuple[tuple[Request, Outcome], ...] | None = state(None)
-    seen: Seen = hidden({})
+    expected_outcomes: tuple[tuple[Request, Outcome], ...] | None = state(None)
+    outcomes: OutcomesByRequest = hidden({})
     has_side_effect: bool = hidden(False)
     position: tuple[int, ...] = hidden(())
     anchor: bytes | None = hidden(None)
     anchor_ns: int = hidden(0)
-    steps: int = hidden(0)
-    power: int = hidden(1)
-    compared: int = hidden(0)
+    steps_left: int = hidden(0)
+    search_length: int = hidden(1)
+    compared_bytes: int = hidden(0)
     since_ns: int = hidden(0)
     round_ns: int = hidden(0)
 
@@ -56,7 +57,7 @@ class Rounds(Entity):
         kernel: Kernel,
         path: str,
         can_skip: bool,
-        runs: Callable[[], bool],
+        is_running: Callable[[], bool],
         outcome_of: Callable[[Request], Outcome],
         wake: Callable[[], None],
     ) -> None:
@@ -66,7 +67,7 @@ class Rounds(Entity):
         """
         super().__init__(kernel, path)
         self.can_skip = can_skip and kernel.skips_ticks
-        self.runs = runs
+        self.is_running = is_running
         self.outcome_of = outcome_of
         if self.can_skip:
 
@@ -76,57 +77,67 @@ class Rounds(Entity):
 
             Watch(kernel, f"{path}/differs", self._has_outcome_changed, on_change, initial=False)
 
-    def begin(self) -> None:
+    def reset(self) -> None:
         """Restart the detection, after a side effect or a restart of the script."""
-        self.rest, self.seen, self.position = None, {}, ()
-        self.steps, self.power = 0, 1
+        self.expected_outcomes, self.outcomes, self.position = None, {}, ()
+        self.steps_left, self.search_length = 0, 1
         self.has_side_effect = True
 
-    def look(self, request: Request) -> Outcome:
+    def observe(self, request: Request) -> Outcome:
         """Return the current outcome of a request, and record it."""
         outcome = self.outcome_of(request)
-        if self.seen.setdefault(request.key, (request, outcome))[1] != outcome:
-            self.begin()
+        if self.outcomes.setdefault(request.key, (request, outcome))[1] != outcome:
+            self.reset()
         return outcome
 
-    def has_repeated(self, position: tuple[int, ...], memory: Callable[[], bytes | None]) -> bool:
+    def has_repeated(
+        self, position: tuple[int, ...], take_fingerprint: Callable[[], bytes | None]
+    ) -> bool:
         """Return whether the script is back in an earlier state (Brent's algorithm).
 
-        Call this whenever it waits. ``position`` distinguishes most states, and is much cheaper
-        than the fingerprint that ``memory`` returns.
+        Call this whenever the script waits. ``position`` distinguishes most states, and is much
+        cheaper to compute than the fingerprint that ``take_fingerprint`` returns.
         """
-        acted, self.has_side_effect = self.has_side_effect, False
+        had_side_effect, self.has_side_effect = self.has_side_effect, False
         if (
-            acted
+            had_side_effect
             or not self.can_skip
-            or self.power > MAX_STEPS
-            or self.compared > MAX_COMPARED_BYTES
+            or self.search_length > MAX_STEPS
+            or self.compared_bytes > MAX_COMPARED_BYTES
         ):
             return False
         now = self.kernel.now
         if (
             position == self.position
             and now > self.anchor_ns
-            and self._snapshot(memory) == self.anchor
+            and self._snapshot(take_fingerprint) == self.anchor
         ):
-            self.since_ns, self.round_ns, self.compared = now, now - self.anchor_ns, 0
-            self.rest = tuple(self.seen.values())
+            self.since_ns, self.round_ns, self.compared_bytes = now, now - self.anchor_ns, 0
+            self.expected_outcomes = tuple(self.outcomes.values())
             return True
-        if self.steps == 0:
-            self.position, self.anchor, self.anchor_ns, self.seen = position, memory(), now, {}
-            self.steps = self.power
-            self.power = 2 * self.power if self.anchor is not None else 2 * MAX_STEPS
-        self.steps -= 1
+        if self.steps_left == 0:
+            self.position, self.anchor, self.anchor_ns, self.outcomes = (
+                position,
+                take_fingerprint(),
+                now,
+                {},
+            )
+            self.steps_left = self.search_length
+            self.search_length = (
+                2 * self.search_length if self.anchor is not None else 2 * MAX_STEPS
+            )
+        self.steps_left -= 1
         return False
 
-    def _snapshot(self, memory: Callable[[], bytes | None]) -> bytes:
+    def _snapshot(self, take_fingerprint: Callable[[], bytes | None]) -> bytes:
         """Return the script's fingerprint or, on failure, a value that matches no other."""
-        snapshot = memory() or b"?"
-        self.compared += len(snapshot)
+        snapshot = take_fingerprint() or b"?"
+        self.compared_bytes += len(snapshot)
         return snapshot
 
     def _has_outcome_changed(self) -> bool:
-        rest = self.rest
-        return rest is not None and not (
-            self.runs() and all(self.outcome_of(request) == outcome for request, outcome in rest)
+        expected_outcomes = self.expected_outcomes
+        return expected_outcomes is not None and not (
+            self.is_running()
+            and all(self.outcome_of(request) == outcome for request, outcome in expected_outcomes)
         )

@@ -38,15 +38,15 @@ Raises ValueError, listing the valid choices, for an unknown target or command.
 class Script(Entity):
     """The program of a user script's process.
 
-    ``environment`` belongs to its current run; each start executes the code afresh.
-    ``over`` is whether its function has returned.
+    ``environment`` belongs to the script's current run; each start executes the code afresh.
+    ``over`` is true once the script's function has returned.
     """
 
     process: Final[Process]
     function: Final[str]
     spec: Final[ScriptSpec]
     network: Final[Network]
-    asks: Final[RequestFactory]
+    build_request: Final[RequestFactory]
     rank: Final[int]
     rounds: Final[Rounds]
     over: bool = state(False)
@@ -58,7 +58,7 @@ class Script(Entity):
         function: str,
         spec: ScriptSpec,
         network: Network,
-        asks: RequestFactory,
+        build_request: RequestFactory,
     ) -> None:
         kernel, path = process.kernel, f"{process.path}/script"
         super().__init__(kernel, path)
@@ -66,7 +66,7 @@ class Script(Entity):
         self.function = function
         self.spec = spec
         self.network = network
-        self.asks = asks
+        self.build_request = build_request
         self.rank = kernel.claim_rank(path)
         probe = partial(outcome_of, network, process.host.name)
         can_skip = spec.code is not None and not spec.code.may_remember_elsewhere
@@ -104,7 +104,7 @@ class Script(Entity):
             self.environment.catch_up()
 
     def _wake(self) -> None:
-        if self.environment is not None and self.rounds.rest is not None:
+        if self.environment is not None and self.rounds.expected_outcomes is not None:
             self.environment.wake()
 
     def _on_return(self, main: Any) -> None:

@@ -45,5 +45,5 @@ class ScriptSpec(StrictModel):
 
     @property
     def has_code(self) -> bool:
-        """Whether its code has been supplied, so that it can run."""
+        """Whether the script's code has been supplied, so that the script can run."""
         return self.code is not None and self.code.text is not None

@@ -60,8 +60,8 @@ def may_have_external_state(tree: ast.Module) -> bool:
     if not {item.module.partition(".")[0] for item in imported} <= _STATELESS_MODULES:
         return True
     names = {item.name for item in imported}
-    parts = {item.name for item in imported if not item.is_module}
-    return any(_touches_external_state(node, names, parts) for node in nodes)
+    from_imports = {item.name for item in imported if not item.is_module}
+    return any(_touches_external_state(node, names, from_imports) for node in nodes)
 
 
 def _find_imports(nodes: list[ast.AST]) -> Iterator[_Imported]:
@@ -74,7 +74,7 @@ def _find_imports(nodes: list[ast.AST]) -> Iterator[_Imported]:
                 yield _Imported(alias.asname or alias.name, node.module or "", False)
 
 
-def _touches_external_state(node: ast.AST, names: set[str], parts: set[str]) -> bool:
+def _touches_external_state(node: ast.AST, names: set[str], from_imports: set[str]) -> bool:
     if isinstance(node, ast.Name):
         return node.id in ("open", "exec", "eval", "__import__")
     if not isinstance(node, ast.Attribute | ast.Subscript):
@@ -83,7 +83,7 @@ def _touches_external_state(node: ast.AST, names: set[str], parts: set[str]) -> 
     if isinstance(node, ast.Attribute):
         if isinstance(inner, ast.Name) and inner.id == "os" and node.attr not in _SAFE_OS_NAMES:
             return True
-        is_part = not isinstance(inner, ast.Name) or root in parts
+        is_part = not isinstance(inner, ast.Name) or root in from_imports
         if node.attr in _MUTATING_METHODS and is_part and root in names:
             return True
     return root in names and not isinstance(node.ctx, ast.Load)

@@ -263,7 +263,7 @@ def own(host):
     with use_code([Code.from_text(code, "own.py")]):
         design = sengu.parse_design(SHOP).spec
     world = run_trial(TrialConfig(design, (), 60 * NS_PER_S)).world
-    compared = world.scripts["own@b"].rounds.compared
+    compared = world.scripts["own@b"].rounds.compared_bytes
     assert MAX_COMPARED_BYTES < compared < 1.1 * MAX_COMPARED_BYTES
 
 
