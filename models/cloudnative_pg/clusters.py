@@ -58,7 +58,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
         target: the host of ``targetPrimary`` in the status; empty while a failover is pending.
         current: the host of ``currentPrimary``.
         lease: the host that holds the primary lease, if any.
-        orphaned: whether the lease holder was killed, and so cannot release it.
+        is_lease_orphaned: whether the lease holder was killed, and so cannot release the lease.
         operator_up: whether an operator pod is working.
     """
 
@@ -69,12 +69,12 @@ class Cluster(ManagerOf[PostgresqlStore]):
     instances: Final[tuple[Instance, ...]]
     pods: Final[Mapping[str, Pod]]
     operators: Final[tuple[Process, ...]]
-    step: Final[Timer]
+    step_timer: Final[Timer]
     operator_takeover: Final[Timer]
     target: str = state("")
     current: str = state("")
     lease: str = state("")
-    orphaned: bool = state(False)
+    is_lease_orphaned: bool = state(False)
     operator_up: bool = state(True)
 
     def __init__(self, infra: Infrastructure, store: PostgresqlStore, clusters: Clusters) -> None:
@@ -98,7 +98,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
         )
         for operator in self.operators:
             operator.start()
-        self.step = Timer(kernel, f"{path}/step")
+        self.step_timer = Timer(kernel, f"{path}/step")
         self.operator_takeover = Timer(kernel, f"{path}/operator")
         self.grace_ns = kubernetes.node_monitor_grace_period
         idle: Step = ""
@@ -126,7 +126,10 @@ class Cluster(ManagerOf[PostgresqlStore]):
         )
 
     def is_api_reachable(self, host: str) -> bool:
-        """Return whether ``host`` reaches an API server; for ``""``, whether one works at all."""
+        """Return whether ``host`` can reach a working API server.
+
+        If ``host`` is empty, any working API server counts.
+        """
         return is_api_reachable(self.api, host)
 
     @property
@@ -136,7 +139,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
 
     @property
     def labelled_host(self) -> str:
-        """The pod with the primary label; a Service includes it only while it is ready."""
+        """The host of the pod with the primary label; empty unless that pod is ready."""
         return self.current if self.target and self.pods[self.current].ready else ""
 
     # The Kubernetes operator -------------------------------------------------------------------
@@ -150,7 +153,11 @@ class Cluster(ManagerOf[PostgresqlStore]):
         return first.running and self.is_api_reachable(first.host.name)
 
     def _on_operator_change(self, is_up: bool) -> None:
-        """Schedule a takeover by another operator pod, or a replacement after the eviction."""
+        """Schedule the operator's recovery when its leading pod fails.
+
+        Another operator pod takes over if one is running. Otherwise, the failed pod is replaced
+        once it has been evicted.
+        """
         self.operator_up = is_up
         if is_up:
             self.operator_takeover.clear()
@@ -232,7 +239,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
         return write_quorum > 0 and readable + write_quorum > len(names)
 
     def _schedule(self, step: Step) -> None:
-        self.step.clear()
+        self.step_timer.clear()
         if step:
             delays_ns = {
                 "fail over": self.spec.failover_delay,
@@ -240,7 +247,9 @@ class Cluster(ManagerOf[PostgresqlStore]):
             }
             delay_ns = delays_ns.get(step, 0)
             reconcile_ns = _RECONCILE_DELAY.sample_ns(self.kernel.stream(self.path, "step"))
-            self.step.set(self.kernel.now + delay_ns + reconcile_ns, lambda: self._execute(step))
+            self.step_timer.set(
+                self.kernel.now + delay_ns + reconcile_ns, lambda: self._execute(step)
+            )
 
     def _execute(self, step: Step) -> None:
         for operator in [operator for operator in self.operators if operator.running][:1]:
@@ -265,7 +274,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
     def _is_lease_released(self) -> bool:
         """Whether the lease holder releases the lease because its server has stopped."""
         holder = self.lease_holder
-        if holder is None or self.orphaned or holder.server.process.alive:
+        if holder is None or self.is_lease_orphaned or holder.server.process.alive:
             return False
         return holder.process.running and self.is_api_reachable(holder.host)
 
@@ -277,7 +286,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
 
     @computed
     def standby_names(self) -> StandbyNames | None:
-        """The primary's ``synchronous_standby_names``; None while they cannot be rewritten.
+        """The primary's ``synchronous_standby_names``; None while it cannot be updated.
 
         Source: ``explicit.go`` and ``legacy.go`` in ``pkg/postgres/replication``.
         """
@@ -313,7 +322,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
 
     @property
     def stage(self) -> Stage:
-        """The failover stage: ``detect`` until it starts, ``agree`` until a target is chosen."""
+        """The failover stage: ``detect`` before a failover, ``agree`` until a target is chosen."""
         if not self.is_api_reachable("") or not self.operator_up or self._is_failover_blocked:
             return "repair"
         if self.target == self.current:

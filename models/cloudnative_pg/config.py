@@ -47,7 +47,7 @@ _NESTED_OPTIONS: Final = {
     "lease-duration": ("primaryLease", "leaseDurationSeconds"),
     "lease-retry-period": ("primaryLease", "retryPeriodSeconds"),
 }
-"""Design options that have another name and path in the resource."""
+"""Design options that have a different name and path in the resource."""
 
 _SET_BY_OPERATOR: Final = "CloudNativePG sets it"
 """The origin of values from ``CnpgConfigurationSettings`` in ``pkg/postgres/configuration.go``."""
@@ -57,9 +57,7 @@ _OPERATOR_NAME: Final = re.compile(r"cnpg-controller-manager|(?:.+-)?cloudnative
 
 
 def iter_dashed_children(section: Directive | None) -> Iterator[Directive]:
-    """Yield a section's children with their names converted: ``failoverDelay`` to
-    ``failover-delay``.
-    """
+    """Yield a section's children with kebab-case names, such as ``failover-delay``."""
     for line in section.inside if section is not None else ():
         name = re.sub(r"(?<!^)([A-Z])", r"-\1", line.words[0]).lower()
         yield Directive((name, *line.words[1:]), line.mark, line.inside)
@@ -142,7 +140,10 @@ def _build_synchronous_block(draft: Draft, root: Directive, spec: Directive) -> 
 
 
 def _find_operator_hosts(draft: Draft, name: str, pods: list[str]) -> dict[str, Sourced]:
-    """Return the operator's hosts from kubectl output; a pod may share a database's host."""
+    """Return the operator's hosts, as found in kubectl output.
+
+    An operator pod on the same node as a database pod is placed on that database's host.
+    """
     listed = running_pods(draft.deployment)
     database_on_node = {pod.node: pod.name for pod in reversed(listed) if pod.name in pods}
     operator_pods = [

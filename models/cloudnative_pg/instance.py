@@ -43,9 +43,9 @@ Task = Literal[
 ]
 
 _RESTART_DELAY: Final = Uniform(1.0, 3.0)
-"""Assumed time from the exit of a container until the next one starts PostgreSQL."""
+"""The assumed time from a container's exit until its replacement starts PostgreSQL."""
 _REACTION_DELAY: Final = Uniform(0.0, 1.0)
-"""Assumed time from a change of the cluster status until it is acted on."""
+"""The assumed time that the instance manager takes to react to a change in the cluster status."""
 _STUCK_NS: Final = 60 * NS_PER_S
 """Time until a hung PostgreSQL is killed: "up to a minute or more" (cloudnative-pg/pull/11347)."""
 _PROBE_NS: Final = 10 * NS_PER_S
@@ -57,22 +57,22 @@ class Instance(Entity):
 
     Attributes:
         process: the container's main process; PostgreSQL exits with it.
-        leaving: whether a smart shutdown is in progress, so new connections are refused.
-        ending: whether the pod is being deleted.
-        promoted: the incarnation of its server that it has promoted.
-        fenced: the number of active fencing requests.
+        in_smart_shutdown: whether a smart shutdown is in progress, so new connections are refused.
+        is_terminating: whether the pod is being deleted.
+        promoted_incarnation: the incarnation of the server process that was last promoted.
+        fence_count: the number of active fencing requests.
         blocks_failover: whether the operator waits for this pod to become ready again.
-        polls_lease: whether its first attempt to take the lease has failed.
+        polls_lease: whether the instance's first attempt to take the lease has failed.
     """
 
     cluster: Final[Cluster]
     process: Final[Process]
     server: Final[PostgresqlServer]
-    work: Final[Timer]
-    leaving: bool = state(False)
-    ending: bool = state(False)
-    promoted: int = state(0)
-    fenced: int = state(0)
+    task_timer: Final[Timer]
+    in_smart_shutdown: bool = state(False)
+    is_terminating: bool = state(False)
+    promoted_incarnation: int = state(0)
+    fence_count: int = state(0)
     blocks_failover: bool = state(False)
     polls_lease: bool = hidden(False)
 
@@ -83,7 +83,7 @@ class Instance(Entity):
         self.server = server
         process.program = self
         process.start()
-        self.work = Timer(self.kernel, f"{self.path}/work")
+        self.task_timer = Timer(self.kernel, f"{self.path}/work")
         idle: Task = ""
         Watch(self.kernel, f"{self.path}/task", lambda: self.task, self._schedule, initial=idle)
 
@@ -98,19 +98,19 @@ class Instance(Entity):
     def stopped(self) -> None:
         """Handle the exit of the container, which kills PostgreSQL too."""
         if self.server.process.alive and self.cluster.lease == self.host:
-            self.cluster.orphaned = True
-        self.ending = False
+            self.cluster.is_lease_orphaned = True
+        self.is_terminating = False
         self.server.process.kill()
 
     def terminate(self) -> None:
         """Shut PostgreSQL down once its clients have disconnected, and then exit."""
         self.process.record("terminates")
         self._refuse_connections()
-        self.ending = True
+        self.is_terminating = True
 
     def fence(self, count: int) -> None:
         """Apply ``kubectl cnpg fencing``: on with a count of 1, off with -1."""
-        self.fenced += count
+        self.fence_count += count
         self.blocks_failover = True
 
     def expect_restart(self) -> None:
@@ -118,8 +118,8 @@ class Instance(Entity):
         self.blocks_failover = True
 
     def _refuse_connections(self) -> None:
-        if not self.leaving:
-            self.leaving = True
+        if not self.in_smart_shutdown:
+            self.in_smart_shutdown = True
             self.server.process.logins_refused += 1
 
     def resumed(self, paused_ns: int) -> None:
@@ -129,7 +129,11 @@ class Instance(Entity):
     def can_renew_lease(self) -> bool:
         """Whether this instance could renew the primary lease."""
         alive = self.process.running and self.server.process.alive
-        return alive and not self.cluster.orphaned and self.cluster.is_api_reachable(self.host)
+        return (
+            alive
+            and not self.cluster.is_lease_orphaned
+            and self.cluster.is_api_reachable(self.host)
+        )
 
     @computed
     def task(self) -> Task:
@@ -137,11 +141,11 @@ class Instance(Entity):
         process, cluster = self.server.process, self.cluster
         if not self.process.running:
             return ""
-        if self.ending:
+        if self.is_terminating:
             return "leave" if process.running else "is overdue" if process.alive else "end"
         if not cluster.is_api_reachable(self.host):
             return self._isolated_task()
-        if self.fenced:
+        if self.fence_count:
             return "step down" if process.running else ""
         if self.blocks_failover and process.running and cluster.pods[self.host].ready:
             return "is back"
@@ -151,9 +155,9 @@ class Instance(Entity):
         process, cluster = self.server.process, self.cluster
         settled = cluster.target == cluster.current
         if not process.alive:
-            # During a failover it waits for the new primary.
+            # During a failover, the instance manager waits for the new primary.
             return "start" if settled and process.enabled else ""
-        if self.leaving:
+        if self.in_smart_shutdown:
             return "leave"
         if not self.server.in_recovery:
             if cluster.target != self.host:
@@ -164,7 +168,9 @@ class Instance(Entity):
         if not (process.running and self.server.is_ready):
             return ""
         if cluster.target == self.host:
-            return "" if self.promoted == process.incarnation else self._promotion_task()
+            return (
+                "" if self.promoted_incarnation == process.incarnation else self._promotion_task()
+            )
         return "follow" if settled and self.server.primary is not cluster.primary else ""
 
     def _promotion_task(self) -> Task:
@@ -182,11 +188,11 @@ class Instance(Entity):
         A primary then checks whether it can reach all other instances.
         """
         server, cluster = self.server, self.cluster
-        if self.leaving:
+        if self.in_smart_shutdown:
             return "leave"
         if not (server.process.running and server.is_ready) or server.in_recovery:
             return ""
-        checks = cluster.spec.isolation_check and HAS_ISOLATION_CHECK.applies_to(
+        checks_isolation = cluster.spec.isolation_check and HAS_ISOLATION_CHECK.applies_to(
             cluster.spec.version
         )
         others = [
@@ -195,14 +201,16 @@ class Instance(Entity):
         reached = (
             host.running and server.network.route(self.host, host.name).tcp for host in others
         )
-        return "is alone" if checks and others and not all(reached) else ""
+        return "is alone" if checks_isolation and others and not all(reached) else ""
 
     def _schedule(self, task: Task) -> None:
-        self.work.clear()
+        self.task_timer.clear()
         if task == "claim":
             self.process.record("claims")
         if task and task != "wait for lease":
-            self.work.set(self.kernel.now + self._draw_delay_ns(task), lambda: self._execute(task))
+            self.task_timer.set(
+                self.kernel.now + self._draw_delay_ns(task), lambda: self._execute(task)
+            )
         self.polls_lease = task in ("wait for lease", "claim")
 
     def _draw_delay_ns(self, task: Task) -> int:
@@ -230,7 +238,7 @@ class Instance(Entity):
         if task == "start":
             self._start()
         elif task == "step down":
-            self.process.record("fences" if self.fenced else "former-primary")
+            self.process.record("fences" if self.fence_count else "former-primary")
             server.stop("fast")
         elif task == "leave":
             smart_ns = cluster.spec.smart_shutdown_timeout
@@ -247,8 +255,8 @@ class Instance(Entity):
         elif task in ("claim", "take over"):
             self.process.record("chosen")
             server.record("setting-myself-as-primary")
-            cluster.lease, cluster.orphaned = self.host, False
-            self.promoted = server.process.incarnation
+            cluster.lease, cluster.is_lease_orphaned = self.host, False
+            self.promoted_incarnation = server.process.incarnation
             server.promote()
         elif task == "report":
             self.process.record("leads")
@@ -261,23 +269,25 @@ class Instance(Entity):
     def _smart_shutdown(self, deadline_ns: int) -> None:
         """Wait for connected clients to disconnect, until the deadline; then stop the server."""
         if self.server.offered_per_s() > 0.0 and self.kernel.now < deadline_ns:
-            self.work.set(self.kernel.now + NS_PER_S, lambda: self._smart_shutdown(deadline_ns))
+            self.task_timer.set(
+                self.kernel.now + NS_PER_S, lambda: self._smart_shutdown(deadline_ns)
+            )
         else:
             self.server.stop("fast")
 
     def _start(self) -> None:
         """Start the server as the primary or as its standby, after ``pg_rewind`` if needed."""
         server, primary = self.server, self.cluster.primary
-        if self.leaving:
-            self.leaving = False
+        if self.in_smart_shutdown:
+            self.in_smart_shutdown = False
             server.process.logins_refused -= 1
         if primary is server:
-            self.cluster.lease, self.cluster.orphaned = self.host, False
+            self.cluster.lease, self.cluster.is_lease_orphaned = self.host, False
             server.start(standby=False, primary=None)
         elif not server.has_diverged_from(primary):
             server.start(standby=True, primary=primary)
         elif server.network.route(self.host, primary.process.host.name).tcp and primary.is_ready:
             self.process.record("rewinds")
-            self.work.set(self.kernel.now + server.rewind(primary), self._start)
+            self.task_timer.set(self.kernel.now + server.rewind(primary), self._start)
         else:
-            self.work.set(self.kernel.now + _PROBE_NS, self._start)
+            self.task_timer.set(self.kernel.now + _PROBE_NS, self._start)

@@ -18,8 +18,10 @@ from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
 PodStatus = Literal["unseen", "serves", "ended", "does not answer", "silent"]
-"""A pod's status. ``serves`` passes its readiness probe, ``does not answer`` fails it, ``ended``
-has exited, ``silent`` is on an unreachable node, and ``unseen`` means that the API is down.
+"""A pod's status.
+
+The pod passes its readiness probe (``serves``), fails the probe (``does not answer``), has exited
+(``ended``), or is on an unreachable node (``silent``). ``unseen`` means that the API is down.
 """
 
 _PROBE_DELAY: Final = Uniform(0.0, 10.0)
@@ -40,21 +42,21 @@ class Pod(Entity):
     """A pod; ``ready`` is its readiness condition in the API server."""
 
     server: Final[PostgresqlServer]
-    answers: Final[Callable[[str], bool]]
+    is_api_reachable: Final[Callable[[str], bool]]
     grace_ns: Final[int]
-    change: Final[Timer]
+    readiness_timer: Final[Timer]
     ready: bool = state(True)
     last_status: PodStatus = hidden("serves")
 
     def __init__(
-        self, server: PostgresqlServer, answers: Callable[[str], bool], grace_ns: int
+        self, server: PostgresqlServer, is_api_reachable: Callable[[str], bool], grace_ns: int
     ) -> None:
-        """Create the pod. ``answers`` returns whether a host can reach an API server."""
+        """Create the pod. ``is_api_reachable`` returns whether a host can reach an API server."""
         super().__init__(server.kernel, f"{server.address}/pod")
         self.server = server
-        self.answers = answers
+        self.is_api_reachable = is_api_reachable
         self.grace_ns = grace_ns
-        self.change = Timer(self.kernel, f"{self.path}/change")
+        self.readiness_timer = Timer(self.kernel, f"{self.path}/change")
         healthy: PodStatus = "serves"
         Watch(
             self.kernel,
@@ -68,29 +70,30 @@ class Pod(Entity):
     def status(self) -> PodStatus:
         """The pod's status in the API server; ``unseen`` while the API is down."""
         process, host = self.server.process, self.server.process.host
-        if not self.answers(""):
+        if not self.is_api_reachable(""):
             return "unseen"
-        if not (host.running and self.answers(host.name)):
+        if not (host.running and self.is_api_reachable(host.name)):
             return "silent"
         if host.halting or not process.alive:
             return "ended"
         return "serves" if process.running and self.server.is_ready else "does not answer"
 
     def _on_status_change(self, status: PodStatus) -> None:
-        before, self.last_status = self.last_status, status
-        if (before, status) == ("ended", "silent"):
+        previous, self.last_status = self.last_status, status
+        if (previous, status) == ("ended", "silent"):
             return  # its kubelet has already reported the exit
-        self.change.clear()
+        self.readiness_timer.clear()
         is_ready = status == "serves"
         if status != "unseen" and self.ready is not is_ready:
-            self.change.set(
+            self.readiness_timer.set(
                 self.kernel.now + self._draw_delay_ns(status), lambda: self._set_ready(is_ready)
             )
 
     def _draw_delay_ns(self, status: PodStatus) -> int:
         draws = self.kernel.stream(self.path, "change")
         if status == "silent":
-            # The node controller sees both the last renewal and the expiry at its next check.
+            # The node controller notices the last renewal, and later the expiry, only when it
+            # checks.
             return self.grace_ns - draws.between(0, _RENEWAL_NS) + draws.between(0, _MONITOR_NS)
         delays: dict[PodStatus, Distribution] = {
             "serves": _PROBE_DELAY,

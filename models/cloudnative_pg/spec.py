@@ -32,9 +32,10 @@ HAS_ISOLATION_CHECK: Final = RELEASES.since("1.27.0")
 """An isolated primary stops itself (``webserver/probes/liveness.go``)."""
 
 STOPS_STUCK_PRIMARY: Final = RELEASES.since("1.30.1")
-"""An old primary whose PostgreSQL hangs is killed (cloudnative-pg/pull/11347). In 1.30.0 it renews
-its lease forever: ``Reconcile`` in ``instance_controller.go`` returns while ``pg_isready`` fails,
-before ``reconcileOldPrimary`` could start a shutdown.
+"""An old primary whose PostgreSQL hangs is killed (cloudnative-pg/pull/11347).
+
+In 1.30.0, such a primary renews its lease forever: ``Reconcile`` in ``instance_controller.go``
+returns while ``pg_isready`` fails, before ``reconcileOldPrimary`` could start a shutdown.
 """
 
 HAS_DATA_DURABILITY: Final = RELEASES.since("1.25.0")
@@ -58,12 +59,12 @@ class SynchronousSpec(StrictModel):
     """The number of replicas that a commit waits for."""
     data_durability: Literal["required", "preferred"] = "required"
     """With `required`, commits block while too few replicas are available. With `preferred` (since
-    1.25), they wait only for the available ones.
+    1.25), they wait only for the replicas that are available.
     """
     min_sync_replicas: int | None = Field(default=None, ge=0)
-    """How many replicas a commit waits for while fewer than `number` are ready. This is
-    `minSyncReplicas`; `number` then acts as `maxSyncReplicas`. Default: none, so `data-durability`
-    applies
+    """How many replicas a commit waits for while fewer than `number` are ready. This corresponds to
+    `minSyncReplicas`; if it is set, `number` acts as `maxSyncReplicas`. Default: none, so
+    `data-durability` applies
     """
     failover_quorum: YesNo = False
     """Promote a replica only if one is guaranteed to have all commits (since 1.27)."""
@@ -100,24 +101,26 @@ class CloudNativePgSpec(StrictModel):
     switchover_delay: PositiveDuration = from_seconds(3600)
     """How long an old primary may take to shut down cleanly before it is killed."""
     stop_delay: PositiveDuration = from_seconds(1800)
-    """How long a terminating pod may take before it is killed. If this is not longer than
-    `smart-shutdown-timeout`, the pod does not wait for clients.
+    """How long a terminating pod may take before it is killed. The pod waits for its clients only
+    if this is longer than `smart-shutdown-timeout`.
     """
     smart_shutdown_timeout: Duration = from_seconds(180)
     """How long a terminating pod waits for its clients to disconnect."""
     liveness_probe_timeout: PositiveDuration = from_seconds(30)
     """How long a primary may be isolated before its pod is killed."""
     isolation_check: YesNo = True
-    """Kill a primary that can reach neither the API server nor all other instances."""
+    """Kill a primary that cannot reach the API server and also cannot reach some other instance."""
     lease_duration: PositiveDuration = from_seconds(15)
     """How long a replica waits for the lease of an unresponsive primary to expire."""
     lease_retry_period: PositiveDuration = from_seconds(2)
     """The interval between a replica's attempts to take the lease."""
     primary_update_strategy: Literal["unsupervised", "supervised"] = "unsupervised"
-    """With `supervised`, a `rolling-update` replaces the replicas and leaves the primary to you."""
+    """With `supervised`, a `rolling-update` replaces only the replicas; you update the primary
+    manually.
+    """
     primary_update_method: Literal["restart", "switchover"] = "restart"
     """The last step of a `rolling-update`. `restart` deletes the primary's pod without promoting a
-    replica; `switchover` promotes one first.
+    replica; `switchover` promotes a replica first.
     """
     synchronous: SynchronousSpec | None = None
     """Synchronous replication. Default: none, so the last writes can be lost"""

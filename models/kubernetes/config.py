@@ -88,8 +88,8 @@ def add_service(draft: Draft, store: str, origin: str) -> None:
 def _place_pods(draft: Draft) -> None:
     """Assign pods to the zones that the files specify.
 
-    Each pod is a host in the design. Pods on one node share a site named after it, which fails as a
-    whole.
+    Each pod is a host in the design. Pods on the same node share a site that is named after the
+    node, so that they can fail together.
     """
     sets = pod_sets(draft.deployment)
     for pod_set in sets:
@@ -137,12 +137,12 @@ def _assume_zones(draft: Draft, sets: list[PodSet], pods: list[str], servers: li
     for members in (pod_set for pod_set in sets if pod_set.pods in spread):
         allowed = [as_name(zone.value) for zone in members.zones] or zones
         draft.zones |= dict(zip(members.pods, cycle(allowed), strict=False))
-    together = [pod for pod in pods if not any(pod in members for members in spread)]
+    unspread_pods = [pod for pod in pods if not any(pod in members for members in spread)]
     reason = f"For the actual placement, pass the output of {TABLES}"
-    if len(together) > 1:
+    if len(unspread_pods) > 1:
         draft.omitted.append(
-            f"the zones of {together[0]} and the other pods: the files do not spread these pods, "
-            f"so all are simulated in one zone. {reason}"
+            f"the zones of {unspread_pods[0]} and the other pods: the files do not spread these "
+            f"pods, so all are simulated in one zone. {reason}"
         )
     elif spread and not pinned:
         draft.omitted.append(
@@ -174,7 +174,8 @@ KUBECTL: Final = ConfiguredProgram(
     _read_kubectl,
     re.compile(r"^(?:NAMESPACE {2,})?(NAME {2,}.*\b(?:NODE|ZONE)\b)", re.MULTILINE),
 )
-"""Tables of ``kubectl get pods -o wide``, and of nodes ``-L topology.kubernetes.io/zone``."""
+"""Output of ``kubectl get pods -o wide`` or ``kubectl get nodes -L topology.kubernetes.io/zone``.
+"""
 
 MANIFESTS: Final = ConfiguredProgram(
     "Kubernetes", read_yaml, re.compile("(?!)"), block="kubernetes", add=_place_pods

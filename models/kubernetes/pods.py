@@ -42,24 +42,25 @@ class PodSet:
     """A set of identical pods.
 
     Attributes:
-        store: the kind of data store that they belong to.
+        store: the kind of data store that the pods belong to.
         group: the name of that store.
-        pods: their names, starting with the initial primary.
-        mark: the position of their replica count.
-        name_pattern: the pattern of their names in a running cluster.
-        spread: their anti-affinity and spread constraints.
-        zones: the zones that they are restricted to, if any.
+        pods: the pod names, starting with the initial primary.
+        mark: the position of the replica count in the file.
+        name_pattern: the pattern of the pod names in a running cluster.
+        spread: the anti-affinity and spread constraints.
+        zones: the zones that the pods are restricted to, if any.
         remedy: the setting that gives each pod its own node.
-        scale_up_setting: the setting that gives three pods.
-        hands_over: how a master hands over before its pod is evicted, in design syntax.
-        labels: the labels by which a disruption budget selects them.
-        budget: a disruption budget in their own file.
-        is_guess: whether a template leaves their number unspecified.
+        scale_up_setting: the setting that scales the set to three pods.
+        hands_over: the kind of switchover that precedes the eviction of a master's pod, as a value
+            of the design key ``hands-over``.
+        labels: the labels by which a disruption budget selects the pods.
+        budget: a disruption budget that is defined in the same file as the pods.
+        is_guess: whether a template leaves the number of pods unspecified.
         unsimulated: settings that could affect the result but are not simulated.
-        dropped: values that their chart ignores.
-        parallel_start: the value that starts them in parallel, without their previous roles.
-        guesses: assumptions made in reading them.
-        uncertain: assumptions about their kind.
+        dropped: values that the Helm chart ignores.
+        parallel_start: the setting that starts the pods in parallel, without their previous roles.
+        guesses: assumptions made while reading the manifests.
+        uncertain: assumptions about the kind of data store that the pods form.
     """
 
     store: str

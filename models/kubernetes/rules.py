@@ -133,7 +133,7 @@ def pods_may_share_a_node(deployment: Deployment) -> Iterator[Breach]:
     source=_SCHEDULING,
 )
 def pods_apart_if_possible(deployment: Deployment) -> Iterator[Breach]:
-    """Find pods whose anti-affinity is all ``preferred`` or ``ScheduleAnyway``."""
+    """Find pods whose spread constraints are all ``preferred`` or ``ScheduleAnyway``."""
     for pods in _replicated_sets(deployment):
         if {strictness for _, strictness in pods.spread} == {"preferred"}:
             yield Breach(pods.mark, f"preferred, for {pods.pods[0]} and the others", pods.remedy)
@@ -216,7 +216,7 @@ def no_eviction_allowed(deployment: Deployment) -> Iterator[Breach]:
 
 
 def _iter_budgets(deployment: Deployment) -> Iterator[tuple[Directive, int]]:
-    """Yield each budget with the number of pods that it selects; 0 if these are unknown."""
+    """Yield each budget with the number of pods that it selects; 0 if the number is unknown."""
     sets = pod_sets(deployment)
     yield from ((entry.budget, len(entry.pods)) for entry in sets if entry.budget is not None)
     roots = [config.root for config in deployment.of(MANIFESTS)]

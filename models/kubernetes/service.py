@@ -31,18 +31,18 @@ _DIAL_TIMEOUT_NS: Final = from_seconds(30)
 class KubeProxy(Entity):
     """The kube-proxy on the clients' nodes.
 
-    ``routed_host`` is the host of the pod in its rules, if any. ``lost_ns`` is when it lost the
-    last API server. ``refused`` is set if all API servers were down since then, which closes its
-    watch.
+    ``routed_host`` is the host of the pod that kube-proxy's rules currently route to, if any.
+    ``api_lost_ns`` is when kube-proxy lost contact with the last API server. ``was_refused`` is set
+    if all API servers have been down at some point since then, which closes kube-proxy's watch.
     """
 
     api: Final[EtcdCluster]
     nodes: Final[Collection[str]]
     endpoint: Final[Callable[[], str | None]]
-    pause: Final[Timer]
+    sync_timer: Final[Timer]
     routed_host: str | None = state(None)
-    lost_ns: int = hidden(0)
-    refused: bool = hidden(False)
+    api_lost_ns: int = hidden(0)
+    was_refused: bool = hidden(False)
 
     def __init__(
         self,
@@ -58,18 +58,18 @@ class KubeProxy(Entity):
         super().__init__(api.kernel, f"kube-proxy/{store}")
         self.api, self.nodes, self.endpoint = api, nodes, endpoint
         self.routed_host = first = endpoint()
-        self.pause = Timer(self.kernel, f"{self.path}/pause")
+        self.sync_timer = Timer(self.kernel, f"{self.path}/pause")
         Watch(self.kernel, f"{self.path}/named", endpoint, self._update, initial=first)
         Watch(self.kernel, f"{self.path}/served", self._api_state, self._track_api, initial="up")
 
     def _update(self, endpoint: str | None) -> None:
-        if not self.pause.is_pending:
+        if not self.sync_timer.is_pending:
             self._sync()
 
     def _sync(self) -> None:
         if self.endpoint() != self.routed_host:
             self.routed_host = self.endpoint()
-            self.pause.set(self.kernel.now + _SYNC_PERIOD_NS, self._sync)
+            self.sync_timer.set(self.kernel.now + _SYNC_PERIOD_NS, self._sync)
 
     def _api_state(self) -> str:
         """Return "up" if a node reaches an API server, "down" if none runs, else "silent"."""
@@ -81,25 +81,32 @@ class KubeProxy(Entity):
 
     def _track_api(self, api_state: str) -> None:
         if api_state == "up":
-            self.pause.set(
-                self._relist_time_ns() if self.refused else self._reconnect_time_ns(), self._sync
+            self.sync_timer.set(
+                self._relist_time_ns() if self.was_refused else self._reconnect_time_ns(),
+                self._sync,
             )
-            self.lost_ns, self.refused = 0, False
+            self.api_lost_ns, self.was_refused = 0, False
         else:
-            self.lost_ns = self.lost_ns or self.kernel.now
-            self.refused |= api_state == "down"
+            self.api_lost_ns = self.api_lost_ns or self.kernel.now
+            self.was_refused |= api_state == "down"
 
     def _relist_time_ns(self) -> int:
-        """Return when kube-proxy relists: a backoff after a restarted server rejects its watch."""
-        at_ns, backoffs_ns = self.lost_ns, self._backoffs_ns()
+        """Return when kube-proxy relists, in ns.
+
+        This is one backoff delay after a restarted API server rejects the old watch.
+        """
+        at_ns, backoffs_ns = self.api_lost_ns, self._backoffs_ns()
         while at_ns < self.kernel.now:
             at_ns += next(backoffs_ns)
         return at_ns + next(backoffs_ns)
 
     def _reconnect_time_ns(self) -> int:
-        """Return when kube-proxy reconnects after an outage; a ping timeout closes its watch."""
+        """Return when kube-proxy reconnects after the API servers were unreachable, in ns.
+
+        The watch survives a short outage, but is closed once an HTTP/2 ping times out.
+        """
         now, backoffs_ns = self.kernel.now, self._backoffs_ns()
-        ping_ns = self.lost_ns + self.kernel.stream(self.path, "ping").between(0, _READ_IDLE_NS)
+        ping_ns = self.api_lost_ns + self.kernel.stream(self.path, "ping").between(0, _READ_IDLE_NS)
         if now <= ping_ns + _PING_TIMEOUT_NS:
             return now
 

@@ -25,13 +25,13 @@ class KubernetesSpec(StrictModel):
     """The hosts that run an API server, each with an etcd member, as in kubeadm's stacked topology.
     """
     node_monitor_grace_period: PositiveDuration = from_seconds(50)
-    """How long a node may be unresponsive before its pods are marked not ready; 40s before
-    Kubernetes 1.32.
+    """How long a node may be unresponsive before its pods are marked not ready. Before Kubernetes
+    1.32, the default was 40s.
     """
     restart: SupervisorDelay = None
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield each of its processes with the host that runs it."""
+        """Yield each API server with its host."""
         for number, host in enumerate(self.control_plane):
             place = ("control-plane", number)
             yield PlacedProgram(KUBERNETES, place, "kube-apiserver", host, "API server, etcd")
