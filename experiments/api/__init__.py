@@ -10,14 +10,14 @@ markdown.py        escaping and tables for Markdown
 progress.py        progress bars, time estimates and early output
 
 designs.py         `Design` and `Profile`: loading, and copies with overrides
-configs.py         static checks of configuration files, and drafts from them
+configs.py         static checks of configuration files, and designs drafted from them
 design_input.py    the input of a command: a design or configuration files, and a profile
 profile_targets.py  fits one profile to designs with different sites and hosts
 prices.py          the cost of a host and of a minute of downtime
 provenance.py      reports the values that were read from files or assumed
-evidence.py        the models behind an answer, and their levels of evidence
+evidence.py        the models that a result depends on, and their levels of evidence
 
 planning.py        builds a study from arguments
-studies.py         runs, resumes or extends it
+studies.py         runs, resumes or extends a study
 missing_operators.py     warns about a profile in which no operator is on call
 """

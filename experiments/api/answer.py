@@ -65,7 +65,7 @@ class Answer(Renderable):
         return ()
 
     def next_steps(self, written: Mapping[str, Path]) -> Iterable[str]:
-        """Return notes about the written files; ``written`` maps each option to its path."""
+        """Return notes about the output files; ``written`` maps each option to its path."""
         return (f"wrote {path}" for path in written.values())
 
 

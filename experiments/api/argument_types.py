@@ -1,7 +1,8 @@
 """Argument types of the public functions, and their analysis for the command line.
 
-Each alias carries a `Role`, from which the command derives its option. The heavy classes are
-forward references, so ``sengu --help`` can evaluate every annotation without importing them.
+Each alias carries a `Role`, from which the command derives its option. Classes that are slow to
+import are forward references, so ``sengu --help`` can evaluate every annotation without importing
+them.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ if TYPE_CHECKING:
 
 
 class Role(Enum):
-    """The meaning of an argument, where its Python type does not determine it."""
+    """The meaning of an argument whose Python type alone is ambiguous."""
 
     DESIGN = auto()
     PROFILE = auto()
@@ -42,10 +43,10 @@ class Output(Enum):
 
 
 DesignLike = Annotated["str | Path | Mapping[str, Any] | Design", Role.DESIGN]
-"""A design: the name of a shipped one, a path, a dict, or a `Design`."""
+"""A design: the name of a shipped design, a path, a dict, or a `Design`."""
 
 ProfileLike = Annotated["str | Path | Mapping[str, Any] | Profile", Role.PROFILE]
-"""A profile: the name of a shipped one, a path, a dict, or a `Profile`."""
+"""A profile: the name of a shipped profile, a path, a dict, or a `Profile`."""
 
 Script = Annotated[str | Path | Callable[..., Any], Role.SCRIPT]
 """A function, or the path of a Python file."""
@@ -54,7 +55,7 @@ Share = Annotated[float, Role.SHARE]
 """A fraction such as 0.05; the command line also accepts ``5%``."""
 
 Price = Annotated[float | str, Role.PRICE]
-"""A number such as 1200, or one with its currency: ``"1200 EUR"``."""
+"""A number such as 1200, or a string that includes the currency: ``"1200 EUR"``."""
 
 Pairs = Annotated[str | Sequence[str] | Mapping[str, object], Role.PAIRS]
 """One ``"name=value"`` string, a list of them, or a dict."""
@@ -70,10 +71,10 @@ class ArgumentType(NamedTuple):
     """An annotation, reduced to what the command line needs.
 
     Attributes:
-        role: the role of the alias that it uses, if any.
+        role: the role of the type alias in the annotation, if any.
         scalar: the type that one command-line word is converted to.
-        is_multiple: whether it takes several values, so that its option may be repeated.
-        is_optional: whether it accepts None.
+        is_multiple: whether the argument takes several values, so that its option is repeatable.
+        is_optional: whether the argument accepts None.
     """
 
     role: Role | None

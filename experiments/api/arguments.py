@@ -1,6 +1,6 @@
 """Argument parsing and validation, with one-line errors that begin with the argument's name.
 
-The command's options have nearly the same names, so it prints the same errors with two dashes.
+The command line prints the same errors, with the option's name in place of the argument's.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ class ArgumentError(SenguError, ValueError):
     """An invalid argument.
 
     Attributes:
-        argument: its name; empty if the error is in the combination of arguments.
+        argument: the argument's name; empty if the error is in the combination of arguments.
         why: the description of the error.
         other: a second argument that ``why`` mentions, if any.
     """
@@ -66,7 +66,7 @@ def make_conflict_error(argument: str, other: str) -> ArgumentError:
 
 
 def as_list(value: Any) -> list[Any]:
-    """Return a list or tuple as a list, and wrap any other value in one."""
+    """Convert a list or tuple to a list; wrap any other value in a one-item list."""
     return list(value) if isinstance(value, (list, tuple)) else [value]
 
 
@@ -91,7 +91,7 @@ def parse_pairs(
 
 @contextmanager
 def report_write_errors(argument: str, path: Path) -> Iterator[None]:
-    """Convert an OSError in the block to an ArgumentError for the output file's argument."""
+    """Convert an OSError raised in the ``with`` block to an ArgumentError for ``argument``."""
     try:
         yield
     except OSError as error:
@@ -99,7 +99,7 @@ def report_write_errors(argument: str, path: Path) -> Iterator[None]:
 
 
 def read_choice(name: str, word: object, choices: Sequence[W]) -> W:
-    """Return the matching choice; raise ArgumentError, with a suggestion, if there is none.
+    """Return the matching choice; raise ArgumentError with a suggestion if none matches.
 
     Underscores match hyphens: `retry_timeout` is `retry-timeout`.
     """
@@ -109,8 +109,8 @@ def read_choice(name: str, word: object, choices: Sequence[W]) -> W:
     if (match := next((choice for choice in choices if choice in spellings), None)) is not None:
         return match
     hint = did_you_mean(str(word), choices)
-    shown = printable(str(word)[:60])
-    raise ArgumentError(name, f"expected one of {', '.join(choices)}; got '{shown}'{hint}")
+    excerpt = printable(str(word)[:60])
+    raise ArgumentError(name, f"expected one of {', '.join(choices)}; got '{excerpt}'{hint}")
 
 
 def read_integer(name: str, value: object, least: int = 0, most: int | None = None) -> int:
@@ -169,8 +169,8 @@ def attribute_errors_to(option: str, paths: Iterable[str]) -> Iterator[None]:
 def expose_to_python(call: Callable[P, T]) -> Callable[P, T]:
     """Decorate a function for Python callers.
 
-    It holds the process lock, accepts argument names of earlier releases, rewords errors from
-    options to arguments, and drops sengu's frames from a KeyboardInterrupt.
+    The wrapper holds the process lock, accepts argument names of earlier releases, rewords errors
+    to name arguments instead of options, and drops sengu's frames from a KeyboardInterrupt.
     """
 
     @wraps(call)

@@ -1,4 +1,4 @@
-"""Static checks of real configuration files, and drafts of a design from them."""
+"""Static checks of real configuration files, and drafting of a design from them."""
 
 from __future__ import annotations
 
@@ -139,7 +139,7 @@ def reject_unused_options(
     for name, version in (versions or {}).items():
         read_choice("versions", name, program_names)
         matching_programs = [program for program in PROGRAMS if name in program.versions]
-        # A store that only an application mentions is assumed to exist, with its programs.
+        # If only an application mentions a store, the store and its programs are assumed to exist.
         stores = {connection.driver.store for connection in connections(Deployment(configs))}
         if not programs & {*matching_programs} and not stores & {
             program.store for program in matching_programs
@@ -158,7 +158,7 @@ def check_configs(
     ignore: Iterable[str] = (),
     places: Mapping[str, Sequence[str]] | None = None,
 ) -> Findings:
-    """Run the rules of :func:`check` on configurations that were already parsed."""
+    """Run the rules of :func:`check` on parsed configuration files."""
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always")
         sites = sites or infer_sites_from_directories(Deployment(configs))

@@ -40,9 +40,9 @@ class DesignInput:
     ) -> DesignInput:
         """Read a design or configuration files, expanding any directories.
 
-        ``copies`` are directories that each contain the files of one host; with them, hosts get the
-        names that operators log in with. Raises SpecError for invalid files, and ArgumentError for
-        other invalid input.
+        ``copies`` are directories that each contain the files of one host; if they are given, hosts
+        are named as operators address them when logging in. Raises SpecError for invalid files, and
+        ArgumentError for other invalid input.
         """
         sites, versions = sites or {}, versions or {}
         expanded = [file for source in files for file in _expand_directory(source)]
@@ -61,14 +61,14 @@ class DesignInput:
 
 
 def _expand_directory(source: DesignLike) -> Sequence[DesignLike]:
-    """Return the files of a directory, or any other source unchanged."""
+    """Return the files in a directory, or a list of just ``source`` if it is not a directory."""
     if isinstance(source, Path) or (isinstance(source, str) and "\n" not in source):
         return list_input_files(source)
     return [source]
 
 
 def is_design(files: Sequence[DesignLike]) -> bool:
-    """Return whether the input is one design; an unknown name counts as one."""
+    """Return whether the input is one design; an unknown name is treated as a design."""
     if len(files) != 1:
         return False
     (source,) = files

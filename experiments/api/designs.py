@@ -1,4 +1,4 @@
-"""`Design` and `Profile`: loaded by name or path, copied with overrides, displayed in Jupyter.
+"""The `Design` and `Profile` classes: loading, overrides and display in Jupyter.
 
 An override changes the document, not the object, so a value from Python is validated exactly like
 one from a file or from ``--set``, with the same errors.
@@ -66,9 +66,9 @@ class Loaded(Exclusive, Generic[M]):
 
     @classmethod
     def of(cls, source: object, settings: Sequence[str] = ()) -> Self:
-        """Load a name, a path or an object, and apply overrides as ``--set`` does.
+        """Load from a name, a path or an object, and apply overrides as ``--set`` does.
 
-        The name is unchanged. Raises SpecError.
+        The overrides do not change the name. Raises SpecError.
         """
         if not isinstance(source, cls):
             try:
@@ -82,7 +82,7 @@ class Loaded(Exclusive, Generic[M]):
         return cls(source._document, [*source._overrides, *settings], source.name)
 
     def error_at(self, path: Sequence[str], message: str) -> SpecError:
-        """Return an error located at a key: in its file, or in the override that set it."""
+        """Return an error that points to where a key was set, in the file or in an override."""
         return locate(self.whole(), path).mark.error(message)
 
     def whole(self) -> Place:
@@ -132,7 +132,7 @@ class Loaded(Exclusive, Generic[M]):
 
     @property
     def word(self) -> str:
-        """Its command-line argument: a path, or the name of a shipped design or profile."""
+        """The argument that selects this spec on the command line: a path or a shipped name."""
         label = self._document.label
         return self._document.name if label == f"{self.kind}s/{self._document.name}.yaml" else label
 
@@ -186,7 +186,7 @@ class Design(Loaded[DesignSpec]):
 
     @property
     def read_as(self) -> str:
-        """The "Read as" line of a drafted design, else empty. See ``spec.provenance``."""
+        """The "Read as" summary of ``spec.provenance``; empty unless the design was drafted."""
         return self.spec.provenance.summary_line if self.spec.provenance else ""
 
     @classmethod
@@ -215,7 +215,7 @@ class Design(Loaded[DesignSpec]):
             raise SpecError(self._document.label, 0, 0, str(error)) from None
 
     def require_service(self) -> Self:
-        """Return this design; raise SpecError, with the cause, if it is down without any fault."""
+        """Return this design; raise SpecError if its service is down even without faults."""
         from sengu.experiments.simulation.trials.quiet_minute import failure_without_faults
 
         if failure := failure_without_faults(self.spec):
@@ -279,14 +279,14 @@ def design(
     *,
     scripts: Script | Sequence[Script] = (),
 ) -> Design:
-    """Load a design from a shipped name (``"deck-redis"``), a YAML file, a dict or YAML text.
+    """Load a design by name (``"deck-redis"``), or from a YAML file, a dict or YAML text.
 
     A multi-line string is YAML text. Any other string is a path if it contains a separator or ends
     in ``.yaml``. Omitted values are assumed, and listed in ``assumptions``. ``name`` is the
     design's name in tables. Raises SpecError, with the position, if the design does not exist or is
     invalid.
 
-    ``scripts`` supplies the code of the scripts that the design names: functions with those names,
+    ``scripts`` supplies the code of the scripts named in the design: functions with those names,
     or paths of files that define them. Functions are copied as source text, so they must do their
     own imports and can refer only to each other.
     """
@@ -313,9 +313,9 @@ def _load_codes(scripts: Sequence[Script]) -> Iterator[Code]:
 
 @exclusive
 def profile(source: str | Path | Mapping[str, Any] | Profile) -> Profile:
-    """Load a profile from a shipped name (``"cloud-2015"``), a YAML file or a dict.
+    """Load a profile by name (``"cloud-2015"``), or from a YAML file or a dict.
 
-    Raises SpecError if it does not exist or is invalid.
+    Raises SpecError if the profile does not exist or is invalid.
     """
     return Profile.of(source)
 

@@ -1,6 +1,7 @@
 """Rendering of results: tables fitted to a terminal, and the same tables as HTML for Jupyter.
 
-Tables are built once, with rich, and converted here. All text is escaped: names come from files.
+Tables are built once, with rich, and converted here. All text is escaped, because names come from
+the user's files.
 """
 
 from __future__ import annotations
@@ -72,7 +73,7 @@ def format_paragraph(sentences: Sequence[str]) -> Iterable[str]:
 
 
 def format_notes(notes: Sequence[str]) -> Iterable[str]:
-    """Format each note as one line."""
+    """Format each note as a line that starts with "Note:"."""
     return (f"Note: {text}." for text in notes)
 
 
@@ -112,7 +113,7 @@ def fit_parts(parts: Iterable[Table | str], width: int) -> Iterator[Table | str]
 
 
 def _wrap_text(text: str, width: int) -> str:
-    """Refill a text if any line is too long; indented lines are not joined."""
+    """Rewrap text if any line is too long; indented lines are not joined."""
     if _measure_width([text]) <= width:
         return text
     paragraphs = re.sub(r"(?<=\S)\n(?=\S)", " ", text).split("\n")
@@ -123,7 +124,7 @@ def _wrap_text(text: str, width: int) -> str:
 
 
 def _narrow_table(table: Table, width: int) -> Iterator[Table | str]:
-    """Yield the table without title and caption, or its layout for a narrow terminal."""
+    """Yield the table without its title and caption, rearranged if it is wider than ``width``."""
     from rich.console import Console
 
     labels, *columns = (
@@ -139,11 +140,13 @@ def _narrow_table(table: Table, width: int) -> Iterator[Table | str]:
     for per_table in range(len(columns), 0, -1):
         for longest in _LABEL_WIDTHS:
             narrow = [_fold_lines(label, longest, hang=2) for label in labels]
-            free = width - _measure_width(narrow) + -edges * (per_table + 1) // len(table.columns)
+            free_width = (
+                width - _measure_width(narrow) + -edges * (per_table + 1) // len(table.columns)
+            )
             groups = [
                 columns[first : first + per_table] for first in range(0, len(columns), per_table)
             ]
-            squeezed = [_squeeze_columns(group, free) for group in groups]
+            squeezed = [_squeeze_columns(group, free_width) for group in groups]
             if all(squeezed):
                 yield from (
                     _rebuild_table(table, [narrow, *group], pad_edge=False) for group in squeezed
@@ -152,7 +155,7 @@ def _narrow_table(table: Table, width: int) -> Iterator[Table | str]:
     yield from _transpose_rows([labels, *columns], width)
 
 
-def _squeeze_columns(columns: Sequence[Sequence[str]], free: int) -> list[list[str]]:
+def _squeeze_columns(columns: Sequence[Sequence[str]], free_width: int) -> list[list[str]]:
     """Wrap as few cells as needed for the columns to fit; return [] if they cannot."""
     lengths = {len(line) for column in columns for cell in column for line in cell.splitlines()}
     for longest in sorted(lengths, reverse=True):
@@ -161,7 +164,7 @@ def _squeeze_columns(columns: Sequence[Sequence[str]], free: int) -> list[list[s
             broken = [_break_cell(cell, longest) for cell in cells]
             widest = max(longest, _measure_width(broken))
             squeezed.append([_fold_lines(head, widest, at_hyphens=True), *broken])
-        if sum(map(_measure_width, squeezed)) <= free:
+        if sum(map(_measure_width, squeezed)) <= free_width:
             return squeezed
     return []
 
@@ -169,7 +172,7 @@ def _squeeze_columns(columns: Sequence[Sequence[str]], free: int) -> list[list[s
 def _rebuild_table(
     table: Table, columns: Sequence[Sequence[str]], *, pad_edge: bool | None = None
 ) -> Table:
-    """Build a table in the style of ``table`` from these columns, each with its header first."""
+    """Build a table in the style of ``table`` from columns that each start with a header."""
     from rich.table import Table
     from rich.text import Text
 
@@ -189,13 +192,13 @@ def _transpose_rows(columns: Sequence[Sequence[str]], width: int) -> Iterator[Ta
     from rich.text import Text
 
     (_, *heads), *rows = zip(*columns, strict=True)
-    free = width - _measure_width(heads) - _LIST_PADDING
+    free_width = width - _measure_width(heads) - _LIST_PADDING
     for label, *cells in rows:
         yield label
         listing = Table(box=None, show_header=False, padding=(0, 2))
         for head, cell in zip(heads, cells, strict=True):
             if cell:
-                listing.add_row(Text(head.replace("\n", " ")), Text(_break_cell(cell, free)))
+                listing.add_row(Text(head.replace("\n", " ")), Text(_break_cell(cell, free_width)))
         if listing.rows:
             yield listing
 
@@ -261,8 +264,10 @@ def render_html_table(
     parts.append("<table>")
     if any(heads):
         parts.append(f"<thead>{_render_row(heads, 'th')}</thead>")
-    marked = dict(enumerate(bold))
-    body = (_render_row(row, "th" if marked.get(index) else "td") for index, row in enumerate(rows))
+    is_bold = dict(enumerate(bold))
+    body = (
+        _render_row(row, "th" if is_bold.get(index) else "td") for index, row in enumerate(rows)
+    )
     parts += ["<tbody>", *body, "</tbody></table>"]
     if note:
         parts.append(f"<p><small>{_escape_lines(note)}</small></p>")

@@ -1,4 +1,4 @@
-"""The models behind an answer, and their levels of evidence."""
+"""The models that a result depends on, and their levels of evidence."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Warn about a profile without operators, under which failovers stay unrepaired."""
+"""Warn about a profile that has no operators to restore redundancy after a failover."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ if TYPE_CHECKING:
     from sengu.experiments.study.result import StudyResult
 
 _UNATTENDED_SHARE: Final = 0.1
-"""Heuristic: the share of unhealthy time above which a design is waiting for an operator."""
+"""The fraction of unhealthy time above which a design is presumed to be waiting for an operator."""
 
 
 def describe_missing_operators(study: Study, result: StudyResult) -> Iterator[str]:
-    """Yield a warning for each profile without `people` under which failovers stay unrepaired."""
+    """Yield a warning for each profile whose lack of `people` leaves the system unrepaired."""
     unattended = {point.profile_name for point in study.points if point.profile.people is None}
     if not unattended:
         return

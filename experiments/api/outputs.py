@@ -1,4 +1,4 @@
-"""Output files and directories, which are checked in advance and never overwrite user data."""
+"""Check output files and directories in advance, so that user data is never overwritten."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ MANIFEST: Final = ".sengu-files.json"
 """The file in a generated directory that lists the SHA-256 of each generated file."""
 
 Target = tuple[str, Path, Output]
-"""An argument, the path that it names, and the kind of output."""
+"""The name of an argument, its path, and the kind of output."""
 
 
 @contextmanager
 def guard_outputs(targets: Sequence[Target]) -> Iterator[None]:
-    """Check that the targets can be written, and that the block reads none of them.
+    """Check that the targets can be written, and that the ``with`` block reads none of them.
 
     Raises ArgumentError.
     """
@@ -87,12 +87,12 @@ def generate_directory(
 ) -> list[Path]:
     """Fill a directory by calling ``write``, replacing the files that sengu generated earlier.
 
-    Returns the files. Raises ArgumentError if the directory contains any other file, or an edited
-    one: real and simulated logs must never be mixed.
+    Returns the files. Raises ArgumentError if the directory contains any other file, or a generated
+    file that was edited, because real and simulated logs must never be mixed.
     """
     for stale in _list_generated(argument, directory):
         stale.unlink()
-        with suppress(OSError):  # Remove its parents too, up to the first non-empty one.
+        with suppress(OSError):  # Also remove parent directories that are now empty.
             for parent in stale.relative_to(directory).parents[:-1]:
                 (directory / parent).rmdir()
     directory.mkdir(parents=True, exist_ok=True)

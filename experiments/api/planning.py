@@ -1,7 +1,7 @@
 """Build a study from the caller's arguments, and validate it before anything runs.
 
-The command and the Python functions share this, so they raise the same errors: SpecError for a file
-or an override, ArgumentError for an argument.
+The commands and the Python functions share this module, so they raise the same errors: SpecError
+for a file or an override, ArgumentError for an argument.
 """
 
 from __future__ import annotations
@@ -74,7 +74,7 @@ ADVANCED_OPTIONS: Final = ContextVar("ways", default=_DEFAULT_OPTIONS)
 
 
 class FaultRefused(SpecError, ValueError):
-    """Raised if a profile's fault targets something that is missing or cannot have that fault."""
+    """Raised if the target of a fault in a profile is missing or does not support that fault."""
 
 
 def build_study(
@@ -95,11 +95,11 @@ def build_study(
 ) -> Study:
     """Build the study of every design under every profile.
 
-    ``settings`` are ``--set`` overrides for all of them, and ``note`` is called with warnings. The
-    other arguments are those of :func:`sengu.run` and :func:`sengu.compare`; ``years`` and
-    ``max_years`` take their defaults if None.
+    ``settings`` are ``--set`` overrides for all designs and profiles, and ``note`` is called with
+    warnings. The other arguments are those of :func:`sengu.run` and :func:`sengu.compare`;
+    ``years`` and ``max_years`` take their defaults if None.
 
-    Raises SpecError for a missing or invalid design or profile, else ArgumentError.
+    Raises SpecError for a missing or invalid design or profile, and ArgumentError for other input.
     """
     if years is None:
         years = DEFAULT_YEARS if decide is None else MIN_YEARS
@@ -151,7 +151,7 @@ def build_varied_study(
     settings: Sequence[str] = (),
     note: Note = lambda text: None,
 ) -> Study:
-    """Build a study of one design, with a point for each pair of a name and overrides.
+    """Build a study of one design, with one point for each ``(name, overrides)`` pair.
 
     The other arguments and the errors are those of `build_study`.
     """
@@ -176,7 +176,7 @@ def build_varied_study(
 
 
 def read_variations(vary: Varied, name: str = "vary") -> list[Variation]:
-    """Parse the paths that the argument ``name`` varies, with their values."""
+    """Parse the paths to vary and their values; ``name`` is the argument's name, used in errors."""
     if not vary:
         raise ArgumentError(name, "there is nothing to vary")
     if not isinstance(vary, Mapping):
@@ -224,7 +224,7 @@ def _load_profile(source: ProfileLike, settings: Sequence[str]) -> Profile:
 
 
 def _require_unique_names(kind: str, names: Sequence[str]) -> None:
-    """Raise ArgumentError if there is no name, or a duplicate."""
+    """Raise ArgumentError if ``names`` is empty or contains a duplicate."""
     if not names:
         raise ArgumentError(kind, "at least one is required")
     for name in names:

@@ -35,7 +35,7 @@ class Prices(NamedTuple):
         return f"{short_number(amount)} {self.currency}".strip()
 
     def format_argument(self, amount: float) -> str:
-        """Format a price as `read_prices` parses it."""
+        """Format a price in the syntax that `read_prices` accepts."""
         return f"{amount:.10g} {self.currency}".strip()
 
 
@@ -69,7 +69,7 @@ def _parse_price(name: str, value: object) -> tuple[float, str]:
         amount, currency = -1.0, ""
     if 0 <= amount < _MAX_PRICE:
         return amount, currency
-    shown = printable(str(value)[:40])
+    excerpt = printable(str(value)[:40])
     raise ArgumentError(
-        name, f"expected a non-negative price such as 1200 or '1200 EUR'; got {shown}"
+        name, f"expected a non-negative price such as 1200 or '1200 EUR'; got {excerpt}"
     )

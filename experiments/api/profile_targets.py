@@ -19,8 +19,8 @@ def fit_profile(
 ) -> ProfileSpec:
     """Return the profile without the targets that exist only in other designs.
 
-    A name that no design has is retained, so that a typo is still an error. Each target has its own
-    random stream, so the remaining targets fail at the same times in all designs.
+    A target that exists in no design is retained, so that a typo is still an error. Each target has
+    its own random stream, so the remaining targets fail at the same times in all designs.
     """
     causes: tuple[FaultSpec | PlannedSpec, ...] = (
         *profile.faults.values(),

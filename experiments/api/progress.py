@@ -35,7 +35,7 @@ _REFRESH_S: Final = 0.25
 
 
 class Progress:
-    """A progress tracker for a running study; ``update`` displays each report."""
+    """A progress tracker for a running study, which calls ``update`` to display each change."""
 
     def __init__(self, update: Callable[..., object] = lambda **fields: None) -> None:
         self._update = update
@@ -55,11 +55,11 @@ class Progress:
     def make_counter(self, total: int) -> Callable[[int], None]:
         """Return a callback that counts finished runs and estimates the time remaining."""
         self.set_total(total)
-        pace, before = Pace(), self.done
+        pace, done_at_start = Pace(), self.done
 
         def finished(runs: int) -> None:
             self.finished(runs)
-            left_s = pace.estimate_seconds(self.done - before, max(0, total - self.done))
+            left_s = pace.estimate_seconds(self.done - done_at_start, max(0, total - self.done))
             if left_s is not None:
                 self.set_time_left(left_s)
 
@@ -74,7 +74,7 @@ class Progress:
         self._update(below=render)
 
     def attach_to(self, execution: Execution) -> Execution:
-        """Return the execution with its callbacks set to report here."""
+        """Return a copy of ``execution`` whose callbacks report to this tracker."""
         return replace(
             execution, finished=self.finished, left=self.set_time_left, expected=self.set_total
         )
@@ -85,7 +85,7 @@ Listener = Callable[[Part], object]
 
 
 def _ignore_part(part: Part) -> None:
-    """Ignore early output: a Python caller gets all of it with the result."""
+    """Ignore early output: a Python caller gets all output with the result."""
 
 
 _LISTENER: Final = ContextVar[Listener | None]("listener", default=_ignore_part)
@@ -94,7 +94,7 @@ _COLLECTORS: Final = ContextVar[tuple[list[Part], ...]]("overheard", default=())
 
 @contextmanager
 def send_output_to(listener: Listener | None) -> Iterator[None]:
-    """Send the block's early output to ``listener``.
+    """Send the parts that are emitted inside the ``with`` block to ``listener``.
 
     With None, neither early output nor progress is shown.
     """
@@ -107,7 +107,7 @@ def send_output_to(listener: Listener | None) -> Iterator[None]:
 
 @contextmanager
 def collect_output() -> Iterator[list[Part]]:
-    """Yield a list that collects the block's early output."""
+    """Yield a list that collects the parts that are emitted inside the ``with`` block."""
     early: list[Part] = []
     token = _COLLECTORS.set((*_COLLECTORS.get(), early))
     try:
@@ -117,7 +117,7 @@ def collect_output() -> Iterator[list[Part]]:
 
 
 def emit(*parts: Part) -> None:
-    """Emit parts of the result as soon as they are known, for the command to print."""
+    """Emit parts of the result as early output, so that the command can print them immediately."""
     if listener := _LISTENER.get():
         for early in _COLLECTORS.get():
             early.extend(parts)
@@ -152,15 +152,15 @@ def print_status_once(message: str) -> None:
 
 @lru_cache(maxsize=64)
 def _print_once(listener: Listener | None, message: str) -> None:
-    """Print a line once for each command, which may read a file several times."""
+    """Print a line once per command, even if the command reads the same file several times."""
     print_status(message)
 
 
 class Notes(list[str]):
     """Warnings about the input, without duplicates.
 
-    The command line prints each immediately; for Python they are collected and shown with the
-    result.
+    The command line prints each warning immediately; in Python, warnings are collected and shown
+    with the result.
     """
 
     def __init__(self) -> None:
@@ -179,10 +179,10 @@ class Notes(list[str]):
 
 @contextmanager
 def show_progress(total: int, *, silent: bool = False) -> Iterator[Progress]:
-    """Show finished runs and the remaining time during the block.
+    """Show the number of finished runs and the remaining time while the ``with`` block runs.
 
-    They appear below the cell in Jupyter, and otherwise on stderr. In a pipe or in CI, a single
-    line gives the estimate.
+    Progress appears below the cell in Jupyter, and otherwise on stderr. In a pipe or in CI, a
+    single line gives the estimate.
     """
     if silent or _LISTENER.get() is None:
         yield Progress()
@@ -224,7 +224,7 @@ def _show_in_terminal(total: int) -> Iterator[Progress]:
     rendered_s = 0.0
 
     def update(**fields: Any) -> None:
-        # Rendered here: rich's refresh thread cannot take the process lock, which this one holds.
+        # Render in this thread: it holds the process lock, so rich's refresh thread cannot.
         nonlocal rendered_s
         line.update(task, **fields)
         below = line.tasks[0].fields["below"]

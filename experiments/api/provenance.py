@@ -28,7 +28,7 @@ def report_provenance(provenance: ProvenanceSpec | None) -> None:
 
 @contextmanager
 def collect_provenance() -> Iterator[list[ProvenanceSpec]]:
-    """Yield a list that collects the provenance of the designs that the block loads."""
+    """Yield a list that collects the provenance of designs loaded inside the ``with`` block."""
     collected: list[ProvenanceSpec] = []
     token = _COLLECTED.set(collected)
     try:

@@ -1,8 +1,8 @@
-"""The `question` decorator: one function is both a public function and a command.
+"""The `question` decorator, which exposes one function both in Python and as a command.
 
 `import sengu` exports the function, and the command of the same name is generated from it: the
-docstring is the help, the parameters are the options, ``Args`` describes them, and the returned
-`Answer` is printed. The function imports its implementation inside its body, so that
+docstring is the help, the parameters are the options, ``Args`` describes the options, and the
+returned `Answer` is printed. The function imports its implementation inside its body, so that
 ``sengu --help`` stays quick.
 """
 
@@ -35,7 +35,7 @@ _COMMON_USAGE: Final[Mapping[str, str]] = {
     "trials": "--repeat N",
     "metrics": "--metric NAME",
 }
-"""The syntax of the options whose name differs from their parameter's, in all commands."""
+"""The syntax of the shared options that are not named after their parameter."""
 
 FILES: Final = "FILE..."
 """The label in the help for the default command, which has no name."""
@@ -54,7 +54,8 @@ class FileOption(NamedTuple):
             For a directory, a method that takes its path.
         kind: the kind of path.
         of_files: whether it applies only to configuration files, and not to a design.
-        not_with: a parameter that it cannot be combined with, unless ``except_with`` is given.
+        not_with: a parameter that conflicts with this option.
+        except_with: a parameter that, if given, lifts the conflict with ``not_with``.
     """
 
     typed: str
@@ -129,12 +130,13 @@ class Question(NamedTuple):
         function: the undecorated function; its errors are worded for the command line.
         examples: commands for the help.
         also: other names that users may type, for "did you mean" suggestions.
-        typed: the syntax of parameters, such as ``--host HOST``; without a flag, positional.
+        typed: the syntax of parameters, such as ``--host HOST``. A parameter whose syntax has no
+            flag is positional.
         outputs: the parameters that name a file which the function itself writes.
         writes: options that write a part of the answer.
         prints: options that print another view of the answer.
-        without_name: whether it is called with files in place of a command name, and has no
-            ``--json``.
+        without_name: whether this is the default command, which takes files in place of a command
+            name and has no ``--json``.
         files_optional: whether its first argument, ``*files``, may be empty.
     """
 
@@ -161,7 +163,7 @@ class Question(NamedTuple):
 
     @property
     def arguments(self) -> list[Argument]:
-        """The parameters that the command has, in order; ``--script`` is added separately."""
+        """The command's parameters, in order; ``--script`` is added separately."""
         documented = _ARGS.search(inspect.getdoc(self.function) or "")
         meanings = dict(_ARGUMENT.findall(documented[1] if documented else ""))
         parameters = inspect.signature(self.function).parameters.values()

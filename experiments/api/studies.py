@@ -1,4 +1,4 @@
-"""Run, resume or extend a study, with progress, for Python and the command line alike."""
+"""Run, resume or extend a study and show its progress, in Python or on the command line."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ from sengu.models.base.spec.remarks import user_stacklevel, warn_once
 from sengu.sim.clock import to_seconds
 
 _INTERRUPTED: Final[list[Scratch]] = []
-"""The temporary directory of the last interrupted study that had no ``out``."""
+"""The temporary directory of the last interrupted study that was run without ``out``."""
 
 
 def build_execution(
@@ -79,14 +79,14 @@ def simulate_designs(
 def simulate_study(
     study: Study, execution: Execution, out: Path | str | None = None, *, force: bool = False
 ) -> StudyResult:
-    """Run a study as `finish_study` does, with progress; warn if runs have failed."""
+    """Run a study with `finish_study`, show its progress, and warn if any run failed."""
     directory = None if out is None else Path(out)
     if directory is not None and not force:
         study, difference = match_stored_study(adopt_fresh_start(study, directory), directory)
         if difference:
             warn_once(
                 f"{directory}: continuing with the stored design and profile; the shipped ones "
-                f"have changed since ({difference}). To use those, choose another directory"
+                f"have changed since ({difference}). To use the new ones, choose another directory"
             )
     with _track_progress(study, execution, directory) as (tracked, begun):
         result = finish_study(study, tracked, directory, force=force, begun=begun)
@@ -149,7 +149,8 @@ def finish_study(
 
     A partial study in ``out`` is resumed, and ``begun`` is called as in `resume_study`. Without
     ``out``, the last study that was interrupted in this process can be resumed. Raises StudyRefused
-    if ``out`` contains anything else and ``force`` is not set, and otherwise like `run_study`.
+    if ``out`` contains anything else and ``force`` is not set. Other errors are the same as for
+    `run_study`.
     """
     if out is None:
         return _finish_in_scratch(study, execution, begun)
@@ -178,7 +179,7 @@ def _finish_in_scratch(study: Study, execution: Execution, begun: StartCallback)
 
 
 def derive_exit_status(result: StudyResult) -> ExitStatus:
-    """Return exit code 1 if runs have failed, or the stopping rule's goal was not reached."""
+    """Return the exit status, which is 1 if a run failed or the stopping goal was not reached."""
     failed = result.first_failure() if result.failed else None
     if failed is None:
         return ExitStatus() if result.stopping is None else _derive_goal_status(result.stopping)

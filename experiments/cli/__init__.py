@@ -1,8 +1,9 @@
 """The `sengu` command line: parses arguments, calls the public functions, prints their answers.
 
-Most commands are generated from questions (`api/question.py`). Each imports what it needs when it
-runs, so ``--help`` never waits for pandas. A user error prints one line on stderr and exits with
-code 2. Exit code 1 means that the command ran and found a problem. Any other exception is a bug.
+Most commands are generated from questions (`api/question.py`). Each command imports its
+dependencies only when it runs, so ``--help`` never waits for pandas. A user error prints one line
+on stderr and exits with code 2. Exit code 1 means that the command ran and found a problem. Any
+other exception is a bug.
 """
 
 from __future__ import annotations
@@ -39,7 +40,7 @@ PANELS: Final[Mapping[str, Sequence[str]]] = {
 
 
 def application(only: str = "") -> typer.Typer:
-    """Build the Typer application; if ``only`` names a command, register just that, for speed."""
+    """Build the Typer application; to start faster, register only the command ``only``, if any."""
     app = typer.Typer(
         name="sengu",
         cls=CommandGroup,
@@ -85,7 +86,7 @@ def sengu(
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Run a command line, by default that of this process, and return its exit code."""
+    """Run a command line (``sys.argv`` by default) and return its exit code."""
     if arguments is None:
         # The command owns this process, so it may tune the garbage collector as a worker does.
         collect_between_runs()

@@ -1,4 +1,4 @@
-"""Advanced options of ``sengu run``: rare-event estimators, and hidden ones for debugging.
+"""Advanced options of ``sengu run``: rare-event estimators, and hidden debugging options.
 
 The estimators are those of `sengu.incident_mode` and `sengu.splitting`.
 """
@@ -17,7 +17,7 @@ from sengu.experiments.cli.reporting import report_early_end
 
 INCIDENTS: Final = 20_000
 SPLITS: Final = "1,8,8"
-"""The defaults of the two estimators, repeated here because importing them is slow."""
+"""The defaults of the two estimators, repeated here because their module is slow to import."""
 
 _EXECUTION: Final = {
     "on_error": ("record", "--on-error", "record|raise", "Record a failed run, or abort the study"),
@@ -43,12 +43,12 @@ _ESTIMATORS: Final = {
     "splits": (SPLITS, "--splits", "N,N,...", "With --estimator splitting: the splitting factors"),
 }
 
-_OPTIONS_READ: Final = {
+_ACCEPTED_OPTIONS: Final = {
     "incident": {"designs", "profile", "metrics", "incidents", "seed", "workers", "dask"},
     "splitting": {"designs", "profile", "metrics", "splits", "seed", "workers", "dask"}
     | {"years", "horizon"},
 }
-"""The options that each estimator reads, in addition to `_COMMON_OPTIONS`."""
+"""The options that each estimator accepts, in addition to `_COMMON_OPTIONS`."""
 _COMMON_OPTIONS: Final = {"estimator", "settings", "scripts", "as_json"}
 
 
@@ -109,7 +109,7 @@ def add_estimator_options(command: Callable[..., None]) -> Callable[..., None]:
         from sengu.experiments.api.planning import ADVANCED_OPTIONS
         from sengu.sim.engine import Engine
 
-        read_choice("estimator", estimator, ("years", *_OPTIONS_READ))
+        read_choice("estimator", estimator, ("years", *_ACCEPTED_OPTIONS))
         _reject_unused_options(context, estimator)
         if estimator != "years":
             sizes = {"incidents": incidents, "splits": splits}
@@ -133,15 +133,15 @@ def add_estimator_options(command: Callable[..., None]) -> Callable[..., None]:
 
 
 def _reject_unused_options(context: typer.Context, estimator: str) -> None:
-    """Raise UsageError for an option that the estimator would not read."""
-    accepted = _OPTIONS_READ.get(estimator, set())
+    """Raise UsageError for an option that the estimator would ignore."""
+    accepted = _ACCEPTED_OPTIONS.get(estimator, set())
     for option in context.command.params:
-        is_read = (
+        is_accepted = (
             option.name not in ("incidents", "splits")
             if not accepted
             else option.name in accepted | _COMMON_OPTIONS
         )
-        if not is_read and is_given(context, str(option.name)):
+        if not is_accepted and is_given(context, str(option.name)):
             message = f"{option.opts[0]} has no effect with --estimator {estimator}; leave it out"
             raise UsageError(message)
 
@@ -158,7 +158,7 @@ def _run_estimator(estimator: str, context: typer.Context, options: Mapping[str,
         )
     arguments = {
         name: options[name]
-        for name in _OPTIONS_READ[estimator] - {"metrics"}
+        for name in _ACCEPTED_OPTIONS[estimator] - {"metrics"}
         if is_given(context, name)
     }
     if "splits" in arguments:

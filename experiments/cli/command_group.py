@@ -1,7 +1,7 @@
 """Command dispatch: resolve the first argument, which may be a command, a file or a typo.
 
 Files go to the default command, ``help`` and ``version`` work as commands, and an empty command
-line prints first steps.
+line prints getting-started hints.
 """
 
 from __future__ import annotations
@@ -57,10 +57,10 @@ def _hide_python_types(parameters: list[Any]) -> list[Any]:
 
 
 class Command(TyperCommand):
-    """A command whose help shows no Python types."""
+    """A command that hides Python types in its help."""
 
     def get_params(self, ctx: Any) -> Any:
-        """Return the parameters, with ``--help``."""
+        """Return the parameters, including ``--help``."""
         return _hide_python_types(super().get_params(ctx))
 
 
@@ -68,7 +68,7 @@ class CommandGroup(TyperGroup):
     """The top-level command group, which also accepts files in place of a command name."""
 
     def get_params(self, ctx: Any) -> Any:
-        """Return the global options, with ``--help``."""
+        """Return the global options, including ``--help``."""
         return _hide_python_types(super().get_params(ctx))
 
     def parse_args(self, ctx: Any, args: Any) -> Any:
@@ -79,7 +79,7 @@ class CommandGroup(TyperGroup):
         return super().parse_args(ctx, args)
 
     def resolve_command(self, ctx: Any, args: Any) -> Any:
-        """Return the command that was typed or meant, and its arguments."""
+        """Resolve the first argument to a command; return ``(name, command, arguments)``."""
         if self.get_command(ctx, args[0]) is None:
             args = self._resolve_unknown_command(ctx, args)
         name, command, rest = super().resolve_command(ctx, args)
@@ -141,7 +141,7 @@ class CommandGroup(TyperGroup):
         return args
 
     def shell_complete(self, ctx: Any, incomplete: str) -> Any:
-        """Complete commands; where none matches, the shell completes files."""
+        """Complete command names; if none matches, the shell falls back to file names."""
         return [item for item in super().shell_complete(ctx, incomplete) if item.value != FILES]
 
     def invoke(self, ctx: Any) -> Any:
@@ -157,7 +157,7 @@ class CommandGroup(TyperGroup):
 
 
 def format_first_steps() -> str:
-    """Return the getting-started hints, using any configuration files in this directory."""
+    """Return the getting-started hints, using any configuration files in the current directory."""
     examples = dict(_EXAMPLES)
     local_files = [*islice(filter(_is_configuration, _list_config_candidates()), _MAX_LISTED)]
     if local_files:
@@ -183,7 +183,7 @@ def _is_file_or_shipped_name(argument: str) -> bool:
 
 
 def _list_config_candidates() -> Iterator[Path]:
-    """Yield the files of this directory that may be configuration, sorted."""
+    """Yield the possible configuration files in the current directory, in sorted order."""
     paths = (path for path in Path().iterdir() if path.suffix in _SUFFIXES and path.is_file())
     yield from sorted(islice(paths, _MAX_FILES))
 

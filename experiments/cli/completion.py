@@ -30,7 +30,7 @@ def _match_shipped(kind: Kind, incomplete: str) -> list[str]:
 
 
 def _match_files(incomplete: str) -> Iterator[str]:
-    """Yield the YAML files and directories with this prefix, spelled as it was typed."""
+    """Yield the YAML files and directories that start with ``incomplete``, keeping its spelling."""
     parent = incomplete.rpartition("/")[0]
     directory = Path(parent or ("/" if incomplete.startswith("/") else "."))
     if not directory.is_dir():

@@ -52,14 +52,14 @@ def parse_clients(names: list[str]) -> list[str]:
 
 
 def parse_versions(texts: list[str]) -> dict[str, str]:
-    """Parse ``--version PROGRAM=VERSION`` into the version of each program."""
+    """Parse ``--version PROGRAM=VERSION`` into a mapping from program to version."""
     from sengu.experiments.api.arguments import parse_pairs
 
     return {name.lower(): version for name, version in parse_pairs("versions", texts, "redis=7.0")}
 
 
 def parse_places(texts: list[str]) -> dict[str, list[str]]:
-    """Parse ``--place PROGRAM=HOST,HOST`` into the hosts of each program."""
+    """Parse ``--place PROGRAM=HOST,HOST`` into a mapping from program to hosts."""
     from sengu.experiments.api.arguments import parse_pairs
 
     places: dict[str, list[str]] = {}
@@ -69,7 +69,7 @@ def parse_places(texts: list[str]) -> dict[str, list[str]]:
 
 
 def parse_sites(texts: list[str]) -> dict[str, str]:
-    """Parse ``--site SITE=HOST,HOST`` into the site of each host."""
+    """Parse ``--site SITE=HOST,HOST`` into a mapping from host to site."""
     from sengu.experiments.api.arguments import parse_pairs
 
     pairs = parse_pairs("sites", texts, "east=db1,db2")

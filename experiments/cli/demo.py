@@ -1,7 +1,7 @@
 """``sengu demo``: a first result without any input, and the next commands to try.
 
-Two designs that differ in one setting get the same faults (common random numbers). The conclusions
-are computed from the tables.
+Two designs that differ in one setting are simulated with the same fault sequence (common random
+numbers). The conclusions are computed from the tables.
 """
 
 from __future__ import annotations

@@ -104,7 +104,7 @@ def show(
 
 
 def _format_study(directory: Path, profile: str) -> Iterator[str]:
-    """Yield each design of a study as YAML, with its profiles or only the given one."""
+    """Yield each design of a study as YAML, followed by all its profiles or only ``profile``."""
     from sengu.experiments.api.arguments import read_choice
     from sengu.experiments.study.spec_json import study_from_document
     from sengu.experiments.study.storage import read_document
@@ -136,7 +136,7 @@ def _format_design(
 
 
 def _format_profile(name: str, profile: ProfileSpec, design: DesignSpec) -> Iterator[str]:
-    """Describe the faults of a profile on a design, as YAML comments."""
+    """Yield YAML comments that describe how a profile's faults apply to a design."""
     yield f"\n# profile {name}: {profile.title}"
     yield from (f"# {line}" for line in textwrap.wrap(profile.description, 96))
     for cause, fault in profile.faults.items():

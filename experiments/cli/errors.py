@@ -40,7 +40,7 @@ def report_error(error: Exception) -> int | None:
         return _print_error(_format_error(error), error.exit_code)
     if isinstance(error, MemoryError):
         return _print_error("sengu: out of memory; try fewer --workers", 1)
-    # Typer's own errors (unknown option, bad value), wherever this version of typer defines them.
+    # Duck-type Typer's own errors (unknown option, bad value): their module varies by version.
     format_message = getattr(error, "format_message", None)
     return None if format_message is None else _report_usage_error(error, str(format_message()))
 
@@ -68,7 +68,7 @@ def _report_usage_error(error: Exception, message: str) -> int:
 
 
 def _find_design(context: Any) -> str | None:
-    """Return the first positional argument of the command, if it was parsed."""
+    """Return the command's first positional argument, or None if none was parsed."""
     for parameter in getattr(getattr(context, "command", None), "params", ()):
         if parameter.param_type_name == "argument" and (
             value := context.params.get(parameter.name)
@@ -78,7 +78,7 @@ def _find_design(context: Any) -> str | None:
 
 
 def _suggest_profile(design: str | None) -> str:
-    """Suggest the profile that matches the sites of the design, if it can be read."""
+    """Suggest a profile. If the design can be loaded, choose one that matches its sites."""
     from sengu.experiments.spec.catalogue import load_design
     from sengu.experiments.study.analysis.assumed_rates import infer_site_kind
     from sengu.models.base.files.errors import SpecError
@@ -92,7 +92,7 @@ def _suggest_profile(design: str | None) -> str:
 
 
 def _suggest_fault(design: str | None) -> str:
-    """Suggest a fault, on a host of the design if it can be read."""
+    """Suggest a fault to inject. If the design can be loaded, target one of its hosts."""
     from sengu.experiments.simulation.world.faults import first_store
     from sengu.experiments.spec.catalogue import load_design
     from sengu.models.base.files.errors import SpecError
@@ -110,7 +110,7 @@ def _print_error(text: str, code: int) -> int:
 
 
 def prepare_streams() -> None:
-    """Replace closed standard streams, and escape characters that they cannot encode.
+    """Replace closed standard streams, and make the streams escape unencodable characters.
 
     Writing to a closed stdout then fails with an OSError; messages to a closed stderr are dropped.
     """
@@ -144,7 +144,7 @@ def report_os_error(error: OSError) -> int:
 
 
 def report_bug(error: Exception, argv: Sequence[str]) -> int:
-    """Report a bug in sengu in one line, with the traceback in a file; return the exit code."""
+    """Report an internal error in one line, save its traceback, and return the exit code."""
     from sengu.experiments.study.version import program_version
     from sengu.models.base.files.errors import redact_secrets
 
@@ -170,7 +170,10 @@ def report_bug(error: Exception, argv: Sequence[str]) -> int:
 
 
 def flush_stderr() -> None:
-    """Flush error messages, or drop them: a failure at exit would change the exit code to 120."""
+    """Flush stderr, and discard the buffered messages if that fails.
+
+    Otherwise the flush would fail again at exit, and Python would change the exit code to 120.
+    """
     try:
         sys.stderr.flush()
     except (OSError, ValueError):

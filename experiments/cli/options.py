@@ -78,9 +78,9 @@ def extend_options(
     wrapper: Callable[..., None],
     added: Mapping[str, tuple[Any, Any]],
 ) -> Callable[..., None]:
-    """Give ``wrapper`` the signature of ``command``, with more options.
+    """Give ``wrapper`` the signature of ``command`` plus the options in ``added``.
 
-    ``added`` has the annotation and the default of each new option.
+    ``added`` maps the name of each new option to its annotation and default.
     """
     original = inspect.signature(command, eval_str=True)
     kind = inspect.Parameter.KEYWORD_ONLY
@@ -98,7 +98,7 @@ def extend_options(
 
 
 def read_share(option: str, text: str) -> float:
-    """Parse ``5%`` or ``0.05``, also with a decimal comma; raise UsageError for other text."""
+    """Parse ``5%``, ``0.05`` or ``0,05`` as a fraction; raise UsageError for other text."""
     stripped = text.strip()[:60]
     number = stripped.removesuffix("%").replace(",", ".")
     try:

@@ -18,7 +18,7 @@ def show(parts: Iterable[Table | str]) -> None:
 
     for part in fit_parts(parts, width()):
         if isinstance(part, Verbatim) and part.replace("\n", "").isprintable():
-            typer.echo(part)  # rich would print the same, and takes long to load
+            typer.echo(part)  # rich would print the same, and is slow to import
         else:
             from rich.console import Console
 

@@ -157,7 +157,7 @@ def _build_command(question: Question) -> Callable[..., None]:
 
 
 def _accepts_configs(argument: Argument) -> bool:
-    """Return whether the command takes configuration files where the function takes a design."""
+    """Return whether this design argument also accepts configuration files on the command line."""
     return argument.name == "of" and argument.type.role is Role.DESIGN
 
 
@@ -183,7 +183,7 @@ def _print_answer(answer: Answer, view: str, printed: Sequence[Part]) -> None:
     """Print a view of the answer, omitting the parts that were already printed."""
     parts = [*getattr(answer, view)()]
     rest = [part for part in parts if not (isinstance(part, str) and part in printed)]
-    # A blank line separates the early output, unless the rest continues it.
+    # Put a blank line after the early output, unless the remaining parts continue it.
     show(["", *rest] if printed and rest and len(rest) == len(parts) else rest)
     for line in answer.remarks():
         print_note(line)
@@ -259,7 +259,7 @@ def _parse_value(option: Argument, raw: Any) -> Any:
 def _check_options(
     options: Sequence[Argument], passed: Sequence[Argument], raw: Mapping[str, Any]
 ) -> None:
-    """Raise UsageError for an option that requires another, or that repeats a path."""
+    """Raise UsageError if an option lacks a required companion option, or repeats a path."""
     flags = {option.name: option.flag for option in options}
     names = {option.name for option in passed}
     for option in passed:
@@ -319,7 +319,7 @@ def _write_file(answer: Answer, file: FileOption, path: Path) -> None:
 
 @contextmanager
 def _reword_argument_errors(options: Sequence[Argument]) -> Iterator[None]:
-    """Reword an ArgumentError raised in the block to use command-line flags."""
+    """Reword an ArgumentError raised in the ``with`` block to use command-line flags."""
     from sengu.experiments.api.arguments import ArgumentError
 
     try:

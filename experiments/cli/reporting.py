@@ -1,4 +1,4 @@
-"""Notes on stderr, early output, and the message of a study that ends early."""
+"""Print notes on stderr, stream partial results, and report interrupted or failed studies."""
 
 from __future__ import annotations
 
@@ -23,9 +23,10 @@ def print_note(line: str) -> None:
 
 @contextmanager
 def stream_output(*, silent: bool = False) -> Iterator[list[Part]]:
-    """Print parts of the answer as the block emits them, and report an early end in one line.
+    """Print output as it is produced inside the ``with`` block.
 
-    Yields the parts that were printed. With ``silent``, nothing is printed early.
+    An interruption or a failed study is reported in one line. Yields a list of the parts printed so
+    far. With ``silent``, nothing is printed early.
     """
 
     def print_immediately(part: Part) -> None:

@@ -1,4 +1,4 @@
-"""The option ``--script`` of all commands that simulate."""
+"""The ``--script`` option, which all commands that run simulations accept."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _Scripts = Annotated[
     typer.Option(
         "--script",
         metavar="FILE.py",
-        help=f"A Python file with a function for each script that the design names. {REPEATABLE}",
+        help=f"A Python file with a function for each script named in the design. {REPEATABLE}",
         rich_help_panel=MORE_OPTIONS_PANEL,
     ),
 ]

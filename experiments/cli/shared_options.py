@@ -1,4 +1,4 @@
-"""Options shared by many commands: their help, and their dependencies."""
+"""The help texts and dependencies of the options that many commands share."""
 
 from __future__ import annotations
 
@@ -105,14 +105,14 @@ SHARED: Final = {
     "max_time": _build_option(
         "--max-time 10min",
         _Text,
-        "Stop after about this time, but not before the first interim check.",
+        "Stop after roughly this much time, but not before the first interim check.",
         rich_help_panel=_STOPPING,
     ),
     "promise": _build_option(
         "--promise|--slo|--sla 99.95%",
         _Text,
-        "A monthly availability SLO: report how often it is missed. Exit code 1 means that it is "
-        "missed too often, and 3 that more years are needed to decide.",
+        "A monthly availability SLO: report how often it is missed. The exit code is 1 if it is "
+        "missed too often, and 3 if more years are needed to decide.",
     ),
     "at_most": _build_option(
         "--at-most 1%",

@@ -15,41 +15,43 @@ NAMES: Final = {
     "redis-sentinel": "published failover measurements and our own, step by step. A step with at "
     "least 40 measurements is *ok* if the medians differ by at most 60 ms, and the 90th "
     "percentiles by at most 120 ms.",
-    "mysqlfailover": "detection times (within 2 % or 0.5 s; exits within 0.3 points) and false "
-    "failovers (within 3 points), against the real program.",
+    "mysqlfailover": "a comparison with the real program. *ok* if detection times agree within 2 % "
+    "or 0.5 s, the rate of tool exits within 0.3 percentage points, and the rate of false "
+    "failovers within 3 percentage points.",
     "patroni": "measured trials of several kinds of fault. *ok* if the medians differ by at most "
     "5 % or 0.3 s, and the 90th percentiles by at most 10 % or 0.6 s.",
     "consul": "237 quantities from failovers and partitions of a real Consul cluster with "
-    "consul-template and dnsmasq. *ok* within 1 s of the simulated range, and with a similar mean.",
+    "consul-template and dnsmasq. *ok* if the measurements are within 1 s of the simulated range "
+    "and the means are similar.",
     "clients": "whether and when connection pools recover after their server moves. *ok* within "
-    "1.5 s or a tenth of the measured times.",
+    "1.5 s or 10 % of the measured times.",
     "client-advice": "real clients with the settings that `sengu check` recommends recover within "
-    "150 s from an unresponsive server. As root on Debian, the measurements are repeated, "
-    "which takes ten minutes.",
+    "150 s from an unresponsive server. If you run this as root on Debian, it repeats the "
+    "measurements, which takes ten minutes.",
     "source-rules": "the decisions of Patroni, HAProxy, keepalived and Sentinel, function by "
     "function: which were compared, which match, and which are not modelled.",
-    "run-sheets": "the runbooks of `sengu plan`, run verbatim on real servers, against the "
-    "predicted impact. Needs root on Debian; takes half an hour.",
+    "run-sheets": "runs the runbooks of `sengu plan` verbatim on real servers, and compares their "
+    "impact with the prediction. Needs root on Debian; takes half an hour.",
     "advice": "the real programs accept the settings that `sengu check` and `sengu tune` "
     "recommend. Linux only.",
     "exact": "reliability models with closed-form answers; *ok* within 3 standard errors.",
     "engines": "the fast engine gives the same trace as the naive one, line for line.",
     "random-designs": "a thousand random designs under frequent faults: no error, no outage "
     "without a fault, and deterministic results. A failing design is minimised.",
-    "longest-years": "the CPU time of the slowest of 100 years against the median, for each design "
-    "and profile.",
+    "longest-years": "compares the CPU time of the slowest of 100 years with the median, for each "
+    "design and profile.",
     "stages": "the stages of outages add up to the downtime.",
-    "adjusted": "means adjusted by control variates against those of independent years, and the "
-    "variance reduction.",
-    "incident-mode": "incident-mode means against those of plain simulation, and the speed-up. "
-    "Takes two hours on two CPUs.",
-    "splitting": "splitting means against those of plain runs, and the speed-up. Takes half an "
-    "hour on two CPUs.",
+    "adjusted": "compares means adjusted by control variates with the means of independent years, "
+    "and reports the variance reduction.",
+    "incident-mode": "compares the means from incident mode and from plain simulation, and reports "
+    "the speed-up. Takes two hours on two CPUs.",
+    "splitting": "compares the means from splitting and from plain simulation, and reports the "
+    "speed-up. Takes half an hour on two CPUs.",
     "improvements": "for ten small designs, whether the best single change is among the first "
-    "three of `sengu improve`. Takes 15 minutes.",
+    "three that `sengu improve` suggests. Takes 15 minutes.",
     "interruptions": "studies that are killed and resumed give identical results.",
 }
-"""Each validation with its help; the implementations are in `tests/validation`."""
+"""The help text of each validation, by name; the implementations are in `tests/validation`."""
 
 _HELP: Final = "\n\n".join(
     (
