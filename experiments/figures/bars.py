@@ -23,11 +23,11 @@ _HATCHES: Final = ("", "//", "..", "\\\\", "xx", "--")
 _BAR_SHARE: Final = 0.74
 """The share of a row's height that its bars occupy."""
 _BAR_EMS: Final = 1.45
-"""The minimum height of a bar and its gap for a legible label, in ems."""
+"""The minimum height of a bar plus its gap, in ems; any less makes the label illegible."""
 
 
 class Bar(NamedTuple):
-    """A bar from ``start`` to ``start + length``; ``colour`` is used if there is one design."""
+    """A bar from ``start`` to ``start + length``; ``colour`` applies only to a single design."""
 
     start: float
     length: float

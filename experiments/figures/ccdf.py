@@ -1,4 +1,4 @@
-"""Plot the complementary distribution (CCDF) of yearly downtime, a line for each design."""
+"""Plot the complementary distribution (CCDF) of yearly downtime, one line per design."""
 
 from __future__ import annotations
 
@@ -60,13 +60,14 @@ def plot_downtime_distribution(
     """Draw P(yearly downtime > x) over a logarithmic x-axis.
 
     Years without downtime cannot be shown on that axis, so the legend states their share. The
-    median, p95 and p99 are marked if they are positive and the sample resolves them. Failed runs
-    are ignored. The y-axis is logarithmic if there are enough years to resolve the tail.
+    median, p95 and p99 are marked if they are positive and the sample is large enough to estimate
+    them. Failed runs are ignored. The y-axis is logarithmic if there are enough years to resolve
+    the tail.
 
     Args:
         runs: rows of `results.RUNS` with the columns design, profile, horizon_s, unserved_s and
             optionally status.
-        ax: the axes to draw on; returned.
+        ax: the axes to draw on, which are also returned.
         seed: the seed of the study, for the subtitle.
         grow: enlarge the figure if the legend needs it.
 
@@ -126,7 +127,7 @@ def _draw_series(
 
 
 def _is_resolved(p: float, n: int) -> bool:
-    """Return whether ``n`` runs suffice to estimate a percentile that the y-axis can show."""
+    """Return whether ``n`` runs are enough to estimate quantile ``p`` and show it on the y-axis."""
     return n * (1 - p) >= 1 and (p <= P_BAD_YEAR or n >= _LOG_FROM_RUNS)
 
 

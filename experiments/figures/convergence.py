@@ -50,7 +50,10 @@ STEPS: Final = 28
 """The maximum number of sample sizes at which the estimate is evaluated."""
 
 MAX_BANDS: Final = 3
-"""With more designs the bands would hide each other, so only the final intervals are printed."""
+"""The maximum number of designs that get a confidence band.
+
+More bands would hide each other, so only the final intervals are then printed.
+"""
 
 
 class LineEnd(NamedTuple):
@@ -77,7 +80,7 @@ def convergence_table(
 
     Args:
         runs: rows of `results.RUNS` with design, profile and the columns that `read_sample` needs.
-        incidents: rows of `results.INCIDENTS`, likewise.
+        incidents: rows of `results.INCIDENTS`, with the same requirements as for ``runs``.
         metric: a key of `LABELS`.
     """
     import pandas as pd
@@ -127,7 +130,7 @@ def plot_convergence(
 
     Args:
         steps: the result of `convergence_table`.
-        ax: the axes to draw on; returned.
+        ax: the axes to draw on, which are also returned.
         needed: the years required by each (design, profile) whose sample is too small for a mean.
         stopped_at: the number of years at which the stopping rule ended the study, if it did.
         error_share: the requested relative error, such as 0.05.

@@ -61,14 +61,14 @@ def plot_curve(
 
     Args:
         summaries: the points of a sweep.
-        ax: the axes to draw on; returned.
-        metrics: one, or two for a trade-off; the second gets its own panel below the first.
+        ax: the axes to draw on, which are also returned.
+        metrics: one metric, or two for a trade-off; the second is drawn in a panel below.
         x_parameter: the parameter on the x-axis.
         title: the title, which should state the result.
         x_label: the label of the x-axis; by default ``x_parameter``.
         seed: the seed of the study, for the subtitle.
 
-    Raises NotDrawable if no point has a metric, or there are too many lines.
+    Raises NotDrawable if no point has a value for a metric, or there are too many lines.
     """
     lines = group_into_lines(summaries, x_parameter)
     if len(lines) > len(MARKERS):

@@ -1,4 +1,4 @@
-"""Bar chart of how long DNS names resolved to no address, a wrong one, or two."""
+"""Bar chart of how long DNS names resolved to no address, a wrong address, or two addresses."""
 
 from __future__ import annotations
 
@@ -35,8 +35,8 @@ def plot_name_states(
     With several names, one second may count towards two states.
 
     Args:
-        summaries: one bar is drawn for each.
-        ax: the axes to draw on; returned.
+        summaries: the study points to plot, with one bar for each.
+        ax: the axes to draw on, which are also returned.
         seed: the seed of the study, for the subtitle.
         grow: enlarge the figure if the bars need it.
 

@@ -56,7 +56,7 @@ def plot_heat(
 
     Args:
         summaries: the points of the sweep, named ``name=value, name=value``.
-        ax: the axes to draw on; returned.
+        ax: the axes to draw on, which are also returned.
         title: the title, which should state the result.
         metric: a key of `DesignSummary.numbers`.
         seed: the seed of the study, for the subtitle.
@@ -75,7 +75,8 @@ def plot_heat(
         ax.spines[:].set_visible(False)
         set_heading(ax, title, describe_summaries(summaries, seed))
         note = interval_note("Below each estimate", grid.cells.values())
-        set_footnote(ax, f"Darker is worse. All cells have the same faults. {note}")
+        pairing = "All cells are simulated with the same fault sequence (common random numbers)."
+        set_footnote(ax, f"Darker is worse. {pairing} {note}")
     return ax
 
 

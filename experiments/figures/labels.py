@@ -80,9 +80,10 @@ def finish_axis_labels(ax: Axes) -> None:
 
 
 def relabel(panels: Sequence[Axes], title: str, x_label: str, y_labels: Sequence[str]) -> None:
-    """Replace the title and axis labels of a finished figure; empty texts change nothing.
+    """Replace the title and axis labels of a finished figure; empty strings are ignored.
 
-    ``panels`` are its axes from top to bottom, and ``y_labels`` has at most one text for each.
+    ``panels`` are the figure's axes from top to bottom. ``y_labels`` has at most one label per
+    panel.
     """
     from matplotlib.text import Text
 
@@ -284,7 +285,7 @@ def ensure_height(ax: Axes, ems: float = MIN_HEIGHT_EMS, *, exactly: bool = Fals
 
 
 def log_tick_values(low: float, high: float, unit_s: float | None, limit: int = 9) -> list[float]:
-    """Return round ticks for a logarithmic axis; round durations if ``unit_s`` is given."""
+    """Return ticks for a log axis at round numbers, or at round durations if ``unit_s`` is set."""
     if unit_s and (ticks := [s / unit_s for s in _DURATIONS_S if low <= s / unit_s <= high])[1:]:
         return ticks[:: math.ceil(len(ticks) / limit)]
     decades = range(math.floor(math.log10(low)), math.ceil(math.log10(high)) + 1)
@@ -309,7 +310,7 @@ def format_tick(value: float, _position: float = 0) -> str:
 
 
 def mark_clipped(ax: Axes, x: float, y: float, colour: str, **options: Any) -> None:
-    """Draw an arrowhead where an error bar that ends at (x, y) leaves the axes, if it does."""
+    """Draw an arrowhead at the edge of the axes if an error bar's end (x, y) lies outside them."""
     (left, right), (bottom, top) = ax.get_xlim(), ax.get_ylim()
     beyond = {">": x > right, "<": x < left, "^": y > top, "v": y < bottom}
     for marker in (marker for marker, is_beyond in beyond.items() if is_beyond):
@@ -318,13 +319,13 @@ def mark_clipped(ax: Axes, x: float, y: float, colour: str, **options: Any) -> N
 
 
 def summary_names(summaries: Sequence[DesignSummary]) -> list[str]:
-    """Return the name of each design, followed by its profile if there are several."""
+    """Return the name of each design, plus its profile if the summaries have several profiles."""
     has_profiles = len({point.profile for point in summaries}) > 1
     return [point.design + f", {point.profile}" * has_profiles for point in summaries]
 
 
 def point_names(table: pd.DataFrame) -> list[str]:
-    """Return the design name of each row, followed by its profile if there are several."""
+    """Return the design name of each row, plus its profile if the table has several profiles."""
     if table["profile"].nunique() > 1:
         return [f"{d}, {p}" for d, p in zip(table["design"], table["profile"], strict=True)]
     return [str(design) for design in table["design"]]

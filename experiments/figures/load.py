@@ -31,7 +31,7 @@ def plot_loads(
 
     Args:
         loads: rows of `results.LOADS`.
-        ax: the axes to draw on; returned.
+        ax: the axes to draw on, which are also returned.
         seed: the seed of the study, for the subtitle.
         period: the word for one run, "year" or "run".
 

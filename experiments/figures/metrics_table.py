@@ -49,7 +49,7 @@ def metrics_table(summaries: Sequence[DesignSummary]) -> pd.DataFrame:
 
 
 def collect_intervals(summaries: Sequence[DesignSummary], metric: str) -> list[Interval]:
-    """Return a metric's interval from each summary; raise NotDrawable if it is missing."""
+    """Return a metric's interval from each summary; raise NotDrawable if a summary lacks it."""
     values = []
     for summary in summaries:
         if (value := summary.estimate(metric)) is None:

@@ -50,8 +50,8 @@ def plot_nines(
     """Draw the table, with the confidence interval below each estimate.
 
     Args:
-        summaries: one for each design and profile.
-        ax: the axes to draw on, which are hidden; returned.
+        summaries: one summary for each design and profile.
+        ax: the axes to draw on, which are also returned. Their frame and ticks are hidden.
         title: the title; by default it states the range of the downtime.
         seed: the seed of the study, for the subtitle.
         grow: fit the figure to the table.
@@ -80,7 +80,7 @@ def plot_nines(
 
 
 def _describe_downtime(summaries: Sequence[DesignSummary]) -> str:
-    """Describe the downtime of the only design, or the range over all of them."""
+    """Describe the downtime of a single design, or the range of downtime over several designs."""
     downtimes = collect_intervals(summaries, DOWNTIME.number)
     if any(value.needed for value in downtimes):
         return f"Too few {summaries[0].period}s to estimate the downtime"

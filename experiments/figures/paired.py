@@ -1,4 +1,4 @@
-"""Scatter plot of two designs in the same simulated years: one point for each year."""
+"""Scatter plot that compares two designs over paired years, with one point for each year."""
 
 from __future__ import annotations
 
@@ -39,14 +39,14 @@ def plot_paired(
 ) -> Axes:
     """Plot the yearly values of two designs against each other, with the line y = x.
 
-    Replication k of both designs has the same faults, so any distance from the diagonal is due to
-    the designs. The axes are logarithmic, because one outage can dwarf all other years.
+    Replication k of both designs uses the same fault sequence, so any distance from the diagonal is
+    due to the designs. The axes are logarithmic, because one outage can dwarf all other years.
 
     Args:
         runs: rows of `results.RUNS` under one profile, with the columns design, profile,
-            replication, status, horizon_s and that of the metric.
-        ax: the axes to draw on; returned.
-        verdict: the verdict on the two designs, which is the title.
+            replication, status, horizon_s and the metric's column.
+        ax: the axes to draw on, which are also returned.
+        verdict: the verdict on the two designs, which is used as the title.
         first: the design on the y-axis; by default the one with the higher mean.
         seed: the seed of the study, for the subtitle.
 
@@ -76,7 +76,7 @@ def plot_paired(
         set_heading(
             ax, verdict.text(), describe_sample([xs.size], period, list(runs["profile"]), seed)
         )
-        note = f"Each point is one {period}, with the same faults for both designs."
+        note = f"Each point is one {period}, with the same fault sequence for both designs."
         set_footnote(ax, f"{note} Dashed: no difference.")
     return ax
 
@@ -84,7 +84,7 @@ def plot_paired(
 def read_paired_values(
     runs: pd.DataFrame, first: str, second: str, metric: Metric
 ) -> tuple[Floats, Floats]:
-    """Return the yearly values of two designs in the years that both finished."""
+    """Return the yearly values of two designs for the runs that finished in both designs."""
     selected = runs[runs["design"].isin([first, second])]
     if selected["profile"].nunique() > 1:
         raise NotDrawable("a paired comparison needs one profile; choose one with --profile")

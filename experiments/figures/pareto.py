@@ -42,7 +42,7 @@ _ZERO_POSITION: Final = 1.35
 
 MARKERS: Final = "osD^vPX*"
 MAX_NAMED: Final = 6
-"""The maximum number of designs whose markers are named; more are numbered instead."""
+"""The maximum number of designs labelled by name; with more designs, the markers are numbered."""
 
 
 class DesignPoint(NamedTuple):
@@ -73,9 +73,9 @@ def plot_pareto(
     A metric that was never observed is drawn at the axis tick "none".
 
     Args:
-        summaries: one for each point.
+        summaries: one summary for each point.
         hosts: the number of hosts, by design name.
-        ax: the axes to draw on; returned.
+        ax: the axes to draw on, which are also returned.
         dominated: the (design, profile) pairs that another design significantly dominates.
         title: the title; by default it says that no design is best.
         seed: the seed of the study, for the subtitle.

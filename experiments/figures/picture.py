@@ -39,7 +39,7 @@ NOTEBOOK_DOTS_PER_EM: Final = 16.0
 _LOWER_PANEL: Final = "lower-panel"
 
 PNG_COLOURS: Final = 64
-"""The size of the PNG palette: ten colours plus antialiasing. It cuts the file to a third."""
+"""The size of the PNG palette: ten colours plus antialiasing. This cuts file size to a third."""
 
 
 class NotDrawable(SenguError, ValueError):
@@ -64,7 +64,7 @@ def new_figure(size: Size = SLIDE) -> tuple[Figure, Axes]:
 
 
 def _set_ticks(ax: Axes) -> None:
-    """Set the tick label size now, as ticks are created lazily, under the caller's style."""
+    """Fix the tick label size now; ticks are created lazily and would get the caller's style."""
     ax.tick_params(labelsize=SMALL * em(ax))
 
 

@@ -32,11 +32,11 @@ SIZES: Final = {"slide": SLIDE, "document": DOCUMENT}
 
 SLIDE_POINTS: Final = 14.5
 DOCUMENT_POINTS: Final = 9.0
-"""The font size of labels. Titles are a fifth larger, and notes a sixth smaller."""
+"""The font size of labels. Titles are 20 % larger, and notes are 17 % smaller."""
 
 SLIDE_DPI: Final = 120.0
 DOCUMENT_DPI: Final = 300.0
-"""A slide is then 1,600 pixels wide, and a document figure has print resolution."""
+"""The resolutions, chosen so that a slide is 1,600 pixels wide and a document can be printed."""
 
 SMALL: Final = 0.833
 """The scale factor of matplotlib's font size "small"."""

@@ -98,7 +98,7 @@ _LINES: Final[tuple[LineStyle, ...]] = (
 
 
 def series_style(number: int) -> tuple[str, LineStyle]:
-    """Return the colour and line style of the design with this index; 64 pairs are distinct."""
+    """Return the colour and line style for the design with this index; they repeat after 64."""
     cycle, index = divmod(number, len(palette.DESIGNS))
     return palette.DESIGNS[index], _LINES[(index + cycle) % len(_LINES)]
 
@@ -120,7 +120,7 @@ def state_style(kind: str, state: str) -> Style:
 
 @contextmanager
 def figure_style(points: float = SLIDE_POINTS) -> Iterator[None]:
-    """Apply sengu's matplotlib style inside the block, and restore the caller's afterwards.
+    """Apply sengu's matplotlib style inside the ``with`` block, then restore the caller's style.
 
     ``points`` is the font size, as returned by `size.em`.
     """

@@ -116,7 +116,7 @@ def _width_px(lines: Lines, ax: Axes) -> float:
 
 
 def _font_scale(number: str) -> float:
-    """Return the font scale of a cell: numbers are large, and words are not."""
+    """Return the font scale of a cell: large for a number, normal for words."""
     return LARGE if number[:1].isdigit() else 1.0
 
 

@@ -102,7 +102,7 @@ def plot_timeline(
     Args:
         intervals: the columns lane, kind (a key of `style.STATE_STYLES`), state, start_s and end_s.
         marks: the columns lane, time_s and label (such as `+switch-master`); may be empty.
-        ax: the axes to draw on; returned.
+        ax: the axes to draw on, which are also returned.
         origin_s: the time of the fault, shown as 0; by default the first start_s.
         title: the title, which should state the result.
         subtitle: a description of the incident.
@@ -110,7 +110,7 @@ def plot_timeline(
         grow: enlarge the figure if the lanes need it.
         shorten: omit long intervals without events if they would dwarf the outages.
 
-    Raises NotDrawable if there are no intervals, or a mark is on a lane without any.
+    Raises NotDrawable if there are no intervals, or if a mark is on a lane that has no intervals.
     """
     if intervals.empty:
         raise NotDrawable("no intervals to draw")
@@ -216,7 +216,7 @@ def _count_harm_lanes(lanes: Sequence[_Lane]) -> int:
 def _draw_bars(
     ax: Axes, lane: _Lane, bands: Sequence[Span], middle: float, thickness: float, unit_s: float
 ) -> None:
-    """Draw a lane's states, labelling each with its name and each outage with its duration."""
+    """Draw a lane's bars, labelled with their state and, for an outage, its duration."""
     outages = _harm_bars(lane)
     unlabelled: dict[str, list[Span]] = {}
     for bar in lane.bars:

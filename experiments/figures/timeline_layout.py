@@ -28,7 +28,7 @@ _MAX_BREAKS: Final = 5
 
 _SERVER_KINDS: Final = ("process", "postgresql", "galera", "group-replication")
 _MAX_SERVERS: Final = 6
-"""The number of data servers that get priority, because their lanes show which was master."""
+"""The number of data servers that get priority, because their lanes show which one was master."""
 _MAX_REPEATS: Final = 4
 """A mark that occurs more often than this in one lane is drawn once, with its count."""
 
@@ -118,11 +118,11 @@ def merge_repeats(marks: pd.DataFrame) -> pd.DataFrame:
 
 
 def place_labels(marks: Sequence[tuple[float, str]], ax: Axes, levels: int) -> list[Label]:
-    """Assign each (time, text) to the lowest free of ``levels`` lines; omit those that do not fit.
+    """Assign each (time, text) mark to the lowest free line, using at most ``levels`` lines.
 
-    The last mark is placed first, so a stack reads downwards in chronological order, and the
-    outcome of a burst of events is never omitted. A label is drawn to the right of its tick, or to
-    the left at the right edge. No tick crosses a label.
+    Marks that do not fit are omitted. The last mark is placed first, so a stack reads downwards in
+    chronological order, and the outcome of a burst of events is never omitted. A label is drawn to
+    the right of its tick, or to the left at the right edge. No tick crosses a label.
     """
     placed = []
     starts_px = [float("inf")] * levels

@@ -38,14 +38,14 @@ def plot_tornado(
 ) -> Axes:
     """Draw one bar for each parameter, spanning the metric at its low and high values.
 
-    The widest bar is on top. Parameters beyond `MAX_BARS` are omitted and counted. If the table has
-    at_low_low, at_low_high, at_high_low and at_high_high, these 95 % intervals are drawn as
-    whiskers. If it also has the differences (`effects_to_frame`), the title names the most
-    important parameter.
+    The widest bar is on top. Parameters beyond `MAX_BARS` are omitted, and a footnote gives their
+    number. If the table has at_low_low, at_low_high, at_high_low and at_high_high, these 95 %
+    intervals are drawn as whiskers. If it also has the differences (`effects_to_frame`), the title
+    names the most important parameter.
 
     Args:
         sensitivity: a table with the columns `COLUMNS` and a single metric.
-        ax: the axes to draw on; returned.
+        ax: the axes to draw on, which are also returned.
         sample: the subtitle, which describes the sample.
         grow: enlarge the figure if the bars need it.
 
@@ -58,12 +58,12 @@ def plot_tornado(
     if sensitivity.empty:
         raise NotDrawable("no parameter was varied")
     table = sort_by_width(sensitivity)
-    shown = table.head(MAX_BARS)
+    top_rows = table.head(MAX_BARS)
     metric = str(table["metric"].iloc[0])
     base = float(table["base"].iloc[0])
     with figure_style(em(ax)):
-        _set_limits(ax, shown, base)
-        for row, effect in enumerate(shown.to_dict("records")):
+        _set_limits(ax, top_rows, base)
+        for row, effect in enumerate(top_rows.to_dict("records")):
             for end in ("low", "high"):
                 _draw_half_bar(ax, row, base, effect, end)
         ax.axvline(base, color="black", linewidth=1.6, gid="base")
@@ -71,10 +71,10 @@ def plot_tornado(
                     xycoords=("data", "axes fraction"), textcoords="offset points", ha="center",
                     va="bottom", fontsize="small")  # fmt: skip
         ax.set_yticks(
-            range(len(shown)),
-            [wrap_name(format_parameter_name(str(name)), ax, 34) for name in shown["parameter"]],
+            range(len(top_rows)),
+            [wrap_name(format_parameter_name(str(name)), ax, 34) for name in top_rows["parameter"]],
         )
-        ax.set_ylim(len(shown) - 0.4, -0.6)
+        ax.set_ylim(len(top_rows) - 0.4, -0.6)
         ax.tick_params(axis="y", length=0, labelsize=em(ax))
         ax.spines["left"].set_visible(False)
         ax.set_xlabel(metric_title(metric))
@@ -83,7 +83,7 @@ def plot_tornado(
         set_heading(ax, tornado_title(table, metric), sample)
         set_footnote(ax, _footnote(table))
         if grow:
-            ensure_height(ax, ROW_EMS * len(shown))
+            ensure_height(ax, ROW_EMS * len(top_rows))
     return ax
 
 
@@ -95,9 +95,9 @@ def sort_by_width(sensitivity: pd.DataFrame) -> pd.DataFrame:
     return sensitivity.loc[order].reset_index(drop=True)
 
 
-def _set_limits(ax: Axes, shown: pd.DataFrame, base: float) -> None:
+def _set_limits(ax: Axes, top_rows: pd.DataFrame, base: float) -> None:
     names = [f"at_{end}{bound}" for end in ("low", "high") for bound in ("", "_low", "_high")]
-    bounds = shown[[name for name in names if name in shown.columns]].to_numpy(dtype=float)
+    bounds = top_rows[[name for name in names if name in top_rows.columns]].to_numpy(dtype=float)
     low, high = min(base, float(np.nanmin(bounds))), max(base, float(np.nanmax(bounds)))
     margin = 0.16 * (high - low or abs(base) or 1.0)
     ax.set_xlim(low - margin, high + margin)

@@ -52,12 +52,12 @@ def plot_waterfall(
 ) -> Axes:
     """Plot each design's annual downtime, broken down by stage or cause.
 
-    Stages are in the order of an outage, and causes in order of size.
+    Stages appear in the order in which they occur during an outage. Causes are sorted by size.
 
     Args:
-        parts: the result of `downtime_by_stage`, which describes the columns, or of
-            `downtime_by_cause`.
-        ax: the axes to draw on; returned.
+        parts: the result of `downtime_by_stage` or `downtime_by_cause`. The former documents the
+            columns.
+        ax: the axes to draw on, which are also returned.
         by: the column that names the parts.
         sample: the subtitle, which describes the sample.
         grow: enlarge the figure if the bars need it.
@@ -69,9 +69,9 @@ def plot_waterfall(
         raise NotDrawable(f"no downtime by {by} to draw")
     parts = parts.assign(design_label=point_names(parts), part=parts[by].map(_part_name))
     rows_by_design = {str(name): rows for name, rows in parts.groupby("design_label", sort=False)}
-    shown = _select_parts(parts, by)
-    others = pluralise(parts["part"].nunique() - len(shown), f"other {by}")
-    names = [*shown, *[others] * (len(shown) < parts["part"].nunique())]
+    selected = _select_parts(parts, by)
+    others = pluralise(parts["part"].nunique() - len(selected), f"other {by}")
+    names = [*selected, *[others] * (len(selected) < parts["part"].nunique())]
     steps = {
         design: _waterfall_bars(rows, names, others) for design, rows in rows_by_design.items()
     }
@@ -83,7 +83,7 @@ def plot_waterfall(
             set_heading(ax, _title(rows_by_design), sample)
             draw_bars(ax, rows, grow=grow)
         else:
-            colours = dict(zip(shown, _PART_COLOURS, strict=False)) | {others: MUTED}
+            colours = dict(zip(selected, _PART_COLOURS, strict=False)) | {others: MUTED}
             styles = {name: (colours[name], choose_hatch(ax, n)) for n, name in enumerate(names)}
             set_up_bar_axes(ax, steps, (), _X_LABEL)
             _add_legend(ax, styles)
@@ -138,11 +138,11 @@ def _select_parts(parts: pd.DataFrame, by: By) -> list[str]:
     if parts["design_label"].nunique() > 1:
         largest = largest[largest >= _MIN_STACKED_SHARE]
     # A single remaining part needs no "other" row.
-    shown = [*map(str, largest.index[: _MAX_PARTS + (len(largest) == _MAX_PARTS + 1)])]
+    selected = [*map(str, largest.index[: _MAX_PARTS + (len(largest) == _MAX_PARTS + 1)])]
     if by == "cause":
-        return shown
-    order = [*wording.STAGES.values(), *shown]
-    return sorted(shown, key=order.index)
+        return selected
+    order = [*wording.STAGES.values(), *selected]
+    return sorted(selected, key=order.index)
 
 
 def _waterfall_bars(rows: pd.DataFrame, names: list[str], others: str) -> list[Bar]:
@@ -163,7 +163,10 @@ def _waterfall_bars(rows: pd.DataFrame, names: list[str], others: str) -> list[B
 
 
 def _title(rows_by_design: dict[str, pd.DataFrame]) -> str:
-    """Name the largest part of each design's downtime; with many designs, use the worst."""
+    """Name the largest part of each design's downtime.
+
+    If there are more than two designs, only the one with the most downtime is described.
+    """
     totals = {name: rows[_MINUTES].sum() for name, rows in rows_by_design.items()}
     names = [*rows_by_design] if len(rows_by_design) <= 2 else [max(totals, key=totals.__getitem__)]
     shares_by_part: dict[str, list[str]] = {}

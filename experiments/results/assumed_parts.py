@@ -11,8 +11,8 @@ if TYPE_CHECKING:
 def assumed_targets(design: DesignSpec) -> set[str]:
     """Return the assumed hosts, the processes on them, and the application's processes.
 
-    A host is assumed if no configuration file names it. The set is empty unless the design was
-    drafted from such files.
+    A host is assumed if it is not mentioned in any configuration file. The set is empty unless the
+    design was drafted from such files.
     """
     if design.provenance is None:
         return set()

@@ -15,7 +15,7 @@ _TEMPORARY: Final = re.compile(r"\.(.+)\.\d+\.tmp")
 
 @contextmanager
 def atomic_write(path: Path, *, synced: bool = False) -> Iterator[Path]:
-    """Yield a temporary path, which replaces ``path`` if the block succeeds.
+    """Yield a temporary path, which replaces ``path`` if the ``with`` block succeeds.
 
     With ``synced``, the file is flushed to disk first, so a power failure leaves either the old or
     the new file. Special files such as ``/dev/stdout`` cannot be replaced and are written directly.
@@ -48,7 +48,7 @@ def temporary_path(path: Path) -> Path:
 def remove_unfinished(directory: Path, is_own_file: Callable[[str], object]) -> None:
     """Remove temporary files left by a killed process.
 
-    ``is_own_file`` is called with the name of each file's target, and selects those to remove.
+    A temporary file is removed only if ``is_own_file`` returns true for the name of its target.
     """
     for path in directory.glob(".*.tmp"):
         if (match := _TEMPORARY.fullmatch(path.name)) and is_own_file(match[1]):

@@ -32,7 +32,7 @@ def checksum(path: Path) -> str:
 
 
 def matches_checksum(path: Path) -> bool | None:
-    """Return whether a table matches its checksum, or None if it has none; raises OSError."""
+    """Return whether a table matches its checksum, or None if none is recorded; raises OSError."""
     state, expected = path.stat(), _expected_checksum(path)
     actual = _cached_checksum(path, state.st_ino, state.st_size, state.st_mtime_ns)
     return None if expected is None else expected == actual
@@ -41,7 +41,8 @@ def matches_checksum(path: Path) -> bool | None:
 def belongs_to_study(path: Path) -> bool:
     """Return whether a table belongs to the study in its directory.
 
-    When an older sengu overwrites a study, tables that it does not know are left behind.
+    When an older version of sengu overwrites a study, it leaves behind any tables that were
+    introduced in later versions.
     """
     complete = path.with_name(COMPLETE)
     return path.is_file() and (_expected_checksum(path) is not None or not complete.exists())

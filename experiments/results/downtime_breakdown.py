@@ -33,7 +33,7 @@ def downtime_by_stage(directory: Path, summaries: Sequence[DesignSummary] = ()) 
     - ``mean_text``: the formatted mean and confidence interval.
     - ``total_text``: the same for the point's total downtime, taken from ``summaries`` if given.
 
-    Stages follow the order of `STAGES`, and points the order of their first run. The rows of a
+    Stages are ordered as in `STAGES`, and points are ordered by their first run. The rows of a
     point add up to its downtime; unserved time during a split brain is the stage ``split-brain``.
     Failed runs are ignored. Only one point is in memory at a time.
 
@@ -73,7 +73,7 @@ def _read_breakdown(
                 (table, [*dict.fromkeys(("replication", part, "downtime_s", unserved))]),
             )
         )
-        # `Sample` groups by cause, so the stage column is renamed to that.
+        # `Sample` groups by cause, so the stage column is renamed to "cause".
         wanted = ["replication", part, "downtime_s", unserved]
         renamed = (batch.select(wanted).rename_columns(NEEDED["causes"]) for batch in parts)
         sample = read_sample(runs, incidents, renamed)

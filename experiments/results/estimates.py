@@ -33,7 +33,7 @@ FAILOVERS: Final = ("true", "false", "missed", "needless")
 PERCENTILES: Final = (0.5, 0.95, 0.99)
 
 FEW_YEARS: Final = 30
-"""A sample of fewer years may miss the long outages that dominate the mean (`unserved_minutes`)."""
+"""A sample shorter than this may miss the long outages that dominate the mean downtime."""
 
 HarmByCause = dict[str, dict[str, Interval]]
 """Contributions by metric name and cause."""
@@ -57,7 +57,7 @@ def unavailability(sample: Sample) -> Interval:
 
 
 def complement(missing: Interval, total: float) -> Interval:
-    """Return the interval of ``whole - missing``."""
+    """Return the interval of ``total - missing``."""
     return Interval(
         estimate=total - missing.estimate,
         low=None if missing.high is None else total - missing.high,
@@ -89,7 +89,7 @@ def to_nines(share: Interval) -> Interval:
 
 
 def unserved_minutes(sample: Sample) -> Interval:
-    """Estimate the headline downtime, in minutes per year, including that during split brain.
+    """Estimate the headline downtime, in minutes per year, including downtime during split brain.
 
     Hundreds of short failovers do not reveal the rare one that fails and leaves users waiting for
     the repair. So with fewer than `FEW_YEARS`, the upper bound allows for one outage that lasts as
@@ -135,7 +135,7 @@ def split_brain_unserved_s(sample: Sample) -> Interval:
 
 
 def _cap_at_total(part: Interval, total: Interval) -> Interval:
-    """Limit the upper bound of a part to that of the whole."""
+    """Cap the upper bound of ``part`` at the upper bound of ``total``."""
     if total.high is None or (part.high is not None and part.high <= total.high):
         return part
     return replace(part, high=total.high, method=f"{part.method}; at most the whole")
@@ -276,7 +276,7 @@ class StoreHarm:
     Attributes:
         numbers: ``split_brain_s_per_year`` and ``writes_lost_per_year``. If the profile gives
             the uncertainty of its rates, each also has a ``..._with_unknown_rates`` variant.
-        harm_by_cause: each cause's contribution to them.
+        harm_by_cause: each cause's contribution to these two metrics.
     """
 
     numbers: dict[str, Interval]
@@ -290,7 +290,10 @@ class StoreHarm:
 
 
 def estimate_harm_by_store(sample: Sample) -> dict[str, StoreHarm]:
-    """Return the split brain and lost writes of each data store; empty if any run lacks them."""
+    """Return the split brain and lost writes of each data store.
+
+    The result is empty unless every run recorded per-store data.
+    """
 
     def estimate_annual(causes: Causes, column: str) -> Interval:
         values = sum(causes[column].values(), np.zeros(sample.runs)) / sample.years

@@ -19,7 +19,7 @@ class Metric(NamedTuple):
 
     Attributes:
         column: the column name in ``runs``.
-        label: the name and unit in JSON output; it must not change.
+        label: the name and unit in JSON output, which must remain stable across releases.
         scale: column units per reported unit, such as 60 for seconds reported as minutes.
         number: the key of its mean in `DesignSummary.numbers`, if any.
         word: its name on the command line, if any.
@@ -84,12 +84,12 @@ SPLIT_BRAIN: Final = Metric(
 SPLIT_BRAIN_RISK: Final = Metric(
     *("", "split-brain risk", 1.0, "p_long_split_brain", "split-brain-risk", "split-brain risk"),
 )
-"""The probability that a year has a long split brain. It appears in summaries, but has no column.
-"""
+"""The probability of a long split brain in a year; it is in summaries, but has no column."""
 
 LONG_SPLIT_BRAIN_S: Final = 60.0
-"""The threshold of a long split brain (a design choice). Even in a good design, an old master that
-returns accepts writes for about 10 s.
+"""The duration above which a split brain counts as long (a design choice).
+
+Even in a good design, a former master accepts writes for about 10 s after it comes back.
 """
 
 WRITES_LOST: Final = Metric(

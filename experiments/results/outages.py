@@ -2,7 +2,7 @@
 
 The interval depends on the length of each outage, but a run records only their total. That total is
 therefore divided among the run's incidents in proportion to their duration. The runs determine the
-estimate, and the incidents the width of the interval.
+estimate, and the incidents determine the width of the interval.
 
 Only per-run sums are stored. They are accumulated one incident at a time in table order, so they do
 not depend on the batch size.
@@ -56,7 +56,7 @@ class Outages:
     def add(self, replications: Ints, seconds: dict[str, Floats]) -> None:
         """Add incidents, given their replication numbers and their seconds by column.
 
-        Incidents of other runs are ignored.
+        Incidents from runs outside this set are ignored.
         """
         indices, is_known = self.find_indices(replications)
         for columns, sums in self._sums.items():
@@ -70,7 +70,7 @@ class Outages:
             np.maximum.at(sums.longest, run, weight)
 
     def find_indices(self, replications: Ints) -> tuple[Ints, NDArray[np.bool_]]:
-        """Return the indices of these runs, and a mask of the replications that were found."""
+        """Return the run index of each known replication, and a mask of which ones are known."""
         if not self.runs:
             return np.zeros(0, np.int64), np.zeros(replications.size, bool)
         indices = np.searchsorted(self._sorted, replications).clip(max=self.runs - 1)

@@ -97,7 +97,7 @@ class TableWriter:
 
 
 def fill_added_columns(name: str, table: Any, columns: Sequence[str]) -> Any:
-    """Select columns of a stored table, and fill in those that were added later (see `ADDED`)."""
+    """Select columns of a stored table, filling in any that an older study lacks (see `ADDED`)."""
     import pyarrow as pa
 
     schema = arrow_schema(name)
@@ -171,7 +171,7 @@ def read_column_names(path: Path) -> list[str]:
 
 @contextmanager
 def _open_table(directory: Path, name: str) -> Iterator[Any]:
-    """Open a table's file, and convert read errors in the block to ResultsError.
+    """Open a table's file, and convert read errors in the ``with`` block to ResultsError.
 
     For a damaged file, the message includes Arrow's own description of the problem.
     """
@@ -231,8 +231,8 @@ def read_row_ranges(directory: Path, name: str) -> dict[tuple[str, str], Rows]:
         offset = first
         for row in groups.aggregate([([], "count_all")]).to_pylist():
             point = (row["design"], row["profile"])
-            before = ranges.get(point, Rows(offset, 0))
-            ranges[point] = Rows(before.first, before.number + row["count_all"])
+            known_range = ranges.get(point, Rows(offset, 0))
+            ranges[point] = Rows(known_range.first, known_range.number + row["count_all"])
             offset += row["count_all"]
         first += batch.num_rows
     return ranges

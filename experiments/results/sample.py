@@ -69,7 +69,7 @@ ATTRIBUTED_COLUMNS: Final = ("split_brain_s", "writes_lost")
 """The columns, besides downtime, that are attributed to causes and to data stores."""
 
 IN_SPLIT_BRAIN: Final = "split-brain"
-"""The stage or cause to which unserved split-brain time is attributed if no other is known."""
+"""The stage or cause that is assigned to unserved split-brain time if none was recorded."""
 
 
 class Sample:
@@ -79,9 +79,10 @@ class Sample:
         failed: the number of failed runs, which are otherwise ignored.
         runs: the number of successful runs.
         columns: measurements by column name, shape (runs,).
-        outages: statistics of their incidents.
+        outages: statistics of the incidents in the successful runs.
         causes: values by column and by the cause that began the incident, shape (runs,).
-        stores: the same for each data store; empty unless every run recorded it.
+        stores: the same as ``causes``, for each data store; empty unless every run recorded
+            per-store data.
         longest_incident_s: the longest time from a fault to full recovery.
     """
 
@@ -130,7 +131,7 @@ class Sample:
 
     @cached_property
     def longest_s(self) -> float | None:
-        """The longest time that any run spent outside the class "good"; None if that is zero.
+        """The longest time that any run spent outside the class "good", or None if no run did.
 
         When few outages were observed, this serves as their assumed length: had redundancy failed,
         the outage would have lasted until full recovery.
@@ -157,8 +158,9 @@ class Sample:
             values: shape (runs,).
             columns: the incident columns by which a value is split into outages.
             largest: the largest possible value.
-            per_s: the value of one second of outage.
-            unseen_s: the upper bound allows for one more outage of at least this length.
+            per_s: the amount that one second of outage adds to a value.
+            unseen_s: the minimum length of the one unobserved outage that the upper bound allows
+                for.
         """
         interval = rare_event_mean(
             values,

@@ -20,7 +20,7 @@ Kind = Literal["text", "integer", "number"]
 
 
 class ResultsError(SenguError, ValueError):
-    """A table is damaged or does not match its schema, or a directory has no tables."""
+    """Raised if a table is damaged or does not match its schema, or a directory has no tables."""
 
 
 @dataclass(frozen=True)
@@ -241,7 +241,7 @@ ROWS: Final = {
 """A description of the rows of each table."""
 
 ADDED_TABLES: Final = ("stores",)
-"""Tables that older studies lack; they have no rows for the runs of those studies."""
+"""The tables that older studies lack. For such a study, these tables are read as empty."""
 
 ADDED: Final[Mapping[tuple[str, str], float | str | None]] = {
     ("runs", "failovers_needless"): None,
@@ -254,9 +254,9 @@ ADDED: Final[Mapping[tuple[str, str], float | str | None]] = {
 """The value of each added column in studies that were stored without it, by table and column.
 
 Every column that is added to a table needs an entry, so that earlier studies can still be read.
-None means that the value is missing from those studies, and the metric from their summaries.
-`unserved_s` is derived from the other columns where they determine it: in every run, and in the
-incidents and causes without a split brain.
+None means that those studies have no value, so their summaries omit the metric. `unserved_s` is
+derived from the other columns where possible: for every run, and for the incidents and causes
+without a split brain.
 """
 
 

@@ -32,29 +32,31 @@ class DesignSummary:
         profile: the profile's name.
         runs: the number of successful runs.
         failed: the number of failed runs, which are otherwise ignored.
-        years: simulated years of the finished runs together.
+        years: the total simulated years of all finished runs.
         period: "year" if the runs are a year long (within 1 %), else "run".
-        outages: incidents with downtime.
+        outages: the number of incidents with downtime.
         numbers: intervals by metric. The headline downtime is `unserved_minutes_per_year`, with
-            `unserved_minutes_p50` (`_p95`, `_p99`; of a period), `uptime` (share of the time) and
-            `uptime_nines`. The same names with `downtime_` count class down alone, without split
-            brain. Also `p_long_split_brain`, `availability` (share of the requests), `nines`,
-            `failovers_true_per_year` (`_false_`, `_missed_`, `_needless_`),
-            `split_brain_s_per_year`, `p_split_brain` (of any in a period), `writes_lost_per_year`,
-            and `..._per_year` of every column of `WORK_COUNTS` and `STATE_DURATIONS`. Empty
-            if no run finished.
-        downtime_minutes_by_cause: mean minutes a year of class down by cause, the greatest first.
+            `unserved_minutes_p50` (also `_p95` and `_p99`, all per period), `uptime` (share of the
+            time) and `uptime_nines`. The same names with `downtime_` count only the class "down",
+            which excludes split brain. The other keys are `p_long_split_brain`, `availability`
+            (share of the requests), `nines`, `failovers_true_per_year` (`_false_`, `_missed_`,
+            `_needless_`), `split_brain_s_per_year`, `p_split_brain` (any split brain in a period),
+            `writes_lost_per_year`, and `..._per_year` of every column of `WORK_COUNTS` and
+            `STATE_DURATIONS`. Empty if no run finished.
+        downtime_minutes_by_cause: mean minutes a year in the class "down" by cause, largest first.
         seconds_by_class: mean seconds a year, by class, from good to split-brain.
         too_few: an explanation if there are too few years to estimate the downtime; else empty.
         unknown: the uncertainty of the rates, if the profile specifies any. ``numbers`` then also
             has `unserved_minutes_per_year_with_unknown_rates`, and likewise for split brain and
             lost writes.
         least_known: the cause whose rate most needs measuring; empty if more years would help more.
-        range_told: a description of that interval and of how to narrow it; empty if there is none.
+        range_told: a description of the interval that includes rate uncertainty, and advice on how
+            to narrow it; empty if there is no such interval.
         harm_by_cause: each cause's part of `split_brain_s_per_year` and `writes_lost_per_year`.
-        stores: those two metrics for each data store; empty for studies from earlier versions.
-        unserved_minutes_by_cause: the headline downtime by cause, the greatest first.
-        long_split_brain_s: the threshold of `p_long_split_brain`, s.
+        stores: split brain and lost writes for each data store; empty for studies from earlier
+            versions.
+        unserved_minutes_by_cause: the headline downtime by cause, largest first.
+        long_split_brain_s: the threshold of `p_long_split_brain`, in seconds.
     """
 
     design: str

@@ -81,7 +81,7 @@ def _caption(summaries: Sequence[DesignSummary]) -> str:
 
 
 def small_sample_note(summaries: Sequence[DesignSummary]) -> str:
-    """Return a caption line if an interval was widened for a small sample, or else ""."""
+    """Return a caption line if an interval was widened for a small sample, and "" otherwise."""
     means = (summary.estimate(DOWNTIME.number) for summary in summaries)
     if not any(mean and mean.has_mean and KNOWN_LONGEST in mean.method for mean in means):
         return ""

@@ -43,7 +43,7 @@ def _describe_columns() -> str:
         Tables.__doc__ or "",
         "",
         "In a sweep, each table also has a column per varied parameter (durations in s). In",
-        "incidents, month is the month of the run in which the incident began, from 1.",
+        "incidents, month is the month of the run in which the incident began, starting at 1.",
     ]
     for name, columns in TABLES.items():
         lines += ["", f"{name}: {ROWS[name]}"]
@@ -62,7 +62,7 @@ def table_from_rows(name: str, rows: Iterable[Mapping[str, object]]) -> pd.DataF
     A failed run may leave its measurements out; they become missing values (`pd.NA`).
 
     Raises:
-        ResultsError: as `conform`.
+        ResultsError: in the same cases as `conform`.
     """
     import pandas as pd
 
@@ -83,9 +83,9 @@ def conform(name: str, table: pd.DataFrame) -> pd.DataFrame:
     """Return a copy of `table` with the column order and types of the schema.
 
     Raises:
-        ResultsError: for a missing or unknown column, a value of another kind, a missing value
-            (except the measurements of a failed run), or, for runs, a status that is neither ok
-            nor failed, and classes of seconds that do not add up to the horizon.
+        ResultsError: for a missing or unknown column, a value of the wrong type, or a missing value
+        (except the measurements of a failed run). In ``runs``, also for a status other than ok or
+        failed, or for class durations that do not add up to the horizon.
     """
     import pandas as pd
 

@@ -22,7 +22,7 @@ from sengu.experiments.results.statistics.interval import (
 
 
 class MetricText(NamedTuple):
-    """The display text of a summary metric; ``{period}`` is "year" or "run".
+    """The display text of a summary metric; ``{period}`` is a placeholder for "year" or "run".
 
     Attributes:
         label: the name and unit.

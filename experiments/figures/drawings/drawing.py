@@ -1,6 +1,7 @@
 """The shapes that make up one scene of a diagram; ``templates/topology.svg`` renders them.
 
-Colour shows state only, with the meanings of ``figures/style.py``. Programs differ by letter.
+Colour shows state only, with the meanings of ``figures/style.py``. Programs are distinguished by
+their letter icons.
 """
 
 from __future__ import annotations
@@ -94,7 +95,7 @@ class DrawnHost(NamedTuple):
 
 
 class Arrow(NamedTuple):
-    """A curve between two hosts: SVG paths of its line and its head, and its midpoint."""
+    """A curved arrow between two hosts: the SVG paths of its line and head, and its midpoint."""
 
     kind: ArrowKind
     title: str

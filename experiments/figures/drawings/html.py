@@ -36,21 +36,21 @@ def make_environment(*packages: str) -> Environment:
 
 
 def svg(drawing: shapes.Drawing, scene: Scene | None = None) -> Markup:
-    """Render a scene, by default the initial one, as SVG. All scenes share one layout.
+    """Render a scene (the initial scene by default) as SVG. All scenes share one layout.
 
     Sites, links, hosts and programs carry ``data-site``, ``data-path``, ``data-host`` and
     ``data-program`` attributes.
     """
-    shown = scene or shapes.build_initial_scene(drawing)
+    drawn_scene = scene or shapes.build_initial_scene(drawing)
     template = make_environment().get_template("topology.svg")
     return Markup(
         template.render(
             drawing=drawing,
-            hosts=shapes.build_host_shapes(drawing, shown),
-            arrows=shapes.build_arrows(drawing, shown),
-            broken_links=shown.broken_links,
+            hosts=shapes.build_host_shapes(drawing, drawn_scene),
+            arrows=shapes.build_arrows(drawing, drawn_scene),
+            broken_links=drawn_scene.broken_links,
             status=scene and shapes.service_status(scene),
-            description=shapes.describe(drawing, shown),
+            description=shapes.describe(drawing, drawn_scene),
             host_looks=shapes.HOST_STYLES,
             sizes=layout,
         )

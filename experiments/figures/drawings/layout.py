@@ -2,7 +2,8 @@
 
 The two sites with most of the data form the left and right columns (with one site: its masters and
 its replicas). Further sites go into a middle column, below the rows in which a master faces its
-replica. So replication runs straight across, and a witness sits below and between.
+replica. Replication arrows therefore run straight across, and a witness site sits below them,
+between the two columns.
 """
 
 from __future__ import annotations
@@ -39,7 +40,7 @@ class Spacing(NamedTuple):
     Attributes:
         named: whether each program has a row with its name; if not, only servers have a row.
         padding: the space between a site's border and its hosts.
-        gap, narrow_gap: the space between columns if there are two, and if there are three.
+        gap, narrow_gap: the space between columns in a two-column and in a three-column layout.
         margin: the space at the sides, for arrows between hosts of one column.
         max_width: the maximum width of a host; longer names are truncated.
     """
@@ -82,7 +83,7 @@ class Layout(NamedTuple):
 
 def text_length(text: str) -> int:
     """Return the width of a text in Latin letters; a CJK character counts as two."""
-    return sum(2 if east_asian_width(char_width) in "WF" else 1 for char_width in text)
+    return sum(2 if east_asian_width(character) in "WF" else 1 for character in text)
 
 
 def program_name(program: PlacedProgram) -> str:

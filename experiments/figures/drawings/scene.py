@@ -28,7 +28,7 @@ HostState = Literal["down", "hung", "partitioned", "slow"]
 Pair = tuple[str, str]
 
 MASTER: Final = "master"
-"""The state of a server that acknowledges writes, whatever its own documentation calls it."""
+"""The state of a server that acknowledges writes, whatever term its own documentation uses."""
 
 _SEVERITY: Final = ("good", "unprotected", "degraded", "down", "split-brain")
 _SENTINEL_VOTES: Final = ("sdown", "odown", "failover")
@@ -54,7 +54,8 @@ class Scene(NamedTuple):
         broken_links: the pairs of sites that are partitioned, each sorted.
         broken_routes: partitioned pairs of hosts that are not explained by ``hosts`` or a link.
         processes: the state of each process that has one.
-        masters: the servers that acknowledge writes, by store; two are a split brain.
+        masters: the servers that acknowledge writes, by store. More than one server in a store is a
+            split brain.
         replication: (source, target) wherever data flows.
         requests: (client, server) for each hop of the requests that succeed, including proxies.
         notes: votes and quorums, such as "1 of 3 Sentinels consider the master of foo down".
@@ -134,8 +135,9 @@ def pick_key_scenes(
 ) -> tuple[Scene, Scene, Scene]:
     """Pick the scenes before, during and after a failure; ``end_s`` is the end of the trial.
 
-    "After" is the last scene. "During" shows the ``harm`` unless "after" already does. Ties are
-    broken by whether the fault is visible, then by the severity for users, then by duration.
+    The "after" scene is the last one. The "during" scene shows ``harm``, unless the "after" scene
+    already shows it. Ties are broken by whether the fault is visible, then by the severity for
+    users, then by duration.
     """
     ends_s = [*(scene.at_s for scene in scenes[1:]), end_s]
 

@@ -28,7 +28,8 @@ class Topology(NamedTuple):
         members: the hosts of each box.
         stores: the servers of each data store, the master first.
         replication: (source, target) addresses when nothing has failed.
-        monitoring: (monitor, server) addresses, for monitors on hosts without such a server.
+        monitoring: (monitor, server) addresses, for monitors whose host runs none of the monitored
+            servers.
         delay: the one-way delay between two sites, as text.
     """
 

@@ -1,9 +1,9 @@
 """Widen an interval to account for correlation between the years of one service life.
 
-A *service life* is a series of consecutive years in one world. A master that has moved stays where
-it is for years, so these years are correlated. The *design effect* is the factor by which that
-raises the variance of their mean (L. Kish, "Survey Sampling", 1965, section 5.4). It is estimated
-from the sums of the service lives.
+A *service life* is a series of consecutive years in one world. After a failover, the master stays
+on its new host for years, so these years are correlated. The *design effect* is the factor by which
+this correlation raises the variance of their mean (L. Kish, "Survey Sampling", 1965, section 5.4).
+It is estimated from the total of each service life.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ Floats = NDArray[np.float64]
 
 
 def design_effect(values: Floats, life_runs: int) -> float:
-    """Return the design effect of values in replication order; at least 1."""
+    """Return the design effect (at least 1) of values that are in replication order."""
     residuals = values - values.mean()
     if life_runs == 1 or values.size < 2 * life_runs or not residuals.any():
         return 1.0

@@ -52,12 +52,15 @@ from sengu.experiments.results.statistics.means import zero_sample_interval
 Floats = NDArray[np.float64]
 
 HEAVIEST_LOG_SD: Final = 2.0
-"""Assumed limit on the tail of durations. Among the repairs at Los Alamos from 1996 to 2005
+"""The assumed limit on the tail of outage durations, as the log-sd of a lognormal distribution.
+
+Among the repairs at Los Alamos from 1996 to 2005
 (LA-UR-05-7318), those of undetermined cause have the heaviest tail: lognormal with log-sd 1.70.
 """
 
 P_LONGEST_IS_LOWER: Final = 0.15
-"""The longest of k outages is treated as the quantile that it falls below with this probability.
+"""The probability that the longest of k observed outages is below its assumed quantile.
+
 Measured coverage (3 to 6 outages, log-sd 1.94) is .953 with 0.15, and .930 with 0.25.
 """
 
@@ -66,7 +69,7 @@ class Parts(NamedTuple):
     """Summary statistics of the outages that add up to a sample.
 
     Attributes:
-        events: their number.
+        events: the number of outages.
         total: their sum, in the unit of the sample.
         longest: their maximum, in the same unit.
         squares: their sum of squares divided by ``longest**2``, to avoid overflow and underflow.
@@ -106,7 +109,7 @@ def unseen_factor(count: Floats) -> Floats:
 def compound_bounds(
     total: Floats, squares: Floats, unseen: Floats, confidence: float
 ) -> tuple[Floats, Floats]:
-    """Return bounds on the expected total of each sample; each needs at least one outage.
+    """Return bounds on the expected total of each sample, which must contain an outage.
 
     `total` and `squares` are the sums of the outages and of their squares. `unseen` is the length
     of the unobserved outage.
@@ -150,15 +153,15 @@ def rare_event_mean(
         parts: the positive outages that add up to the values, shape (k,), or their `Parts`. By
             default each non-zero value is one part.
         confidence: two-sided nominal coverage.
-        longest: an outside bound on the mean length of an outage, used for a sample of zeros. With
+        longest: a prior bound on the mean length of an outage, used for a sample of zeros. With
             1 to `MIN_RELIABLE_EVENTS` - 1 outages, it is the minimum length of the unseen outage.
         largest: the largest possible observation, if there is one.
         period: the name of one observation, for display.
         unseen_floor: the minimum length of the unseen outage, for any number of outages.
 
     Raises:
-        ValueError: if the sample is empty or has a NaN, infinite or negative value, or if the sum
-            of the parts differs from that of the values by more than 1e-6 of it.
+        ValueError: if the sample is empty or has a NaN, infinite or negative value, or if the sums
+            of the parts and of the values differ by more than a relative tolerance of 1e-6.
     """
     require_confidence(confidence)
     sample = np.asarray(values, dtype=np.float64)

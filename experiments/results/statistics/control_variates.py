@@ -42,8 +42,9 @@ RUNS_PER_CONTROL: Final = 10
 """The number of observations required per weight, following the rule of thumb for regression."""
 
 _MIN_STANDARD_ERRORS: Final = 3.0
-"""The minimum correlation of a selected variate with the residuals, in standard errors (1 / sqrt
-n). Among dozens of candidates, some reach two by chance.
+"""The minimum correlation of a selected variate with the residuals, in standard errors.
+
+A standard error is 1 / sqrt(n). Among dozens of candidates, some reach two by chance.
 """
 
 
@@ -54,7 +55,7 @@ def adjusted(values: Floats, controls: Floats, folds: Ints | None = None) -> Flo
         values: shape (n,).
         controls: the control variates of each observation in any units, shape (n, k).
         folds: the fold (0 to `FOLDS` - 1) of each observation, shape (n,). Use it to keep
-        correlated observations together; the default is round-robin.
+            correlated observations together; the default is round-robin.
 
     Raises ValueError if the shapes do not match.
     """

@@ -4,10 +4,11 @@ The years are paired, and each interim check computes the interval of their diff
 (:mod:`sengu.experiments.results.statistics.differences`). The test stops if the interval lies above
 0, so that one design is better, or within a small share of the mean, so that they are equivalent.
 
-Repeated checks need a higher level (`CONFIDENCE`) than the decision itself. Measured over up to ten
-checks (`python -m tests.validation.coverage.decisions`), the error rate is at most 2.2 % for
-lognormal outages with log-sd up to 1.4, and at most 6 % with 1.94, because the intervals allow for
-unseen outages. A Bonferroni correction would need up to twice as many years.
+Because the checks are repeated, each needs a higher confidence level (`CONFIDENCE`) than the
+overall decision. Measured over up to ten checks (`python -m tests.validation.coverage.decisions`),
+the error rate is at most 2.2 % for lognormal outages with log-sd up to 1.4, and at most 6 % with
+1.94, because the intervals allow for unseen outages. A Bonferroni correction would need up to twice
+as many years.
 """
 
 from __future__ import annotations

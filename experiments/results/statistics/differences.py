@@ -17,8 +17,8 @@ tail of durations is no heavier than a lognormal with `HEAVIEST_LOG_SD`.
 outages: ten years give few values, but may contain hundreds of outages.
 
 Lowest coverage of the nominal 95 % interval over seven pairs of designs, two of which share most of
-their outages (`make validate`; Monte Carlo error .005). "both":
-`difference_of_designs`, "years": `difference`:
+their outages (`make validate`; Monte Carlo error .005). The column "both" is
+`difference_of_designs`, and "years" is `difference`:
 
                    n = 10             n = 30             n = 100            n = 1,000
                    both  years Hall   both  years Hall   both  years Hall   both  years Hall
@@ -27,8 +27,9 @@ their outages (`make validate`; Monte Carlo error .005). "both":
     lognormal 1.4  .982  .994  .901   .986  .995  .858   .985  .988  .874   .979  .981  .913
     lognormal 1.94 .951  .957  .829   .954  .957  .860   .961  .963  .858   .966  .968  .877
 
-With ten years in which either design has five exponential outages, the first is half as wide as the
-second. With 100 years both are 1.2 to 2.2 times as wide as Hall's, with 1,000 up to 1.6 times.
+With ten years in which either design has five exponential outages, the "both" interval is half as
+wide as the "years" interval. With 100 years, the two are 1.2 to 2.2 times as wide as Hall's; with
+1,000 years, they are up to 1.6 times as wide.
 """
 
 from __future__ import annotations
@@ -112,7 +113,7 @@ def difference_of_designs(
     All tables, figures and pages use this interval.
 
     Args:
-        more, less: the annual values of each design, shape (n,).
+        minuend, subtrahend: the annual values of each design, shape (n,).
         means: their annual means with 95 % intervals.
         confidence: two-sided nominal coverage.
     """

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from sengu.experiments.results.formatting import Formatter, format_range, short_number
 
 MIN_RELIABLE_EVENTS = 30
-"""A mean of fewer events than this is marked "rough", because repair times are heavily skewed.
+"""A mean based on fewer events than this is marked "rough", because repair times are very skewed.
 
 The value is a design choice.
 """

@@ -55,7 +55,8 @@ def occupancy_gradient(rates: Floats, horizon: float) -> Floats:
 def _advance(rates: Floats, duration: float) -> tuple[Floats, Floats]:
     """Return the transition probabilities, and the time in each state, after a duration.
 
-    Uses scaling and squaring; importing `scipy.linalg.expm` would take longer than all calls.
+    Uses scaling and squaring; importing `scipy.linalg.expm` would take longer than all calls to
+    this function together.
     """
     step = duration / 2**_SQUARINGS
     # The identity matrix is handled separately, so that small rates are not lost in rounding.

@@ -16,9 +16,9 @@ Measured coverage of the nominal 95 % interval (Poisson outages, lognormal repai
     2,   1.94        .733 .743  .887      .808 .818  .903      .900 .885  .916
     0.2, 1.4         .702 .692  .917      .797 .790  .933      .897 .896  .932
 
-Johnson's modified t was within .016 of the plain t everywhere. Hall's interval costs up to 2.2
-times the length of the t interval on the worst rows and nothing on the first. It undercovers for
-heavy tails (.89 to .92 with s = 1.94), and far more so for rare events: use `rare_event_mean` for
+Johnson's modified t was within .016 of the plain t everywhere. Hall's interval is up to 2.2 times
+as long as the t interval on the worst rows, and equally long on the first. It undercovers for heavy
+tails (.89 to .92 with s = 1.94), and far more so for rare events: use `rare_event_mean` for
 downtime and other sums of outages.
 """
 
@@ -56,8 +56,8 @@ def mean(
     Args:
         values: shape (n,), n >= 1, in any unit; the bounds are in the same unit.
         confidence: two-sided nominal coverage (one-sided for a sample of zeros).
-        events: events (outages) behind the values; by default the number of non-zero values. Fewer
-            than `MIN_RELIABLE_EVENTS` set `thin`.
+        events: the number of events (outages) behind the values; by default the number of non-zero
+            values. If it is below `MIN_RELIABLE_EVENTS`, the result is marked `thin`.
         largest: the greatest value that an observation can take, if there is one.
         period: the name of one observation, for display.
 

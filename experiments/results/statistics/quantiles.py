@@ -47,7 +47,7 @@ def quantile(
     Args:
         values: shape (n,), n >= 1.
         p: 0 < p < 1.
-        confidence: two-sided; the coverage is at least this.
+        confidence: the minimum two-sided coverage.
         period: the name of one observation, for display.
 
     Raises:

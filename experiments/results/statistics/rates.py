@@ -1,8 +1,8 @@
 """Confidence intervals for event rates and probabilities.
 
-Exact methods throughout, because the interesting counts are 0, 1 and 3: F. Garwood, "Fiducial
-limits for the Poisson distribution", Biometrika 28 (1936) 437-442; C. J. Clopper and E. S. Pearson,
-"The use of confidence or fiducial limits", Biometrika 26 (1934) 404-413.
+All methods are exact, because the counts of interest are as small as 0, 1 or 3. See F. Garwood,
+"Fiducial limits for the Poisson distribution", Biometrika 28 (1936) 437-442; C. J. Clopper and E.
+S. Pearson, "The use of confidence or fiducial limits", Biometrika 26 (1934) 404-413.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ def poisson_rate(count: int, exposure: float, confidence: float = 0.95) -> Inter
     It assumes independent events; for counts that come in bursts use `count_rate`.
 
     Args:
-        count: events seen.
+        count: the number of events observed.
         exposure: the observation time, for example in years; the estimate is per this unit.
         confidence: two-sided nominal coverage.
 
@@ -89,8 +89,8 @@ def count_rate(
     is used instead.
 
     Args:
-        counts: shape (n,), events of each run.
-        years: shape (n,), length of each run.
+        counts: the number of events in each run, shape (n,).
+        years: the length of each run, shape (n,).
         confidence: two-sided nominal coverage.
 
     Raises:

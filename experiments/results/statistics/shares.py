@@ -41,7 +41,7 @@ def share_of_periods(
         period: the name of a period, for display.
 
     Raises:
-        ValueError: for empty input, or a count that is not 0 to ``periods_per_run``.
+        ValueError: for empty input, or a count outside the range 0 to ``periods_per_run``.
     """
     require_confidence(confidence)
     share, effective_n = _effective_sample(counts, periods_per_run)

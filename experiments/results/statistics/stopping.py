@@ -13,7 +13,7 @@ Ann. Math. Statist. 36 (1965) 457-462). The allowance for an unseen outage (`com
 covers the remainder.
 
 Measured at the stop, for exponential outages and lognormal ones with log-sd s (`python -m
-tests.validation.coverage.stopping`, 2,000 studies a row, error .005):
+tests.validation.coverage.stopping`, 2,000 studies per row, Monte Carlo error .005):
 
     a year  distribution   error  studies  covers  within     years      least
          6  exponential    50 %    2,000   0.978   1.000       100         12
@@ -46,8 +46,9 @@ FIRST_CHECK_SIZE: Final = 100
 """The first sample size. Law uses 10; annual downtime is skewed and needs more."""
 
 GROWTH: Final = math.sqrt(2.0)
-"""The growth of the sample between two checks. The size doubles at every second check, so a study
-overshoots by a factor of at most 1.4.
+"""The factor by which the sample grows between two checks.
+
+The size doubles at every second check, so a study overshoots by a factor of at most 1.4.
 """
 
 MIN_EVENTS: Final = MIN_RELIABLE_EVENTS

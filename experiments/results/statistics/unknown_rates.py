@@ -1,11 +1,12 @@
 """Intervals that combine sampling error with the uncertainty of the failure rates.
 
 The simulation treats a profile's rates as exact, but many are based on a few events or on guesses.
-A design's mean is approximately a sum over causes of rate x harm per fault. Other rates therefore
-need no new simulation: each cause's contribution is multiplied by the ratio of the rates.
+A design's mean is approximately a sum over causes of rate x harm per fault. Changing the rates
+therefore needs no new simulation: each cause's contribution is multiplied by the ratio of the
+rates.
 
     counted, k events in T years    true rate ~ Gamma(k + 1/2, 1 / T), from Jeffreys' prior
-    a mean with its range           lognormal, with 95 % between the ends
+    a mean with its range           lognormal, with 95 % of its probability within the range
 
 The bounds are quantiles of `DRAWS` such sums. A cause always gets the same draws, so two designs
 are compared under the same rates. If all rates are exact, only the sampling error remains.
@@ -110,13 +111,13 @@ def add_rate_uncertainty_to_difference(
     parts: tuple[Parts, Parts],
     uncertainty: tuple[RateUncertainty, RateUncertainty],
 ) -> Interval:
-    """Like `add_rate_uncertainty`, for the first mean minus the second under shared rates."""
-    more, less = parts
+    """Like `add_rate_uncertainty`, but for the difference of two means that share their rates."""
+    minuend, subtrahend = parts
     rescaled, gaps, total_gap, explained = np.zeros(DRAWS), np.zeros(DRAWS), 0.0, 0.0
-    for cause in {**more, **less}:
+    for cause in {**minuend, **subtrahend}:
         gap = sum(
             sign * by_cause[cause].estimate
-            for sign, by_cause in ((1, more), (-1, less))
+            for sign, by_cause in ((1, minuend), (-1, subtrahend))
             if cause in by_cause
         )
         explained += gap
@@ -224,7 +225,7 @@ def _sample_error(difference: Interval) -> Floats:
 
 
 def _sample_missed_harm(uncertainty: RateUncertainty) -> Floats:
-    """Sample the additional impact of undersampled causes from their share of harmful faults."""
+    """Sample the extra impact of undersampled causes by drawing how often their faults do harm."""
     from scipy.special import betaincinv
 
     missed = np.zeros(DRAWS)
