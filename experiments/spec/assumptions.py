@@ -91,7 +91,7 @@ def _default_quorum(context: BlockContext) -> int:
 
 
 def _etcd_members(context: BlockContext) -> Any:
-    """Place etcd on Patroni's hosts first, with three members if there are enough hosts."""
+    """Choose three etcd members (one if there are too few hosts), preferring Patroni's hosts."""
     if not context.block_at("patroni") or {"consul", "kubernetes"} & context.design.keys():
         return None
     patroni_hosts = [
@@ -215,13 +215,13 @@ def _default_services(context: BlockContext) -> Any:
 
 
 def _default_check(context: BlockContext, block: str, other: str) -> Any:
-    """Return a default check if the service's target is in ``block`` and has no ``other`` check."""
+    """Return a default check if the service's target is in ``block`` and ``other`` is not set."""
     is_target = str(context.block.get("of")) in context.block_at(block)
     return {} if is_target and other not in context.block else None
 
 
 def _default_listen_sections(context: BlockContext) -> Any:
-    """Add a listen section for each data store or, if there are none, each called application."""
+    """Add one listen section per data store or, if there are none, per called application."""
     used = {
         port
         for proxy in context.block_at("haproxy")
@@ -246,7 +246,7 @@ def _master_check(context: BlockContext) -> str | None:
 
 
 def _default_check_uri(context: BlockContext) -> str | None:
-    """Return the URI that only the master answers: Patroni's, or that of a check script."""
+    """Return the URI at which only the master passes the check, served by Patroni or a script."""
     name = str(context.block.get("of"))
     if context.block.get("check") != "httpchk":
         return None
@@ -506,7 +506,9 @@ def required_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
 
 
 def placement_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
-    """Return the defaults of a complete design: `restart`, if Consul or etcd lists only hosts.
+    """Return the defaults that apply even to a complete design.
+
+    The only such default is `restart`, for a Consul or etcd block that lists nothing but its hosts.
 
     `consul: {servers: [a, b, c]}` says no more than `consul: [a, b, c]`, so its meaning must not
     depend on whether the rest of the design is complete. Other blocks are taken literally, because

@@ -28,7 +28,7 @@ PROFILE_PREFIX: Final = "profile."
 """The prefix of overrides that apply to the profile."""
 
 EXTENDS: Final = "extends"
-"""The key that names the profile from which another one inherits."""
+"""The key with which a profile names the base profile that it inherits from."""
 
 _SUFFIXES: Final = (".yaml", ".yml")
 
@@ -61,9 +61,10 @@ class Document:
     kind: Kind = "design"
 
     def root(self, extended_by: tuple[str, ...] = ()) -> MappingNode:
-        """Parse the document and merge it with its base; raise SpecError unless it is a mapping.
+        """Parse the document and merge it with its base; raise SpecError if that fails.
 
-        ``extended_by`` lists the files that extend this one, to detect cycles.
+        The document must be a mapping. ``extended_by`` lists the files that extend this one, to
+        detect cycles.
         """
         node = parse_document(self.text, self.label)
         node = node if self.has_lines else replace_marks(node, Mark(self.label, 0, 0))
@@ -89,8 +90,9 @@ class Document:
 def _merge(base: MappingNode, derived: MappingNode) -> MappingNode:
     """Merge a profile with its base, from which it inherits faults, planned work and people.
 
-    Faults are replaced whole, never merged key by key. A path in ``extends`` is replaced by the
-    base's own ``extends``, so the result does not depend on the working directory.
+    A fault replaces the base's fault of the same name entirely; its keys are never merged. A path
+    in ``extends`` is replaced by the base's own ``extends``, so the result does not depend on the
+    working directory.
     """
     entries = {**base.entries, **derived.entries}
     for key in ("faults", "planned"):
@@ -136,12 +138,12 @@ def find(kind: Kind, reference: str) -> Document:
 
 
 def load_design(reference: str, overrides: Sequence[str] = ()) -> tuple[str, DesignSpec]:
-    """Return the name and spec of a design, with ``overrides`` applied; raise SpecError."""
+    """Return the name and spec of a design, with ``overrides`` applied. Raises SpecError."""
     return _load("design", reference, DesignSpec, overrides)
 
 
 def load_profile(reference: str, overrides: Sequence[str] = ()) -> tuple[str, ProfileSpec]:
-    """Return the name and spec of a profile, with ``overrides`` applied; raise SpecError."""
+    """Return the name and spec of a profile, with ``overrides`` applied. Raises SpecError."""
     return _load("profile", reference, ProfileSpec, overrides)
 
 

@@ -32,7 +32,7 @@ _SAFEGUARDS: Final = {
     "track-script": "a track-script for HAProxy",
     "on-marked-down": "on-marked-down shutdown-sessions",
 }
-"""The assumed keys that would hide a weakness if the real system lacks them, in words."""
+"""Descriptions of safeguards by key. Assuming one hides a weakness if the real system lacks it."""
 
 _TITLE_PATH: Final = ("title",)
 """The path of the title. It affects no result, so a design that omits it is still complete."""

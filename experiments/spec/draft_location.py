@@ -25,7 +25,7 @@ def append_source_note(text: str, source: Path, destination: Path) -> str:
 
 
 def find_moved_draft(argument: str) -> Path | None:
-    """Given the path of a missing ``my-design.yaml``, find the draft made from its directory."""
+    """Given the path of a missing ``my-design.yaml``, find the draft of that directory's files."""
     path = Path(argument)
     if not (name := _NAME.fullmatch(path.name)) or os.path.lexists(path):
         return None

@@ -105,7 +105,7 @@ def add_subject(place: Place, sentence: str) -> str:
 
 
 def describe_error(error: Any, place: Place) -> str:
-    """Return the message for one of pydantic's error details about the value at `place`."""
+    """Return the message for a pydantic error about the value at `place`."""
     kind, context = str(error["type"]), error.get("ctx", {})
     if kind in ("value_error", "assertion_error"):
         return str(context["error"])

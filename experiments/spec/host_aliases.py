@@ -20,7 +20,7 @@ def resolve_aliases(document: MappingNode, path: list[str], value: Node) -> tupl
 
 
 def _collect_aliases(document: MappingNode) -> dict[str, str]:
-    """Map aliases to hosts, except for aliases that are also a key in the document."""
+    """Map aliases to hosts, except for aliases that also occur as keys in the document."""
     hosts = to_plain(document.entries["hosts"].node) if "hosts" in document.entries else None
     aliases: dict[str, str] = {}
     for name, host in hosts.items() if isinstance(hosts, dict) else ():

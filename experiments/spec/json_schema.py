@@ -41,7 +41,7 @@ class _FileSchemaGenerator(GenerateJsonSchema):
     def get_default_value(self, schema: WithDefaultSchema) -> Any:
         default = super().get_default_value(schema)
         if isinstance(default, BaseModel):
-            # A group shows its defaults field by field.
+            # The defaults of a nested block are shown field by field.
             return NoDefault
         if hasattr(default, "sample_ns"):
             return distribution_to_mapping(default)
@@ -80,9 +80,8 @@ def _describe_assumed(block: JsonSchemaValue, rules: Mapping[str, Rule]) -> None
     if still_required := [key for key in required if key not in rules]:
         block["required"] = still_required
     elif required:
-        block.pop(
-            "anyOf", None
-        )  # Drop the rule that a store needs either its timeouts or a client.
+        # Drop the rule that a store needs either its timeouts or a client.
+        block.pop("anyOf", None)
 
 
 def _read_field_docstrings(model: type[BaseModel]) -> dict[str, str]:
@@ -126,7 +125,7 @@ _ENTRIES: Final[Schema] = {"type": ["string", "array"], "items": {"type": ["stri
 
 
 def editor_schema(model: type[StrictModel]) -> Schema:
-    """Return the JSON schema (draft 2020-12) for `model` that also accepts short forms."""
+    """Return the JSON schema (draft 2020-12) for `model`, extended to accept short forms."""
     schema = json_schema(model)
     blocks = _collect_blocks(model)
     for definition in (schema, *schema.get("$defs", {}).values()):

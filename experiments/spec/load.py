@@ -161,7 +161,7 @@ def _attribute_error(
     """Attribute the error to the override that introduced it, if any.
 
     An override can invalidate another part of the file; the user should then be pointed to the
-    override. ``versions`` has the document after 0, 1, ... overrides.
+    override. ``versions[n]`` is the document after the first n overrides.
     """
     for number, document in enumerate(versions):
         try:
@@ -235,7 +235,7 @@ def _describe_detail(detail: Any, root: Place) -> tuple[Mark, str]:
 
 
 def _format_lines(place: Place, keys: Sequence[str]) -> str:
-    """Format the line numbers of the keys, if there are several: `` (lines 5 and 8)``."""
+    """Format the line numbers of keys that are on several lines: `` (lines 5 and 8)``."""
     lines = sorted({key_mark(place, key).line for key in keys} - {0})
     return f" (lines {join_words([str(line) for line in lines])})" if len(lines) > 1 else ""
 
@@ -250,7 +250,7 @@ def _describe_invalid_key(detail: Any, place: Place) -> str:
 
 
 def _find_mistyped(details: Sequence[Any], root: Place) -> set[tuple[Any, ...]]:
-    """Return the paths of keys that were probably misspelt as unknown keys."""
+    """Return the paths of the valid keys that the unknown keys are probably misspellings of."""
     paths = set()
     for detail in details:
         if detail["type"] == "extra_forbidden":

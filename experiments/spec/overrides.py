@@ -2,7 +2,8 @@
 
 A path selects mapping entries by key, and list items by index or by `name`. Overrides are applied
 before validation, so their values are checked like those from a file. Keys that the new value
-supersedes are removed: a new mean replaces the event count that gave the old one.
+supersedes are removed: for example, a new mean replaces the event count from which the old mean was
+derived.
 """
 
 from __future__ import annotations
@@ -41,7 +42,7 @@ from sengu.models.base.spec.shapes import (
 from sengu.sim.distributions import Distribution, compatible_keys, rename_distribution_key
 
 _SET: Final = "--set "
-"""The prefix of the source of an overridden value."""
+"""The prefix that marks the source position of a value as an override."""
 
 
 def apply_override(document: MappingNode, model: type[StrictModel], text: str) -> MappingNode:
@@ -210,7 +211,7 @@ def _has_blocks(place: Place) -> bool:
 
 
 def _reject_misplaced_key(place: Place, key: str, mark: Mark) -> None:
-    """Raise SpecError, with a suggestion, if a nested block has this key."""
+    """Raise SpecError with a suggested path if this key belongs to a nested block."""
     candidates = [
         f"{path_text(block)}.{key}"
         for block in _walk_blocks(place)

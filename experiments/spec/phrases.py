@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 
 def join_words(words: Sequence[str], last_word: str = "and") -> str:
-    """Join words as ``a``, ``a and b`` or ``a, b and c``; no words give an empty string."""
+    """Join words as ``a``, ``a and b`` or ``a, b and c``; an empty list gives an empty string."""
     return f" {last_word} ".join(filter(None, (", ".join(words[:-1]), *words[-1:])))
 
 

@@ -33,7 +33,7 @@ if TYPE_CHECKING:
     Selector = str
 else:
     Selector = Literal[_SELECTORS]
-"""A group of fault targets, such as all hosts or all busy hosts. Each system adds its own."""
+"""A group of fault targets, such as all hosts or all busy hosts. Systems can add more groups."""
 
 _MIN_MEAN_S: Final = 1.0
 DAY_NS: Final = 86_400 * NS_PER_S
@@ -56,7 +56,7 @@ RESERVED_CAUSES: Final = {
     "aftermath": "incidents that start while no fault is active",
     "planned-swap": "incidents caused by planned swaps",
 }
-"""The causes that results use for incidents not caused by a fault of the profile."""
+"""The cause names that are reserved for incidents not caused by any fault in the profile."""
 
 # A host, a process (redis@a01), or a pair of hosts or sites (east-west).
 TargetName = Annotated[str, Field(pattern=rf"^[{LETTERS}0-9][{LETTERS}0-9_.@-]*$", max_length=200)]
@@ -65,8 +65,8 @@ TargetName = Annotated[str, Field(pattern=rf"^[{LETTERS}0-9][{LETTERS}0-9_.@-]*$
 class FaultSpec(StrictModel):
     """A failure mode: its kind, targets, rate and duration.
 
-    `every` or `at-boot` sets when it starts, and `lasts` or `repaired-by` when it ends. A `kill` is
-    instantaneous and takes neither `lasts` nor `repaired-by`.
+    `every` or `at-boot` sets when the fault starts, and `lasts` or `repaired-by` sets when it ends.
+    A `kill` is instantaneous and takes neither `lasts` nor `repaired-by`.
     """
 
     kind: ClassVar[str] = "fault"
@@ -127,15 +127,14 @@ class FaultSpec(StrictModel):
     alias `mttr`, a plain duration is a mean, as with `mtbf`.
     """
     felt_from: PositiveDuration | None = None
-    """With `hang`: the shortest hang that is simulated. Shorter ones only delay requests, so they
-    are counted but cause no downtime. If the design has a shorter timeout, that is used instead; if
-    it has scripts, every hang is simulated. Default: every hang is simulated
+    """With `hang`: the shortest hang that is simulated. Shorter hangs only delay requests, so they
+    are counted but cause no downtime. If the design has a shorter timeout, that timeout is used
+    instead. If the design has scripts, every hang is simulated. Default: every hang is simulated
     """
     repaired_by: Literal["crew"] | None = None
-    """With `crew`, the profile's `people` are paged, and the fault ends when they have repaired it.
-    """
+    """With `crew`: the profile's `people` are paged, and the fault ends once they repair it."""
     fix: DistributionField | None = None
-    """The crew's repair time for this fault. Default: `fix` of `people`"""
+    """The crew's repair time for this fault. Default: the `fix` time in `people`"""
     noticed: Literal["at-once", "when-used"] | None = None
     """When the crew is paged for a `latent` fault: when it starts (`at-once`), or
     when the replica fails to serve after a promotion (`when-used`). Default: `when-used`
@@ -143,9 +142,9 @@ class FaultSpec(StrictModel):
     refuse: YesNo = False
     """With `isolate` and `cut`: refuse connections immediately instead of dropping packets."""
     direction: Literal["inbound", "outbound"] | None = None
-    """With `isolate`: block only the packets to the host, or only those from it. Default: both"""
+    """With `isolate`: block only the host's inbound or only its outbound packets. Default: both"""
     one_way: YesNo = False
-    """With `cut`: block only the packets from the first of the pair to the second."""
+    """With `cut`: block only the packets from the first member of the pair to the second."""
     factor: float | None = Field(default=None, ge=1)
     """With `slow` and `starve`: the factor by which work is slowed down."""
     fsync: PositiveDuration | None = None
@@ -174,14 +173,14 @@ class FaultSpec(StrictModel):
 
     @property
     def frequency_text(self) -> str:
-        """A description of how often it occurs on one target."""
+        """A description of how often the fault occurs on one target."""
         if self.every is None:
             return f"at each boot with probability {self.at_boot:g}"
         return f"every {distribution_to_text(self.every)} of uptime"
 
     @property
     def duration_text(self) -> str:
-        """A description of its duration; empty if it is instantaneous."""
+        """A description of the fault's duration; empty if the fault is instantaneous."""
         if self.repaired_by == "crew":
             return "until the crew has repaired it"
         return f"lasts {distribution_to_text(self.lasts)}" if self.lasts is not None else ""
@@ -273,11 +272,11 @@ class PlannedSpec(StrictModel):
     care: YesNo = True
     """Whether operators follow the runbook of `sengu plan`: replicas first, a switchover for each
     master, and a wait until the system is healthy. With `no`, the master's host goes first, and
-    each host follows as soon as the previous one responds.
+    each further host follows as soon as the previous one responds.
     """
     lasts: DistributionField | None = None
-    """How long each host or program is unavailable. Default: the host's boot time; 5 s for a
-    program
+    """How long each host or program is unavailable. Default: the boot time for a host, and
+    5 s for a program
     """
     counts: YesNo = True
     """Whether the resulting downtime counts against an SLO. Use `no` if the SLO excludes
@@ -315,8 +314,8 @@ class PeopleSpec(StrictModel):
     acknowledge: DistributionField
     """The time from the page until an operator starts work."""
     fix: DistributionField
-    """The time to repair a machine, or any fault that has `repaired-by: crew` and no `fix` of its
-    own.
+    """The time to repair a machine. It applies to any fault that has `repaired-by: crew` and no
+    `fix` of its own.
     """
     restart: DistributionField
     """The time to fix a software problem, such as a stuck connection pool or a failed planned swap.

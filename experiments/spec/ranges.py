@@ -97,7 +97,11 @@ class _RangeExpander:
         return MappingNode(entries, node.mark)
 
     def values(self, value: Node, names: list[str], shape: Shape) -> list[Node]:
-        """Return a value for each name: shared, or pairwise for `{shop[1-3]: app[1-3]}`."""
+        """Return a value for each name.
+
+        If the value is also a range, as in `{shop[1-3]: app[1-3]}`, the two ranges are paired item
+        by item. Otherwise all names share the value.
+        """
         if not isinstance(value, ScalarNode) or not is_range(value.value):
             shared = self.node(value, child_shape(shape, names[0]))
             self.add_count(measure_extent(shared).values * len(names), value.mark)

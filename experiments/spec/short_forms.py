@@ -25,8 +25,9 @@ from sengu.models.base.spec.shapes import (
 )
 
 HOST_LIST_TABLES: Final = ("instances", "processes", "priority")
-"""The tables that also accept a list of hosts, which is expanded to numbered processes or to
-descending priorities.
+"""The tables that also accept a list of hosts.
+
+The list is expanded to numbered processes or to descending priorities.
 """
 
 _PRIORITY: Final = 100
@@ -102,12 +103,12 @@ def _is_unnamed(node: Node, shape: Shape) -> bool:
             case ListNode():
                 return not any(isinstance(item, MappingNode) for item in node.items)
             case MappingNode():
-                own = {
+                block_options = {
                     key: entry.node
                     for key, entry in node.entries.items()
                     if known_key(key, (model,)) in known_keys((model,))
                 }
-                return any(not isinstance(value, MappingNode) for value in own.values())
+                return any(not isinstance(value, MappingNode) for value in block_options.values())
     return False
 
 

@@ -85,7 +85,8 @@ class BlockContext(NamedTuple):
     def find_monitored_group(self, monitor: str) -> str | None:
         """Return the MySQL group that a mysqlfailover monitors.
 
-        This is its ``of``, or else the group with the same name, or else the only group.
+        This is the value of its ``of`` key, or else the group with the same name, or else the only
+        group.
         """
         groups = [*self.block_at("mysql")]
         default = monitor if monitor in groups else groups[0] if len(groups) == 1 else None

@@ -47,15 +47,15 @@ def read_text(path: Path) -> str:
 
 
 def decode(data: bytes, name: str) -> str:
-    """Decode `data` without its byte order mark; raise `SpecError` at the first invalid byte.
+    """Decode `data` and strip any byte order mark; raise `SpecError` at the first invalid byte.
 
     The encoding is UTF-8, unless a byte order mark indicates UTF-16.
     """
     try:
         return decode_text(data)
     except UnicodeDecodeError as error:
-        before = data[: error.start].decode("utf-8", errors="replace")
-        line, column = before.count("\n") + 1, len(before) - (before.rfind("\n") + 1) + 1
+        prefix = data[: error.start].decode("utf-8", errors="replace")
+        line, column = prefix.count("\n") + 1, len(prefix) - (prefix.rfind("\n") + 1) + 1
         byte = data[error.start]
         message = f"byte 0x{byte:02x} is not UTF-8; save the file as UTF-8"
         raise SpecError(name, line, column, message) from None
@@ -160,9 +160,9 @@ class _Builder:
         while not isinstance(event := next(self.events), yaml.MappingEndEvent):
             key_mark = self.mark(event)
             key_node = self.node(event, depth + 1)
-            before, following = following, next(self.events)
-            if is_split_by_decimal_comma(before, event, following):
-                number = f"{before.value}.{event.value}"
+            previous_value, following = following, next(self.events)
+            if is_split_by_decimal_comma(previous_value, event, following):
+                number = f"{previous_value.value}.{event.value}"
                 raise key_mark.error(f"a comma ends a value in {{ }}; write {number}")
             key = self.key(key_node, key_mark)
             if key in entries:

@@ -26,7 +26,8 @@ class ComposeProjects:
     """The result of grouping Compose files into projects.
 
     Attributes:
-        overrides: if several files were named, maps the first to the others, in order.
+        overrides: if several files were named explicitly, a mapping from the first file to the
+            others, in order.
         merged: the files that are merged into another.
         skipped: the files that are not read, each with the reason.
     """
@@ -39,7 +40,7 @@ class ComposeProjects:
 def find_compose_projects(listed: Mapping[str, bool]) -> ComposeProjects:
     """Group Compose files into projects.
 
-    ``listed`` maps each file to whether it was found in a directory rather than named.
+    ``listed`` maps each file to whether it was found in a directory rather than named explicitly.
     """
     candidates = (
         file for file in listed if file.endswith((".yml", ".yaml", ".json")) or is_stream(file)

@@ -1,7 +1,7 @@
 """Read and classify the files and directories on a command line.
 
-A repository holds all kinds of files. One that was found in a directory and is neither a known
-configuration nor a design is skipped and reported; it never stops the others.
+A repository holds all kinds of files. If a file in a directory is neither a known configuration nor
+a design, it is skipped and reported, and the other files are still read.
 """
 
 from __future__ import annotations
@@ -51,7 +51,9 @@ from sengu.models.base.files.gaps import Gap, collect_gaps, is_within, report_ga
 from sengu.models.base.files.local_scripts import read_local_script
 
 _GENERIC_SUFFIXES: Final = (".yml", ".yaml", ".json", ".hcl", ".ini")
-"""Suffixes that many programs use. An invalid file is an error only if it is named after a program.
+"""Suffixes that many programs use.
+
+An invalid file with such a suffix is an error only if it is named after a supported program.
 """
 
 _NO_SETTINGS: Final = "contains only documentation and files for tools such as Terraform"
@@ -73,7 +75,7 @@ class FileSet:
         designs: arguments that may name a design or a profile.
         skipped: files of other programs.
         errors: configuration files that cannot be read, and empty directories.
-        paths: the files in the directories, relative to these.
+        paths: the files found in directories, each relative to the directory that was given.
         code: the scripts, Dockerfiles and YAML files, which are not read line by line.
         gaps: the parts of the input that were skipped or guessed.
     """
@@ -172,7 +174,7 @@ def _report_outside_files(configs: Sequence[Config], arguments: Sequence[str]) -
 
 
 def _list_files(file_set: FileSet, arguments: Sequence[str]) -> dict[str, bool]:
-    """Return each file, and whether it was found in a directory rather than named."""
+    """Return each file, and whether it was found in a directory rather than named explicitly."""
     listed: dict[str, bool] = {}
     for argument in arguments:
         files = list_input_files(argument)
@@ -276,8 +278,9 @@ def _read_file(
 
 
 def list_input_files(source: str | Path) -> list[str]:
-    """List a directory's files, except hidden ones and sengu's drafts. For a file, return only
-    that.
+    """List the files in a directory, except hidden files and sengu's drafts.
+
+    If ``source`` is not a directory, the list contains only ``source``.
     """
     if not Path(source).is_dir() or str(source) in shipped("design"):
         return [str(source)]

@@ -14,14 +14,14 @@ _VENDORED: Final = ("node_modules", "__pycache__", "site-packages")
 """Directories of installed packages, whose sample files are not the user's deployment."""
 
 _FOUND_BY_PATH: Final = {"group_vars", "host_vars", "roles", "templates", "vars", "files", "charts"}
-"""Directories that Ansible and Helm find by path, so every link to one is followed."""
+"""Directories that Ansible and Helm find by path, so symlinks to them are always followed."""
 
 _MAX_DEPTH: Final = 250
 _MAX_LINKED_ENTRIES: Final = 20_000
 
 
 class DirectoryWalk:
-    """The visible files below a directory. Relative links are followed."""
+    """An iterator over the non-hidden files below a directory. Relative symlinks are followed."""
 
     def __init__(self, top: Path) -> None:
         self._top = os.path.realpath(top)

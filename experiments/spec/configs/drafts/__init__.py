@@ -2,5 +2,5 @@
 
 sites.py     the site of each host
 writing.py   the draft as a YAML file with comments
-build.py     from a deployment to the text of a design
+build.py     converts a deployment to the text of a design
 """

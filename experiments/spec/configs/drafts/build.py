@@ -30,7 +30,7 @@ def draft_yaml(deployment: Deployment) -> str:
 
 
 def require_draft(deployment: Deployment) -> None:
-    """Raise the SpecError that :func:`draft_yaml` would, without loading any spec."""
+    """Raise SpecError if :func:`draft_yaml` would fail, but without loading any spec."""
     _format(_build(deployment, outline=True))
 
 
@@ -79,8 +79,8 @@ def _format(draft: Draft) -> str:
     if draft.errors:
         raise draft.errors[0]
     configs = draft.deployment.configs
-    read = [config for config in configs if config.root.inside or config.program.store] or configs
-    programs = [*dict.fromkeys(config.program.name for config in read)]
+    non_empty = [config for config in configs if config.root.inside or config.program.store]
+    programs = [*dict.fromkeys(config.program.name for config in non_empty or configs)]
     if not draft.stores and not draft.services:
         missing = ", ".join(
             program.name for program in STORE_PROGRAMS if program.name not in programs

@@ -1,7 +1,7 @@
 """Assign hosts to sites: by ``--site``, else by the directories of their files, else by subnet.
 
 ``room-a/patroni.yml`` belongs to a host in room a. A host without a file of its own gets the site
-of its subnet: 10.40.1.21 is at the site of 10.40.1.11.
+of its subnet: 10.40.1.21 is at the same site as 10.40.1.11.
 """
 
 from __future__ import annotations
@@ -97,7 +97,7 @@ def _require_match(draft: Draft, names: list[str]) -> None:
 def _find_host_files(draft: Draft) -> dict[str, str]:
     """Return each host's own configuration file, if it has one."""
     files = dict(draft.files)
-    # A file that all hosts share may name one of them; a server's own file comes first.
+    # A file shared by all hosts may mention one of them, so a server's own file takes priority.
     for config in sorted(draft.deployment.configs, key=lambda config: not config.program.store):
         for machine in filter(
             None, (*map(draft.machine, own_aliases(config)), *host_in_path(config.name))
@@ -107,7 +107,7 @@ def _find_host_files(draft: Draft) -> dict[str, str]:
 
 
 def _sites_by_directory(files: Mapping[str, str], explicit: Mapping[str, str]) -> dict[str, str]:
-    """Give a host the site of the other hosts whose files are in the same directory."""
+    """Assign each host to the site of the other hosts whose files are in the same directory."""
     by_directory: dict[Path, set[str]] = {}
     for host in files.keys() & explicit.keys():
         by_directory.setdefault(Path(files[host]).parent, set()).add(explicit[host])
@@ -119,7 +119,7 @@ def _sites_by_directory(files: Mapping[str, str], explicit: Mapping[str, str]) -
 
 
 def _store_subnets(draft: Draft, host_aliases: Mapping[str, tuple[str, ...]]) -> dict[str, str]:
-    """Return each host's subnet, if the servers of a store or of Consul span several.
+    """Return each host's subnet, if the servers of a store or of Consul span several subnets.
 
     A tier such as the databases may have its own subnet, but a subnet that splits a tier indicates
     a room or zone.
@@ -172,8 +172,8 @@ def _infer_file_sites(deployment: Deployment, files: Iterable[str]) -> dict[str,
     """Return the site of each file whose path implies one.
 
     In ``fra/db1/my.cnf``, the directory above the host's is the site, whatever its name. This
-    applies only if one store's servers are in several such directories, and these are not named
-    after roles.
+    applies only if one store's servers are in several such directories, and those directories are
+    not named after roles.
     """
     parents = {config.name: _host_parent(config) for config in deployment.configs}
     of_store: dict[str, set[str]] = {}
@@ -186,7 +186,7 @@ def _infer_file_sites(deployment: Deployment, files: Iterable[str]) -> dict[str,
 
 
 def _host_parent(config: Config) -> str:
-    """Return the parent of the host directory (the one with ``etc`` or the host's name)."""
+    """Return the parent of the host's directory, which contains ``etc`` or has the host's name."""
     host_aliases = (
         alias for aliases in own_aliases(config) for alias in (*aliases.addresses, *aliases.names)
     )

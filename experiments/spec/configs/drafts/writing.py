@@ -1,7 +1,8 @@
 """Format a draft as YAML that reads like a hand-written file.
 
-Provenance and assumptions come first; every other value has its file and line in a comment. YAML
-libraries can neither align comments nor choose which mappings fit on one line.
+Provenance and assumptions come first; every other value has its file and line in a comment. The
+text is generated directly, because YAML libraries can neither align comments nor choose which
+mappings fit on one line.
 """
 
 from __future__ import annotations
@@ -56,7 +57,7 @@ def format_draft(draft: Draft, title: str) -> str:
 
 
 def _provenance(draft: Draft) -> Iterator[str]:
-    """Yield the lines of the ``provenance`` block, once all hosts are placed."""
+    """Yield the lines of the ``provenance`` block. Call this after all hosts are placed."""
     summary, not_simulated = Summary(draft), draft.list_unsimulated()
     lists = {
         "read": summary.read,
@@ -107,7 +108,7 @@ def _assumptions(draft: Draft) -> dict[str, Any]:
     }
     assumed = draft.assumed_hosts
     marked = {
-        host: Sourced(values, "no file names this host") if host in assumed else values
+        host: Sourced(values, "not mentioned in any file") if host in assumed else values
         for host, values in hosts.items()
     }
     applications: dict[str, Any] = {
