@@ -3,5 +3,5 @@
 question.py  `sengu.faults` and its command
 answer.py    its results
 figure.py    the FMEA table as a figure
-search/      the shortest chain of faults that causes a harm (``--find``)
+search/      finds the shortest chain of faults that causes a given harm (``--find``)
 """

@@ -1,4 +1,4 @@
-"""The answers of `sengu.faults`: the FMEA table, its changes, and the yearly cost by fault."""
+"""The results of `sengu.faults`: the FMEA table, changes to it, and the annual cost by fault."""
 
 from __future__ import annotations
 
@@ -79,11 +79,11 @@ TRIALS_OF_PAIRS = 2
 MOST_TRIALS = 1_000_000
 
 MAX_ROWS = 8
-"""Heuristic: the table rows that are printed without ``--all``."""
+"""Heuristic: the number of table rows that are printed without ``--all``."""
 
 
 MAX_COMMANDS = 3
-"""Heuristic: the replay commands that ``--all`` prints; ``--json`` has one for each row."""
+"""Heuristic: the number of replay commands that ``--all`` prints; ``--json`` has one per row."""
 
 
 def analyse_design(
@@ -99,28 +99,28 @@ def analyse_design(
 ) -> Faults:
     """Inject each single fault of a design, or each pair, and return the FMEA table.
 
-    ``called`` are the command-line arguments that select the design, with any ``--set``.
+    ``called`` lists the command-line arguments that select the design, including any ``--set``.
     """
-    so_far, lasts_ns = list[FaultOutcome](), read_duration("lasts", lasts)
+    outcomes_so_far, lasts_ns = list[FaultOutcome](), read_duration("lasts", lasts)
     design.require_service()
     if trials is None:
         trials = TRIALS_OF_PAIRS if pairs else TRIALS
     trials = read_integer("trials", trials, 1, MOST_TRIALS)
     single = possible_faults(design.spec, lasts_ns)
     double = possible_pairs(design.spec, lasts_ns) if pairs else ()
-    deaths = {f"down {host}" for host in hosts_of_masters(design.spec)}
+    master_host_faults = {f"down {host}" for host in hosts_of_masters(design.spec)}
     with show_progress(0) as progress:
         if not pairs:
-            progress.show(lambda: partial_table(so_far))
+            progress.show(lambda: partial_table(outcomes_so_far))
         outcomes = survey_faults(
             design.spec,
-            (*sorted(single, key=lambda mode: mode.name not in deaths), *double),
+            (*sorted(single, key=lambda mode: mode.name not in master_host_faults), *double),
             trials=trials,
             seed=read_integer("seed", seed),
             workers=read_workers(workers),
             dask=dask,
             on_progress=progress.make_counter(trials * (len(single) + len(double))),
-            on_outcome=so_far.append,
+            on_outcome=outcomes_so_far.append,
         )
     if pairs:
         alone = [outcome for outcome in outcomes if len(outcome.parts) == 1]
@@ -138,7 +138,7 @@ def tabulate_faults(
     settings: Sequence[str],
     **options: Any,
 ) -> Faults | FaultChanges:
-    """Return the FMEA table of a design, or its differences from that of ``against``."""
+    """Return the FMEA table of a design, or how it differs from the table of ``against``."""
     limit_s = None if max_down is None else read_duration("max_down", max_down) / NS_PER_S
     now, before = Design.of(of, settings), None if against is None else Design.of(against)
     called = design_arguments(now.word, settings)
@@ -155,16 +155,18 @@ def tabulate_faults(
 
 
 def _check_limit(result: Faults | FaultChanges, limit_s: float, limit: str) -> ExitStatus:
-    """Return exit code 1, with the faults and their harms, if any fault exceeds the limit."""
+    """Return the exit status: code 1 and a list of reasons if any fault exceeds the limit."""
     if isinstance(result, Faults):
-        over = {outcome.fault: OUTAGE for outcome in result.found if outcome.exceeds(limit_s)}
+        violations = {outcome.fault: OUTAGE for outcome in result.found if outcome.exceeds(limit_s)}
     else:
-        over = {change.fault: change.exceeds(limit_s) for change in result.worse}
+        violations = {change.fault: change.exceeds(limit_s) for change in result.worse}
     # No design serves its users while all its servers are stopped on purpose.
-    over = {fault: harm for fault, harm in over.items() if not fault.startswith(STOP_ALL)}
+    violations = {
+        fault: harm for fault, harm in violations.items() if not fault.startswith(STOP_ALL)
+    }
     reasons = []
-    for kind in filter(None, dict.fromkeys(over.values())):
-        faults = [fault for fault, harm in over.items() if harm == kind]
+    for kind in filter(None, dict.fromkeys(violations.values())):
+        faults = [fault for fault, harm in violations.items() if harm == kind]
         reasons.append(f"{kind.format(limit=limit)} after {join_first(faults)}")
     return ExitStatus(1 if reasons else 0, tuple(reasons))
 
@@ -211,8 +213,8 @@ class YearlyFaults(Rows):
     Attributes:
         design, profile: the design and its failure rates.
         found: the faults, in descending order of downtime.
-        year: their total.
-        rows: the same as plain values, each mean with its 95 % confidence interval.
+        year: the total over all faults.
+        rows: ``found`` as plain values, with a 95 % confidence interval for each mean.
     """
 
     def __init__(
@@ -237,7 +239,7 @@ class YearlyFaults(Rows):
         yield from describe_year(self.year, self.profile.name)
 
     def everything(self) -> Iterable[Table | str]:
-        """Return the output of ``--all``, which is the same."""
+        """Return the output of ``--all``, which is the same as the default output."""
         return self.printed()
 
     def remarks(self) -> Iterable[str]:
@@ -252,11 +254,12 @@ class Faults(Rows):
 
     Attributes:
         design: the design that was simulated.
-        found: the faults, the worst first; of pairs, only those that are worse than their parts.
+        found: the outcome of each fault, worst first. A pair of faults is included only if it is
+            worse than each of its faults alone.
         tried: the number of faults or pairs that were simulated.
-        rows: the same as plain values: the downtime (median and worst trial, s), the duration of
-            any split brain, the acknowledged writes lost, how service and redundancy recover, and
-            the command that replays the worst trial.
+        rows: ``found`` as plain values: the downtime in seconds (median and worst trial), the
+            duration of any split brain, the acknowledged writes lost, how service and redundancy
+            recover, and the command that replays the worst trial.
     """
 
     def __init__(
@@ -283,7 +286,7 @@ class Faults(Rows):
 
     @cached_property
     def findings(self) -> list[Finding]:
-        """The weaknesses, ranked under the default profile; the first three have their fixes."""
+        """The weaknesses, ranked under the default profile; the first three include fixes."""
         profile = choose_profile(self.design, None).spec
         if self._has_pairs:
             return rank_findings(self.design.spec, profile, self.found)
@@ -294,7 +297,7 @@ class Faults(Rows):
 
     @property
     def harmful(self) -> list[FaultOutcome]:
-        """The faults that users notice, or after which an operator must do more than repair."""
+        """The faults that users notice, or that need operator action beyond the repair."""
         return [outcome for outcome in self.found if not outcome.harmless]
 
     @property
@@ -309,7 +312,7 @@ class Faults(Rows):
 
     @property
     def _by_origin(self) -> tuple[list[FaultOutcome], list[FaultOutcome]]:
-        """The harmful faults of stated hosts, and those that affect only assumed hosts."""
+        """The harmful faults in two lists; the second has those that affect only assumed hosts."""
         stated, assumed = list[FaultOutcome](), list[FaultOutcome]()
         for outcome in self.harmful:
             is_assumed = affected_hosts(outcome, self.design.spec) <= self._assumed
@@ -321,7 +324,7 @@ class Faults(Rows):
     ) -> Picture:
         """Draw the harmful faults and their consequences; raises NotDrawable if there are none.
 
-        ``ax`` and ``size`` are those of :meth:`sengu.Results.figure`.
+        ``ax`` and ``size`` are the same as for :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.commands.faults.figure import plot_faults
         from sengu.experiments.figures.picture import make_target, to_picture
@@ -332,7 +335,7 @@ class Faults(Rows):
         return to_picture(axes, axes.get_title(loc="left"))
 
     def against(self, before: Faults) -> FaultChanges:
-        """Compare with the table of another design, which was simulated with the same options."""
+        """Compare this table with that of another design simulated with the same options."""
         return FaultChanges(self, before)
 
     def parts(self) -> Iterable[Table | str]:
@@ -353,7 +356,10 @@ class Faults(Rows):
             yield self._describe_harmless()
 
     def _select_rows(self) -> list[list[FaultOutcome]]:
-        """Return the worst groups of equal faults, including those of the printed findings."""
+        """Group the faults by outcome and return the worst groups.
+
+        Groups that contain a printed finding are selected first.
+        """
         balanced = (outcome.with_ideal_balancer for outcome in self._by_origin[0] or self.harmful)
         groups = group_equal_outcomes(sort_worst_first(filter(harms_of, balanced)))
         printed = [] if self._has_pairs else [finding.outcome for finding in self.findings[:SHOWN]]
@@ -377,7 +383,7 @@ class Faults(Rows):
             yield fault_table(stated, title) if stated else title
             if assumed:
                 hosts = join_words(sorted(self._assumed))
-                yield fault_table(assumed, f"\nNo file names {hosts}: these are assumed.")
+                yield fault_table(assumed, f"\nAssumed hosts, not mentioned in any file: {hosts}.")
             if masters := hosts_of_masters(self.design.spec):
                 subject = f"{masters[min(masters)]} is" if len(masters) == 1 else "masters are"
                 yield f"Before each fault, the {subject} on {join_words(sorted(masters))}."
@@ -389,7 +395,7 @@ class Faults(Rows):
             return f"{count}faults do no harm."
         return (
             f"{count}pairs of faults do no more harm than each fault alone. Short faults, and "
-            "those during a failover, were not tried: --find searches them."
+            "faults during a failover, were not tried; use --find to search for them."
         )
 
     def printed(self) -> Iterable[Table | str]:
@@ -414,10 +420,10 @@ class Faults(Rows):
 
 
 class FaultChanges(Rows):
-    """The faults whose consequences a change to a design makes better or worse.
+    """The faults whose consequences become better or worse after a change to the design.
 
     Attributes:
-        now, before: the tables of both designs.
+        now, before: the tables of the changed design and of the original design.
         worse: the faults with any worse consequence. Each has ``fault``, ``now`` and ``before``,
             and is ``mixed`` if another consequence is better.
         better: the changed faults that have no worse consequence.
@@ -437,9 +443,11 @@ class FaultChanges(Rows):
 
     @property
     def rows(self) -> list[dict[str, Any]]:
-        """One row for each fault: ``change`` is worse or better, and ``mixed`` means both.
+        """One row for each fault whose consequences changed.
 
-        The old values have the prefix ``before_``. A design that lacks the fault has no values.
+        ``change`` is "worse" or "better". ``mixed`` is true if some consequences are worse and
+        others better. The old values have the prefix ``before_``. If a fault does not exist in one
+        design, that design's values are omitted.
         """
         new = {row["fault"]: row for row in self.now.rows}
         old = {row["fault"]: row for row in self.before.rows}
@@ -464,14 +472,14 @@ class FaultChanges(Rows):
         return [*self.parts(), *_list_commands(self.commands)]
 
     def everything(self) -> Iterable[Table | str]:
-        """Return the output of ``--all``, which is the same."""
+        """Return the output of ``--all``, which is the same as the default output."""
         return self.printed()
 
     def remarks(self) -> Iterable[str]:
         return self.now.remarks()
 
     def parts(self) -> Iterable[Table | str]:
-        """Yield a headline, and a table each of the worse, mixed and better faults."""
+        """Yield a headline, then separate tables of the worse, mixed and better faults."""
         yield from format_paragraph(self._describe_contrast())
         names = self.now.design.name, self.before.design.name
         yield f"{change_headline([*self.worse, *self.better], *names)}."
@@ -481,14 +489,14 @@ class FaultChanges(Rows):
         for title, group in (
             ("\nworse", worse),
             ("\nmixed: something is worse, something better", mixed),
-            ("\nas harmful as before, but an operator must act before the next", unprotected),
+            ("\nas harmful as before, but an operator must act before the next fault", unprotected),
             ("\nbetter", self.better),
         ):
             if group:
                 yield change_table(group, title)
 
     def _describe_contrast(self) -> list[str]:
-        """Return the opening sentences of `sengu compare`, if single faults distinguish the two."""
+        """Return the opening sentences of `sengu compare` if single-fault results differ."""
         tables = {table.design.name: table for table in (self.before, self.now)}
         if len(tables) < 2 or any(table.tried != len(table.found) for table in tables.values()):
             return []
@@ -505,4 +513,4 @@ def _list_commands(commands: Sequence[str]) -> Iterable[str]:
     if commands:
         more = " (--json has a command for each row)" * (len(commands) > MAX_COMMANDS)
         lines = "\n".join(commands[:MAX_COMMANDS])
-        yield Verbatim(f"\nThe first rows as timelines{more}:\n\n{lines}")
+        yield Verbatim(f"\nTo see a timeline for each of the first rows{more}, run:\n\n{lines}")

@@ -36,10 +36,10 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
 MAX_ROWS: Final = 40
-"""The rows that are drawn. Less harmful faults appear only in the table."""
+"""The maximum number of rows that are drawn. Less harmful faults appear only in the table."""
 
 LONGEST_NAME: Final = 48
-"""The longest row label, in characters. A longer group is named after its first fault."""
+"""The maximum length of a row label. A group with a longer name is labelled by its first fault."""
 
 ROW_EMS: Final = 1.6
 """The height of a row, relative to the font size."""
@@ -60,7 +60,7 @@ class TableCell(NamedTuple):
 
     @property
     def foreground(self) -> str:
-        """The colour of its text."""
+        """The colour of the cell's text."""
         return text_colour(self.colour)
 
 
@@ -70,7 +70,7 @@ def plot_faults(
     """Draw a row for each harmful fault, with a cell for each consequence.
 
     Args:
-        outcomes: the harmful faults, the worst first. Equal faults share a row.
+        outcomes: the harmful faults, worst first. Faults with the same outcome share a row.
         ax: the axes to draw on, which are returned.
         design: the design's name, for the title.
         grow: resize the figure to fit the rows.
@@ -81,22 +81,22 @@ def plot_faults(
     groups = group_equal_outcomes(outcomes)
     if not groups:
         raise NotDrawable(f"no fault of {design} does harm")
-    shown = groups[:MAX_ROWS]
+    drawn = groups[:MAX_ROWS]
     with figure_style(em(ax)):
         ax.set_xlim(0, len(HEADS))
-        ax.set_ylim(len(shown), 0)
-        ax.set_yticks([row + 0.5 for row in range(len(shown))], [_label(group) for group in shown])
+        ax.set_ylim(len(drawn), 0)
+        ax.set_yticks([row + 0.5 for row in range(len(drawn))], [_label(group) for group in drawn])
         ax.set_xticks([column + 0.5 for column in range(len(HEADS))], HEADS)
         ax.tick_params(length=0, labeltop=True, labelbottom=False)
         for side in ax.spines.values():
             side.set_visible(False)
-        for row, group in enumerate(shown):
+        for row, group in enumerate(drawn):
             for column, cell in enumerate(list_cells(group[0])):
                 _draw_cell(ax, row, column, cell)
         set_heading(ax, headline(outcomes, design))
-        set_footnote(ax, _footnote(len(groups) - len(shown)))
+        set_footnote(ax, _footnote(len(groups) - len(drawn)))
         if grow:
-            ensure_height(ax, ROW_EMS * len(shown), exactly=True)
+            ensure_height(ax, ROW_EMS * len(drawn), exactly=True)
     return ax
 
 
@@ -104,23 +104,23 @@ def list_cells(outcome: FaultOutcome) -> tuple[TableCell, ...]:
     """Return the cells of a fault, in the order of `HEADS`."""
     row = fault_row(outcome)
     varies = row.down.text != row.worst.text and row.worst.ends == SOME_TIME
-    split = _duration_cell(row.two_masters, after=row.stores_suffix)
-    many = LOST_WRITES if row.writes_lost >= MANY_WRITES else AT_RISK
+    split = _duration_cell(row.two_masters, suffix=row.stores_suffix)
+    loss_colour = LOST_WRITES if row.writes_lost >= MANY_WRITES else AT_RISK
     return (
         _duration_cell(row.worst, "up to " if varies else "", row.share_suffix),
         split._replace(colour=SPLIT_BRAIN) if split.text else split,
-        TableCell(row.lost_writes_cell, many if row.lost_writes_cell else WHITE),
+        TableCell(row.lost_writes_cell, loss_colour if row.lost_writes_cell else WHITE),
         _recovery_cell(row),
     )
 
 
-def _duration_cell(duration: OutageDuration, before: str = "", after: str = "") -> TableCell:
+def _duration_cell(duration: OutageDuration, prefix: str = "", suffix: str = "") -> TableCell:
     if not duration.ends:
         return TableCell("", WHITE)
     if duration.ends == PERSON:
-        return TableCell(duration.text + after, DOWN)
+        return TableCell(duration.text + suffix, DOWN)
     is_long = duration.ends == REPAIR or duration.seconds >= LONG_S
-    return TableCell(before + duration.text + after, DEGRADED if is_long else AT_RISK)
+    return TableCell(prefix + duration.text + suffix, DEGRADED if is_long else AT_RISK)
 
 
 def _recovery_cell(row: FaultRow) -> TableCell:
@@ -148,7 +148,7 @@ def _label(group: Sequence[FaultOutcome]) -> str:
 
 def _footnote(left_out: int) -> str:
     note = (
-        "The worst of several trials of each fault. Unprotected: the next failure may not be "
-        "survived until an operator acts."
+        "Each row shows the worst of several trials. Unprotected: until an operator acts, the "
+        "system may not survive another failure."
     )
     return f"{note} {left_out} less harmful rows are omitted." if left_out else note

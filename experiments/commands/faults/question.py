@@ -128,15 +128,15 @@ def faults(
 ) -> Faults | FaultChanges | YearlyFaults | FaultChains:
     """See what happens when each part of a design fails.
 
-    Each host, process, link and site fails in turn; the worst faults come first, with fixes.
+    Each host, process, link and site fails in turn. The worst faults are listed first, with fixes.
     With ``--find``, search instead for the shortest chain of faults with a given impact.
 
     Args:
         of: a name from ``sengu list``, or a YAML file.
         against: the design before a change. Show only what is better or worse now.
         max_down: exit with code 1 if an outage is longer than this, or needs an operator. With
-            ``--against``, only faults that got worse count; so do a longer split brain and 1,000
-            more lost writes.
+            ``--against``, only faults that got worse count, and a longer split brain or 1,000 more
+            lost writes also fail the check.
         pairs: inject a second fault while a host, a site or a link is down.
         lasts: the time to repair each fault.
         trials: the number of trials per fault; by default 8, or 2 with ``--pairs``.
@@ -146,9 +146,10 @@ def faults(
         find: search for chains of faults that cause split-brain, lost-writes, or an outage that
             does not end. Exit with code 1 if one is found.
         depth: the maximum number of faults in a chain; by default 3.
-        budget: the maximum number of chains; by default 2,000, or all single faults plus 1,000.
-        threshold: the harm to ignore. By default 10s of split brain, 50 lost writes, and an
-            outage that ends within 10min of the last repair.
+        budget: the maximum number of chains to try; by default 2,000, or the number of single
+            faults plus 1,000 if that is more.
+        threshold: the amount of harm to ignore; by default 10s of split brain, 50 lost writes, or
+            an outage that ends within 10min of the last repair.
 
     Raises SpecError for an invalid design, and ValueError for any other invalid argument.
     """
@@ -175,7 +176,7 @@ def _check_combination(
     search_options: Mapping[str, object],
     table_options: Mapping[str, object],
 ) -> None:
-    """Raise ArgumentError for an argument that the chosen kind of answer would ignore."""
+    """Raise ArgumentError for an argument that has no effect in the selected mode."""
     from sengu.experiments.api.arguments import ArgumentError, make_conflict_error
 
     for name, value in search_options.items():

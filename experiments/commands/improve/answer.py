@@ -46,7 +46,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 MAX_SHOWN = 8
-"""The number of changes that are printed; ``rows`` has all."""
+"""The number of changes that are printed; ``rows`` contains all of them."""
 
 
 def find_improvements(
@@ -56,9 +56,9 @@ def find_improvements(
     seed: int,
     workers: int,
 ) -> Improvements:
-    """Try changes; the baseline and the first helpful change are printed at once."""
+    """Evaluate design changes. The baseline and the first helpful change are printed early."""
     design.require_service()
-    first = read_integer("seed", seed)
+    root_seed = read_integer("seed", seed)
     so_far: list[Variant] = []
 
     def on_result(variant: Variant) -> None:
@@ -70,15 +70,15 @@ def find_improvements(
                 progress.show(lambda: improvement_table(so_far[0], so_far[1:], prices))
 
     def compute_benefit(variant: Variant, baseline: Variant) -> float:
-        less_s = variant.reduction("down_s", baseline).estimate
-        return annual_saving(prices, variant, baseline) if any(prices[:2]) else less_s
+        reduction_s = variant.reduction("down_s", baseline).estimate
+        return annual_saving(prices, variant, baseline) if any(prices[:2]) else reduction_s
 
     def build(settings: Sequence[str]) -> DesignSpec | None:
         result = build_changed_design(design, settings)
         return None if result is None else result.spec
 
     with show_progress(0) as progress, worker_map(read_workers(workers)) as map_over:
-        evaluator = FixEvaluator(design, map_over, seed=first)
+        evaluator = FixEvaluator(design, map_over, seed=root_seed)
 
         def announce(variant: Variant, baseline: Variant) -> None:
             if not (variant := _add_regressions(variant, evaluator)).is_trade_off(baseline):
@@ -88,7 +88,7 @@ def find_improvements(
             design.spec,
             profile.spec,
             build,
-            first,
+            root_seed,
             map_over,
             on_result,
             announce,
@@ -125,14 +125,14 @@ def build_changed_design(design: Design, settings: Sequence[str]) -> Design | No
 
 
 class Improvements(Rows):
-    """The recommended changes of a design.
+    """The recommended changes to a design.
 
     Attributes:
         design, profile: the design and its failure rates.
         found: the raw result of the search.
         rates: the kind of sites and links that the rates assume, and the dominant rate.
         designs: the design with each helpful change, the best first, for :func:`sengu.compare`.
-        rows: the annual harm and the costs of each of them, as plain values.
+        rows: the annual harm and the costs of each helpful change, as plain values.
     """
 
     def __init__(

@@ -41,8 +41,8 @@ def improve(
 ) -> Improvements:
     """Find the changes that improve a design, and what they cost.
 
-    sengu tries the usual remedies: another site for a witness, one server more or less, synchronous
-    commit, a watchdog, and so on. It reports the annual benefit and the costs of each.
+    sengu tries the usual remedies: another site for a witness, one more or one fewer server,
+    synchronous commit, a watchdog, and so on. It reports the annual benefit and the costs of each.
 
     Args:
         of: a name from ``sengu list``, or a YAML file.

@@ -1,4 +1,4 @@
-"""Select the candidate changes of a design, and evaluate them.
+"""Select the candidate changes to a design, and evaluate them.
 
 Each promising change is first evaluated alone. Then come pairs of changes that are ineffective
 alone, and finally further changes on top of the best one.
@@ -35,8 +35,9 @@ Changes = tuple[ProposedChange, ...]
 class SearchResult(NamedTuple):
     """The result of a search: the baseline, the helpful changes (best first), and the rest.
 
-    ``dominated``: helpful changes that another one beats at no higher cost. ``best``: the change on
-    top of which others were tried; ``redundant``: those that added nothing to it.
+    ``dominated`` lists the helpful changes that another change beats at no higher cost. ``best`` is
+    the change on top of which others were tried, and ``redundant`` lists the changes that added
+    nothing to it.
     """
 
     baseline: Variant
@@ -48,13 +49,13 @@ class SearchResult(NamedTuple):
 
 
 class Search:
-    """Evaluates changes to a design; the result depends only on the seed.
+    """A search for helpful changes to a design; the result depends only on the seed.
 
-    ``build`` returns the design with some settings, or None if it is invalid. ``on_result`` is
-    called with each evaluated design, and ``on_first_gain`` with the first significant improvement
-    and the baseline. ``make_counter`` receives the total number of estimates, and returns a
-    progress callback. ``make_safe`` returns a form of a change that keeps the design's redundancy,
-    or None.
+    ``build`` returns the design with the given settings applied, or None if the result is invalid.
+    ``on_result`` is called with each evaluated design, and ``on_first_gain`` with the first
+    significant improvement and the baseline. ``make_counter`` receives the total number of
+    estimates, and returns a progress callback. ``make_safe`` returns a form of a change that keeps
+    the design's redundancy, or None.
     """
 
     def __init__(
@@ -64,8 +65,8 @@ class Search:
         build: Callable[[tuple[str, ...]], DesignSpec | None],
         seed: int,
         map_over: MapInOrder,
-        on_result: Callable[[Variant], object] = lambda tried: None,
-        on_first_gain: Callable[[Variant, Variant], object] = lambda tried, baseline: None,
+        on_result: Callable[[Variant], object] = lambda variant: None,
+        on_first_gain: Callable[[Variant, Variant], object] = lambda variant, baseline: None,
         make_counter: Callable[[int], Callable[[int], object]] = lambda total: (
             lambda estimates: None
         ),
@@ -97,7 +98,7 @@ class Search:
             )
 
         def rank(variant: Variant) -> tuple[bool, float]:
-            """Recommended changes come before trade-offs."""
+            """Return a sort key that puts recommended changes before trade-offs."""
             return bool(variant.worse(baseline)), -worth(variant, baseline)
 
         good = sorted(
@@ -125,7 +126,7 @@ class Search:
     def _report_first(
         self, candidates: Iterable[Changes], worth: Callable[[Variant], float]
     ) -> None:
-        """Report the best of some changes early, if its gain is significant."""
+        """Report the best of the ``candidates`` early, if its gain is significant."""
         variants = self._simulate(
             [changes for changes in candidates if self._is_valid(changes)], rough=True
         )
@@ -163,12 +164,14 @@ class Search:
         promising = [change for change in proposed if not is_negligible(change)]
         return sorted(promising, key=lambda change: (change.against != "down_s", -gains[change]))
 
-    def _evaluate(self, candidates: Iterable[Changes], before: Variant) -> list[Variant]:
-        """Estimate each change roughly, and then in full if it may help."""
+    def _evaluate(self, candidates: Iterable[Changes], baseline: Variant) -> list[Variant]:
+        """Screen each change with a rough estimate, and run a full estimate if it may help."""
         valid = (changes for changes in candidates if self._is_valid(changes))
-        rough_before, *variants = self._simulate([before.changes, *valid], rough=True)
-        promising = (variant.changes for variant in variants if variant.is_promising(rough_before))
-        refined = self._simulate([before.changes, *promising])
+        rough_baseline, *variants = self._simulate([baseline.changes, *valid], rough=True)
+        promising = (
+            variant.changes for variant in variants if variant.is_promising(rough_baseline)
+        )
+        refined = self._simulate([baseline.changes, *promising])
         by_changes = {variant.changes: variant for variant in refined}
         return [by_changes.get(variant.changes, variant) for variant in variants]
 

@@ -1,7 +1,7 @@
 """A design with some changes, and its annual harm.
 
-All designs meet the same incidents (common random numbers), so few incidents are enough to estimate
-their differences.
+All designs are simulated with the same incidents (common random numbers), so few incidents are
+enough to estimate their differences.
 """
 
 from __future__ import annotations
@@ -31,7 +31,8 @@ class Variant(YearlyTotal):
         changes: the changes; empty for the baseline.
         design: the changed design.
         regressions: the single faults that get worse; simulated only for helpful changes.
-        is_rough: its estimate is good enough to screen the change, but not to recommend it.
+        is_rough: whether the estimate is only precise enough to screen the change, not to recommend
+            it.
     """
 
     changes: tuple[ProposedChange, ...]
@@ -47,7 +48,7 @@ class Variant(YearlyTotal):
 
     @property
     def settings(self) -> tuple[str, ...]:
-        """The changes as ``--set`` takes them; two may need the same new host."""
+        """The changes as ``--set`` overrides, without duplicates (two may add the same host)."""
         return tuple(dict.fromkeys(value for change in self.changes for value in change.settings))
 
     @property
@@ -57,49 +58,51 @@ class Variant(YearlyTotal):
 
     @property
     def hosts(self) -> int:
-        """The number of hosts that run something."""
+        """The number of hosts that run a program."""
         return len(list_paid_hosts(self.design))
 
-    def may_help(self, harm: str, before: Variant) -> bool:
+    def may_help(self, harm: str, baseline: Variant) -> bool:
         """Return whether the estimated reduction of a harm is large enough to matter."""
-        less = self.reduction(harm, before).estimate
-        return less >= max(NEGLIGIBLE[harm], NOTABLE * before.mean_of(harm))
+        reduction = self.reduction(harm, baseline).estimate
+        return reduction >= max(NEGLIGIBLE[harm], NOTABLE * baseline.mean_of(harm))
 
-    def is_promising(self, before: Variant) -> bool:
+    def is_promising(self, baseline: Variant) -> bool:
         """Return whether the change may reduce a harm, or saves hosts."""
-        return self.hosts < before.hosts or any(self.may_help(harm, before) for harm in NEGLIGIBLE)
+        return self.hosts < baseline.hosts or any(
+            self.may_help(harm, baseline) for harm in NEGLIGIBLE
+        )
 
-    def helps(self, harm: str, before: Variant) -> bool:
+    def helps(self, harm: str, baseline: Variant) -> bool:
         """Return whether a full estimate shows a large enough, significant reduction of a harm."""
-        if self.is_rough or not self.may_help(harm, before):
+        if self.is_rough or not self.may_help(harm, baseline):
             return False
-        return self.reduction(harm, before).is_significantly_positive
+        return self.reduction(harm, baseline).is_significantly_positive
 
-    def worse(self, before: Variant) -> list[str]:
+    def worse(self, baseline: Variant) -> list[str]:
         """Return the harms that increase significantly. Any of them makes a change a trade-off."""
-        recommendation = recommend_by_year({"changed": self, "before": before})
+        recommendation = recommend_by_year({"changed": self, "before": baseline})
         return [HARM_OF[metric] for metric in recommendation.decisive["before", "changed"]]
 
-    def is_trade_off(self, before: Variant) -> bool:
+    def is_trade_off(self, baseline: Variant) -> bool:
         """Return whether an annual metric gets worse, or a single fault is no longer tolerated."""
         is_fragile = any(regression.is_serious for regression in self.regressions)
-        return is_fragile or bool(self.worse(before))
+        return is_fragile or bool(self.worse(baseline))
 
-    def reduced_harms(self, before: Variant) -> list[str]:
+    def reduced_harms(self, baseline: Variant) -> list[str]:
         """Return the harms that are reduced, the most important first.
 
         Less split brain does not count if downtime grows by as much.
         """
-        reduced = [harm for harm in NEGLIGIBLE if self.helps(harm, before)]
-        if self.mean_of("trouble_s") >= before.mean_of("trouble_s"):
+        reduced = [harm for harm in NEGLIGIBLE if self.helps(harm, baseline)]
+        if self.mean_of("trouble_s") >= baseline.mean_of("trouble_s"):
             return [harm for harm in reduced if harm != "split_brain_s"]
         return reduced
 
-    def is_worthwhile(self, before: Variant) -> bool:
+    def is_worthwhile(self, baseline: Variant) -> bool:
         """Return whether the change reduces a harm, or saves hosts without adding harm."""
-        if self.reduced_harms(before):
+        if self.reduced_harms(baseline):
             return True
-        return self.hosts < before.hosts and not self.worse(before)
+        return self.hosts < baseline.hosts and not self.worse(baseline)
 
     def beats(self, other: Variant) -> bool:
         """Return whether this change dominates another: better in one way, and worse in none."""

@@ -39,14 +39,14 @@ _NAMES: Final = {
 }
 
 
-def annual_saving(prices: Prices, variant: Variant, before: Variant) -> float:
+def annual_saving(prices: Prices, variant: Variant, baseline: Variant) -> float:
     """Return the money that a change saves a year; negative if it costs more than it saves."""
-    minutes = variant.reduction("down_s", before).estimate / 60
-    return prices.minute * minutes - prices.host * (variant.hosts - before.hosts)
+    minutes = variant.reduction("down_s", baseline).estimate / 60
+    return prices.minute * minutes - prices.host * (variant.hosts - baseline.hosts)
 
 
 def describe_baseline(baseline: Variant) -> str:
-    """Name the faults that cause most downtime. The amount is printed later, when it is precise."""
+    """Name the faults that cause the most downtime; the amount follows once it is precise."""
     total_s = baseline.mean_of("down_s")
     causes = [
         fault.name for fault in baseline.faults if fault.mean_of("down_s") > NOTABLE * total_s
@@ -63,46 +63,45 @@ def describe_year(baseline: Variant) -> str:
     return f"The design has {downtime} of downtime a year.{reason}"
 
 
-def describe_result(variant: Variant, before: Variant) -> str:
+def describe_result(variant: Variant, baseline: Variant) -> str:
     """Describe the benefits and costs of a change."""
-    helped = variant.reduced_harms(before)
-    if not helped and variant.hosts >= before.hosts:
+    helped = variant.reduced_harms(baseline)
+    if not helped and variant.hosts >= baseline.hosts:
         # It has significantly less downtime than the best change alone.
         helped = ["down_s"]
     benefits = [
-        f"{_format_harm(harm, variant)} a year instead of {_format_amount(harm, before)}"
+        f"{_format_harm(harm, variant)} a year instead of {_format_amount(harm, baseline)}"
         for harm in helped
     ]
     benefits += [
-        f"perhaps also {_format_harm(harm, variant)} instead of {_format_amount(harm, before)}"
+        f"perhaps also {_format_harm(harm, variant)} instead of {_format_amount(harm, baseline)}"
         for harm in NEGLIGIBLE
-        if harm not in helped and variant.may_help(harm, before)
+        if harm not in helped and variant.may_help(harm, baseline)
     ]
-    costs = [*describe_costs(variant, before)]
+    costs = [*describe_costs(variant, baseline)]
     summary = ", ".join(benefits) or "the annual harm stays the same"
-    change = f"{variant.text} (a trade-off)" if variant.is_trade_off(before) else variant.text
+    change = f"{variant.text} (a trade-off)" if variant.is_trade_off(baseline) else variant.text
     return f"{change}: {summary}." + (f" {capitalise_first('; '.join(costs))}." if costs else "")
 
 
-def describe_costs(variant: Variant, before: Variant) -> Iterator[str]:
+def describe_costs(variant: Variant, baseline: Variant) -> Iterator[str]:
     """Yield the costs of a change, each in a few words."""
-    more = variant.hosts - before.hosts
-    if more:
-        yield f"{pluralise(abs(more), 'host')} {'more' if more > 0 else 'fewer'}"
-    if slower_ns := variant.added_latency_ns - before.added_latency_ns:
+    if added_hosts := variant.hosts - baseline.hosts:
+        yield f"{pluralise(abs(added_hosts), 'host')} {'more' if added_hosts > 0 else 'fewer'}"
+    if slower_ns := variant.added_latency_ns - baseline.added_latency_ns:
         yield f"each write takes {short_number(slower_ns / NS_PER_S * 1000)} ms longer"
     needless = "needless_failovers"
-    if variant.mean_of(needless) > before.mean_of(needless) + 0.05:
-        new, old = format_mean(variant, needless), format_mean(before, needless)
+    if variant.mean_of(needless) > baseline.mean_of(needless) + 0.05:
+        new, old = format_mean(variant, needless), format_mean(baseline, needless)
         yield f"{new} needless failovers a year instead of {old}"
-    for harm in variant.worse(before):
-        now, baseline = _format_amount(harm, variant), _format_amount(harm, before)
-        against = "slightly more than now" if now == baseline else f"up from {baseline}"
-        yield f"{_format_harm(harm, variant)} a year, {against}"
+    for harm in variant.worse(baseline):
+        new, old = _format_amount(harm, variant), _format_amount(harm, baseline)
+        comparison = "slightly more than now" if new == old else f"up from {old}"
+        yield f"{_format_harm(harm, variant)} a year, {comparison}"
     if variant.regressions:
         yield summarise_regressions(variant.regressions)
     for change in variant.changes:
-        if change not in before.changes:
+        if change not in baseline.changes:
             yield from filter(None, (change.price, change.note))
 
 
@@ -114,25 +113,25 @@ def describe_additions(number: int, redundant: Sequence[Variant]) -> str:
     return f"After change {number}, these reduce downtime no further: {named}."
 
 
-def describe_price(variant: Variant, before: Variant, prices: Prices) -> str:
+def describe_price(variant: Variant, baseline: Variant, prices: Prices) -> str:
     """Say whether a change pays for itself; empty without prices or a net effect."""
-    money = round(annual_saving(prices, variant, before))
+    money = round(annual_saving(prices, variant, baseline))
     amount = f"{abs(money):,} {prices.currency}".strip()
     if money > 0:
         return f" It pays for itself, and saves {amount} a year."
     return f" It costs {amount} a year more than it saves." if money else ""
 
 
-def describe_dominated(dominated: Sequence[Variant], before: Variant) -> str:
+def describe_dominated(dominated: Sequence[Variant], baseline: Variant) -> str:
     """List the changes that help less than another at no lower cost; empty if there are none."""
     if not dominated:
         return ""
-    named = "; ".join(
-        f"{_lowercase_first(variant.text)} "
-        f"({', '.join(_format_harm(harm, variant) for harm in variant.reduced_harms(before)[:1])})"
-        for variant in dominated
-    )
-    return f"These also help, but less: {named}."
+    entries = []
+    for variant in dominated:
+        harms = variant.reduced_harms(baseline)
+        main_harm = _format_harm(harms[0], variant) if harms else ""
+        entries.append(f"{_lowercase_first(variant.text)} ({main_harm})")
+    return f"These also help, but less: {'; '.join(entries)}."
 
 
 def improvement_table(baseline: Variant, variants: Sequence[Variant], prices: Prices) -> Table:

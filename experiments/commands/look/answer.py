@@ -1,4 +1,4 @@
-"""The output of `sengu FILE`: the input and its broken rules, then the simulations.
+"""The output of `sengu FILE`: a summary of the input, its rule violations, and simulations.
 
 Each part is printed as soon as it is known, so the simulator is imported only when needed.
 """
@@ -37,11 +37,11 @@ if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design
 
 MAX_LINES: Final = 5
-"""Heuristic: the broken rules and unsimulated settings that are listed without ``--all``."""
+"""Heuristic: how many rule violations or unsimulated settings are listed without ``--all``."""
 
 
 class Printed(Answer):
-    """The result of `sengu FILE`, which has printed everything while it ran."""
+    """The result of `sengu FILE`. It is empty, because all output is printed during the run."""
 
     def parts(self) -> Iterable[str]:
         return ()
@@ -62,15 +62,15 @@ def report_on(
     *,
     everything: bool,
 ) -> Printed:
-    """Check the files, draft a design from them if need be, and simulate each design."""
-    read = read_all(words)
-    configs = read.configs
+    """Check the files, draft a design from them if necessary, and simulate each design."""
+    file_set = read_all(words)
+    configs = file_set.configs
     reject_unused_options(configs, sites, versions, clients, places)
     if out is not None and not configs:
         raise ArgumentError("out", "applies to configuration files, not to a design")
-    designs = {word: _check_design(word, everything=everything) for word in read.designs}
+    designs = {word: _check_design(word, everything=everything) for word in file_set.designs}
     if configs:
-        deployment = read.deployment(sites, versions, clients, places)
+        deployment = file_set.deployment(sites, versions, clients, places)
         emit(
             *describe_deployment(deployment),
             *_describe_unsimulated(deployment, everything=everything),
@@ -91,14 +91,14 @@ def _describe_unsimulated(deployment: Deployment, *, everything: bool) -> Iterat
     try:
         lines = list_not_simulated(deployment)
     except SpecError:
-        return  # reported after the broken rules
+        return  # reported after the rule violations
     if lines:
-        shown = lines if everything else _truncate(lines)
-        yield Verbatim("\n".join(("Not simulated:", *(f"  {line}" for line in shown), "")))
+        visible = lines if everything else _truncate(lines)
+        yield Verbatim("\n".join(("Not simulated:", *(f"  {line}" for line in visible), "")))
 
 
 def _check_files(deployment: Deployment, *, everything: bool) -> None:
-    """Print the rules that configuration files break."""
+    """Print the rule violations in configuration files."""
     findings = check_configs(
         deployment.configs, deployment.sites, deployment.versions, places=deployment.places
     )
@@ -113,7 +113,7 @@ def _check_files(deployment: Deployment, *, everything: bool) -> None:
 
 
 def _check_design(word: str, *, everything: bool) -> Design | None:
-    """Print what a file is and the rules that it breaks; return it unless it is a profile."""
+    """Print a file's description and rule violations; return its design, or None for a profile."""
     description, design = describe_document(word)
     emit(Verbatim(description))
     if design is None:

@@ -23,20 +23,21 @@ from sengu.models.base.files.errors import SpecError
 
 
 def read_all(words: Sequence[str]) -> FileSet:
-    """Read files and directories; beside configurations, keep only designs that the user wrote.
+    """Read files and directories.
 
-    Raises SpecError if a file cannot be read, or if all are of other programs.
+    If there are configuration files, earlier drafts are ignored; only designs that the user wrote
+    are kept. Raises SpecError if a file cannot be read, or if all files belong to other programs.
     """
-    read = read_files(words).require_readable()
-    for word in [*read.designs] if read.configs else ():
+    file_set = read_files(words).require_readable()
+    for word in [*file_set.designs] if file_set.configs else ():
         try:
             kind_of(document_of(word))
             if is_drafted(word):
-                read.designs.remove(word)
+                file_set.designs.remove(word)
         except ForeignFileError as error:
-            read.skipped.append(error)
-            read.designs.remove(word)
-    return read
+            file_set.skipped.append(error)
+            file_set.designs.remove(word)
+    return file_set
 
 
 def is_drafted(word: str) -> bool:
@@ -76,7 +77,11 @@ def write_draft(
 
 
 def _choose_directory(arguments: Sequence[str]) -> Path:
-    """Return the current directory, unless it is an input: Patroni reads all YAML files there."""
+    """Return the directory for a draft: the current one, or a temporary one if that is an input.
+
+    A draft must not be saved among the inputs, because Patroni reads all YAML files in its
+    directory.
+    """
     if not any(Path.cwd().is_relative_to(Path(word).resolve()) for word in arguments):
         return Path()
     print_status(

@@ -36,27 +36,31 @@ if TYPE_CHECKING:
 CAPACITY: Final = "Not simulated: whether the remaining hosts can carry the load."
 
 NOTABLE_SHARE: Final = 0.05
-"""Heuristic: a smaller share of the downtime from assumed parts is not mentioned."""
+"""Heuristic: the downtime from assumed parts is mentioned only if it reaches this share."""
 
 
 class FirstLook:
-    """Simulates one design; ``word`` names it, and ``typed`` are its source files."""
+    """The simulations of one design.
+
+    ``word`` is the command-line argument that names the design, and ``sources`` lists the files
+    that it was made from.
+    """
 
     def __init__(
         self,
         design: Design,
         word: str,
-        typed: Sequence[str],
+        sources: Sequence[str],
         profile: ProfileLike | None,
         workers: int,
     ) -> None:
-        self._design, self._typed, self._workers = design, typed, read_workers(workers)
+        self._design, self._sources, self._workers = design, sources, read_workers(workers)
         self._profile = choose_profile(design, profile)
         self._annual = AnnualEstimator(design.spec, self._profile.spec)
         self._called = [word, *format_script_args(available_files())]
 
     def run(self, everything: bool) -> None:
-        """Print each part as soon as it is simulated; with ``everything``, also the tables."""
+        """Print each part as soon as it is simulated; with ``everything``, include the tables."""
         emit("")
         faults = analyse_design(self._design, workers=self._workers, called=self._called)
         self._print_findings(faults, everything)
@@ -83,15 +87,15 @@ class FirstLook:
             findings = rank_findings(spec, self._profile.spec, faults.found, moved)
             emit(design_verdict(spec, faults.found, findings).text, *[""] * bool(findings))
             others = findings[SHOWN:] if everything else []
-            shown = chain(complete_findings(findings[:SHOWN], evaluator), others)
-            for number, finding in enumerate(shown, 1):
+            listed = chain(complete_findings(findings[:SHOWN], evaluator), others)
+            for number, finding in enumerate(listed, 1):
                 emit(*format_finding(number, finding), *format_fix(finding, printed))
                 printed.append(finding)
         if not everything:
             emit(*format_other_findings(findings))
 
     def _print_chain(self, everything: bool) -> str:
-        """Print the result of a short search for fault chains; return the command of a full one."""
+        """Print the result of a quick search for chains; return the command for a full search."""
         from sengu.experiments.commands.faults.search.preview import preview
 
         chains = preview(self._design.spec, self._called)
@@ -125,4 +129,4 @@ class FirstLook:
         yield from faults.commands[:1]
         yield search
         if list_timeouts(self._design.spec):
-            yield f"sengu tune {join(self._typed)}"
+            yield f"sengu tune {join(self._sources)}"

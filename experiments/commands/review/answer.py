@@ -1,4 +1,4 @@
-"""Write the review page, and the terminal output of `sengu review`."""
+"""Write the review page, and format the terminal output of `sengu review`."""
 
 from __future__ import annotations
 

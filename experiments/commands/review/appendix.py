@@ -57,7 +57,7 @@ def render_comparison_tables(review: Review) -> Markup:
 
 
 def render_downtime_figures(review: Review) -> Iterator[Image]:
-    """Yield the downtime by cause, by stage and by year, and the comparison of several designs."""
+    """Yield figures of downtime by cause, stage and year, and any that compare designs."""
     for profile in review.profiles:
         for by in ("cause", "stage"):
             yield from _render_figure(review, "waterfall", profile=profile, by=by)

@@ -24,7 +24,7 @@ _ASSUMED: Final = re.compile(r"\bassum", re.IGNORECASE)
 _CITED: Final = re.compile(
     r"\(\d{4}\)|\b\d{4} to \d{4}\b|://|\b[\w-]+\.md\b|\bslide|\bmeasured\b", re.IGNORECASE
 )
-"""Matches a citation: a year as in "Dean (2008)", a URL, a file, the talk, or a measurement."""
+"""Matches a citation: a year as in "Dean (2008)", a URL, a file, a slide, or a measurement."""
 
 _EFFECTS: Final = {
     "kill": "crashes",
@@ -42,7 +42,7 @@ _EFFECTS: Final = {
 }
 """Verb phrases for the common fault kinds; other kinds are shown by name."""
 
-_RATE_STATUS: Final = {"sourced": "from a cited source", "as stated": "as the profile states it"}
+_RATE_STATUS: Final = {"sourced": "from a cited source", "as stated": "as given in the profile"}
 
 
 class Assumption(NamedTuple):
@@ -108,7 +108,10 @@ def _list_provenance_caveats(review: Review, name: str) -> Iterator[tuple[str, s
 
 
 def main_cause(year: YearlyTotal, profile: ProfileSpec) -> str:
-    """Describe the profile entry that causes the most downtime, with its share and rate, or ""."""
+    """Describe the profile entry that causes the most downtime, with its share and its rate.
+
+    Returns an empty string if no entry causes downtime.
+    """
     seconds = year.downtime_by_cause
     entries = [entry for entry in list_profile_entries(profile) if entry.name in seconds]
     if not entries:

@@ -20,7 +20,10 @@ Path = tuple[str, ...]
 
 
 def describe_differences(first: DesignSpec, other: DesignSpec) -> str:
-    """Describe in one sentence how ``other`` differs; empty if identical or too different."""
+    """Describe in one sentence how ``other`` differs from ``first``.
+
+    The result is empty if the designs are identical or have too many differences.
+    """
     changes = differences(first, other)
     if not 0 < len(changes) <= MAX_DIFFERENCES:
         return ""

@@ -1,4 +1,4 @@
-"""Render the review page as a single HTML file with inline styles and no scripts or resources."""
+"""Render the review page as one HTML file, with inline styles and no scripts or external files."""
 
 from __future__ import annotations
 
@@ -74,7 +74,7 @@ def _make_environment() -> Environment:
 
 
 def _format_today() -> str:
-    """Return the date, or that of SOURCE_DATE_EPOCH for a reproducible page.
+    """Return today's date, or the date in SOURCE_DATE_EPOCH for a reproducible page.
 
     https://reproducible-builds.org/specs/source-date-epoch/
     """

@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from sengu.experiments.study.plan import Study
 
 _DEFAULT_RUNS: Final = 240
-"""The default total of runs over all designs and profiles: two minutes on two cores at most."""
+"""The default number of runs over all designs and profiles; at most two minutes on two cores."""
 
 
 @dataclass(frozen=True)
@@ -79,7 +79,8 @@ def plan_page(
 ) -> PagePlan:
     """Plan the page. Raises the errors of `build_study` before anything is simulated.
 
-    The arguments are those of `sengu.review`; ``varied`` is its ``sensitivity``.
+    The arguments are those of `sengu.review`, except that its ``sensitivity`` is called ``varied``
+    here.
     """
     sources, profile_sources = as_list(designs), as_list(profiles)
     read_integer("incidents", incidents, 0, 20)

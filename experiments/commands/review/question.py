@@ -74,8 +74,8 @@ def review(
 ) -> Page:
     """Write a web page for a design review.
 
-    It shows what breaks, why, and how to fix it, for readers who do not know sengu. It is one HTML
-    file that prints on two pages; all metrics and the worst incidents are in a collapsed appendix.
+    The page explains what breaks, why, and how to fix it to readers who do not know sengu. This one
+    HTML file prints on two pages; a collapsed appendix has all metrics and the worst incidents.
 
     Args:
         designs: one or more designs: YAML files, or names from ``sengu list``.

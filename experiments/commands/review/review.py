@@ -70,11 +70,11 @@ class Review:
         plan: the request.
         stored, results: the study of whole years, for SLOs, risks and the appendix.
         years: the number of runs of each design and profile in that study.
-        designs: the single faults, by design.
+        designs: the single-fault results, by design.
         annual: the annual estimate, by (design, profile); the source of all headline means.
-        recommendations: by profile; empty for a single design.
+        recommendations: the recommendation under each profile; empty for a single design.
         subject: the design whose findings are shown: see `_choose_subject`.
-        findings: its top findings, with their fixes.
+        findings: the subject's top findings, with their fixes.
         scenes: the scenes before, during and after each of these findings.
         changed: the subject with each fix applied, by the fix's settings.
         variations: the studies of ``--sensitivity``, by ``path=value``.

@@ -53,7 +53,7 @@ class HeadlineNumber(NamedTuple):
 
 
 def build_verdict(review: Review) -> Verdict:
-    """Return the verdict on a single design, or the recommendation among several."""
+    """Return the verdict on a single design or, for several designs, the recommendation."""
     title, lines = review.designs[review.subject].verdict.text, list[tuple[str, str]]()
     if len(review.designs) > 1:
         title, lines = _build_comparison_verdict(review)
@@ -90,7 +90,7 @@ def _build_comparison_verdict(review: Review) -> Verdict:
 
 def build_headline_numbers(year: YearlyTotal) -> list[HeadlineNumber]:
     """Return the availability, downtime, split brain and lost writes of an annual estimate."""
-    numbers = [_build_availability(year)]
+    numbers = [_build_availability_headline(year)]
     for harm, label in HEADLINE.items():
         value, rates = year.interval_of(harm), format_rate_range(year, harm)
         estimate, interval = value.text_parts(formatter_for(harm))
@@ -101,7 +101,7 @@ def build_headline_numbers(year: YearlyTotal) -> list[HeadlineNumber]:
     return numbers
 
 
-def _build_availability(year: YearlyTotal) -> HeadlineNumber:
+def _build_availability_headline(year: YearlyTotal) -> HeadlineNumber:
     downtime = year.interval_of("down_s")
     if not downtime.estimate:
         return HeadlineNumber("availability", "no downtime seen", "")

@@ -1,4 +1,4 @@
-"""The result of a fault search: the shortest harmful chains, or the scope of an empty search."""
+"""The result of a fault search: the shortest harmful chains or, if none, what was searched."""
 
 from __future__ import annotations
 
@@ -32,13 +32,13 @@ MAX_CRASHES: Final = 5
 """Heuristic: the number of distinct simulator errors that are listed."""
 
 SHOWN_CHAINS: Final = 3
-"""Heuristic: the chains that are printed without ``--all``. Only the first has its timeline."""
+"""Heuristic: the number of chains printed without ``--all``. Only the first gets a timeline."""
 
 
 class Finding(NamedTuple):
     """A harmful chain and its analysis.
 
-    ``harmful_seeds``: the number of the search's seeds with which it does the harm.
+    ``harmful_seeds`` is the number of the search's seeds with which the chain causes the harm.
     """
 
     run: Run
@@ -50,14 +50,15 @@ class Finding(NamedTuple):
 
 
 class FaultChains(Rows):
-    """The shortest chains of faults that cause a harm, one for each mechanism.
+    """The shortest chains of faults that cause a given harm, one for each mechanism.
 
     Attributes:
         design: the design that was searched.
         searched: the number of chains that were tried.
-        chains, rows: a dict for each chain, the shortest first: ``faults`` as `sengu.inject` takes
-            them, with ``until`` and ``seed``; the ``command`` that replays it; its ``harm`` in
-            seconds or writes; ``story``, ``cause``, ``window_s``, ``per_year`` and ``remedy``.
+        chains, rows: a dict for each chain, shortest first. ``faults``, ``until`` and ``seed`` are
+            arguments for `sengu.inject`, ``command`` replays the chain, and ``harm`` is in seconds
+            or writes. Other keys are ``story``, ``cause``, ``window_s``, ``per_year`` and
+            ``remedy``.
         crashes: chains on which the simulator failed; their harm is unknown.
     """
 
@@ -96,7 +97,7 @@ class FaultChains(Rows):
     ) -> Picture:
         """Draw the timeline of the first chain; raises NotDrawable if none was found.
 
-        ``ax`` and ``size`` are those of :meth:`sengu.Results.figure`.
+        ``ax`` and ``size`` are the same as for :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.api.designs import get_display_title
         from sengu.experiments.figures.picture import NotDrawable, make_target
@@ -104,8 +105,8 @@ class FaultChains(Rows):
 
         if not self._findings:
             raise NotDrawable("no chain was found, so there is nothing to draw")
-        order = self._search.experiment.order(self._findings[0].run.chain)
-        return draw_trial(order, get_display_title(self.design), make_target(ax, size))
+        config = self._search.experiment.build_trial_config(self._findings[0].run.chain)
+        return draw_trial(config, get_display_title(self.design), make_target(ax, size))
 
     def json(self) -> object:
         search = self._search
@@ -132,7 +133,7 @@ class FaultChains(Rows):
         } | ({"read_as": self.design.read_as} if self.design.read_as else {})
 
     def parts(self) -> Iterable[str]:
-        """Yield the answer in a sentence, then the first chains."""
+        """Yield a one-sentence summary, then the first chains."""
         return self._parts(everything=False)
 
     def everything(self) -> Iterable[str]:
@@ -148,11 +149,11 @@ class FaultChains(Rows):
                 yield f"{name}: a single fault can cause {harm}."
             else:
                 yield f"{name}: the shortest chain found that causes {harm} has {length} faults."
-            shown = self._findings if everything else self._first_of_each_cause()[:SHOWN_CHAINS]
-            for index, finding in enumerate(shown):
-                details = self._details(finding, shown[:index], in_full=everything or not index)
+            listed = self._findings if everything else self._first_of_each_cause()[:SHOWN_CHAINS]
+            for index, finding in enumerate(listed):
+                details = self._details(finding, listed[:index], in_full=everything or not index)
                 yield Verbatim("\n   ".join([f"\n{index + 1}. {self._title(finding)}", *details]))
-            hidden = len(self._findings) - len(shown)
+            hidden = len(self._findings) - len(listed)
             yield f"\nSearched {scope}." + f" --all shows {hidden} more." * bool(hidden)
         else:
             yield f"{name}: searched for {harm}, and found none in {scope}."
@@ -168,7 +169,7 @@ class FaultChains(Rows):
                 yield f"Settings that sengu assumed: {', '.join(assumed)}."
         if search.untried_single_count:
             untried = pluralise(search.untried_single_count, "single fault")
-            yield f"The --budget left {untried} untried; longer chains come after them."
+            yield f"The --budget left {untried} untried; these come before any longer chain."
         if self.crashes:
             failed = pluralise(len(search.crashes), "chain")
             yield f"\nThe simulator failed on {failed}, whose outcome is unknown:"
@@ -188,7 +189,7 @@ class FaultChains(Rows):
         return [*by_cause.values()]
 
     def _assumed_settings(self) -> Iterator[str]:
-        """Yield the assumed safety mechanisms; times and rates are in the design's own note."""
+        """Yield the assumed safety mechanisms; `remarks` reports the assumed times and rates."""
         for path, value, reason in self.design.assumptions:
             if len(path) > 2 and path[-1] != "restart" and (isinstance(value, dict) or reason):
                 for leaf, written in leaves(path, value):
@@ -263,7 +264,7 @@ def scope_text(search: Search) -> str:
 
 
 def replay_command(chain: Chain, until_ns: int, called: Sequence[str]) -> str:
-    """Return the command that replays a chain; ``called``: the words that name the design."""
+    """Return the command that replays a chain; ``called`` has the arguments for the design."""
     faults = (word for text in chain.texts for word in ("--fault", text))
     seed = ("--seed", str(chain.seed)) if chain.seed else ()
     return shlex.join(

@@ -12,7 +12,7 @@ TICK_NS: Final = NS_PER_S // 10
 """The time resolution of a chain. Heuristic: finer timing cannot be reproduced on real servers."""
 
 Family = Literal["stop", "pause", "network", "disk", "switchover", "defect"]
-"""A group of similar fault kinds. Mechanisms and annual rates treat them as one."""
+"""A group of similar fault kinds, which count as one kind in mechanisms and annual rates."""
 
 _KINDS: Final[dict[Family, str]] = {
     "stop": "down kill restart kill-backend shutdown reboot drain evict fence reload",
@@ -27,10 +27,10 @@ FAMILY_OF: Final = {kind: family for family, kinds in _KINDS.items() for kind in
 
 
 class Candidate(NamedTuple):
-    """A fault without its times.
+    """A fault without a start time or duration.
 
     Attributes:
-        kind, target, options: its syntax in ``sengu inject``.
+        kind, target, options: the parts of the fault's syntax in ``sengu inject``.
         hosts: the hosts that it affects.
         program: the program of its target process; empty for any other target.
         weight: the relative frequency with which the search tries this variant.
@@ -45,7 +45,7 @@ class Candidate(NamedTuple):
 
     @property
     def has_duration(self) -> bool:
-        """Whether the chain sets its duration; a kill or a reboot has its own."""
+        """Whether the chain sets this fault's duration; false for a kill or a reboot."""
         return FAULT_KINDS[self.kind].duration in ("open", "needed")
 
     def is_same_except_target(self, other: Candidate) -> bool:
@@ -62,12 +62,12 @@ class Step(NamedTuple):
 
     @property
     def end_ns(self) -> int:
-        """The time of its repair, ns since the start of the script."""
+        """The time at which the fault is repaired, in ns since the start of the script."""
         return self.at_ns + self.lasts_ns
 
     @property
     def text(self) -> str:
-        """The fault as ``sengu inject --fault`` takes it."""
+        """The fault in the syntax of ``sengu inject --fault``."""
         kind, target, options, *_ = self.fault
         word = "after" if kind == "restart" else "for"
         duration = f"{word} {format_as_seconds(self.lasts_ns)}" if self.lasts_ns else ""
@@ -76,24 +76,24 @@ class Step(NamedTuple):
         )
 
     def is_active(self, at_ns: int) -> bool:
-        """Return whether the fault is in progress at a time."""
+        """Return whether the fault is in progress at ``at_ns``."""
         return self.at_ns < at_ns < self.end_ns
 
 
 class Chain(NamedTuple):
-    """Faults in order of their start times, and the seed of their world."""
+    """A sequence of faults in order of start time, and the seed with which it is simulated."""
 
     steps: tuple[Step, ...]
     seed: int
 
     @property
     def end_ns(self) -> int:
-        """The time of the last repair, ns since the start of the script."""
+        """The time of the last repair, in ns since the start of the script."""
         return max((step.end_ns for step in self.steps), default=0)
 
     @property
     def texts(self) -> tuple[str, ...]:
-        """The faults as ``sengu inject --fault`` takes them."""
+        """The faults in the syntax of ``sengu inject --fault``."""
         return tuple(step.text for step in self.steps)
 
     @property
@@ -102,21 +102,21 @@ class Chain(NamedTuple):
         return THEN.join(f"{step.fault.kind} {step.fault.target}" for step in self.steps)
 
     def with_step(self, index: int, *steps: Step) -> Chain:
-        """Return the chain with one step replaced by others, or dropped."""
+        """Return a copy with the step at ``index`` replaced by ``steps``, which may be empty."""
         changed = (*self.steps[:index], *steps, *self.steps[index + 1 :])
         return Chain(tuple(sorted(changed, key=lambda step: step.at_ns)), self.seed)
 
     def shifted(self, by_ns: int, first: int = 0) -> Chain:
-        """Return the chain with all steps from index ``first`` on delayed."""
+        """Return a copy with the step at ``first`` and all later steps delayed by ``by_ns``."""
         later = (step._replace(at_ns=step.at_ns + by_ns) for step in self.steps[first:])
         return Chain((*self.steps[:first], *later), self.seed)
 
 
 def format_as_seconds(time_ns: int) -> str:
-    """Format a time as ``125s`` or ``2.5s``: times in one unit are easy to compare."""
+    """Format a time as ``125s`` or ``2.5s``, always in seconds for easy comparison."""
     return f"{time_ns / NS_PER_S:.3f}".rstrip("0").rstrip(".") + "s"
 
 
 def round_to_seconds(time_ns: float) -> int:
-    """Round a duration to whole seconds, at least one; in ns."""
+    """Round a duration in ns to a whole number of seconds (at least 1), and return it in ns."""
     return max(1, round(time_ns / NS_PER_S)) * NS_PER_S

@@ -45,7 +45,7 @@ DEPTH: Final = 3
 MAX_DEPTH: Final = 8
 
 BUDGET: Final = 2000
-"""Heuristic: about half a minute of CPU for seven hosts."""
+"""Heuristic: the default number of chains, which takes about 30 s of CPU time for seven hosts."""
 
 BEYOND_SINGLES: Final = 1000
 """Heuristic: the default budget leaves at least this many chains after all single faults."""
@@ -69,7 +69,7 @@ def find_chains(
     workers: int,
     dask: str | None,
 ) -> FaultChains:
-    """Search a design for chains that cause a harm; the arguments are those of `sengu.faults`."""
+    """Search a design for chains that cause the given harm; see `sengu.faults` for arguments."""
     goal = _read_goal(find, threshold)
     depth = read_integer("depth", DEPTH if depth is None else depth, 1, MAX_DEPTH)
     budget = None if budget is None else read_integer("budget", budget, 1, MAX_BUDGET)
@@ -103,7 +103,7 @@ def find_chains(
 
 @contextmanager
 def _partial_result(search: Search, called: Sequence[str]) -> Iterator[None]:
-    """Print the chains found so far if the block is interrupted."""
+    """Print the chains found so far if the ``with`` block is interrupted."""
     try:
         yield
     except KeyboardInterrupt:
@@ -112,7 +112,7 @@ def _partial_result(search: Search, called: Sequence[str]) -> Iterator[None]:
 
 
 def _verify_cause(finding: Finding, experiment: Experiment, evaluator: FixEvaluator) -> Finding:
-    """Remove the settings from a chain's cause that make no difference to its harm."""
+    """Remove any setting that does not affect a chain's harm from the explanation of its cause."""
 
     def measure_harm(settings: tuple[str, ...]) -> float | None:
         design = evaluator.build(Scenario(settings))

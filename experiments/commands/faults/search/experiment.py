@@ -1,4 +1,4 @@
-"""Run chains against a design. Each trial starts from a checkpoint of the world at rest."""
+"""Run chains against a design. Each trial starts from a checkpoint of the steady state."""
 
 from __future__ import annotations
 
@@ -22,14 +22,14 @@ T = TypeVar("T")
 R = TypeVar("R")
 
 WORLDS: Final = 4
-"""Heuristic: the number of seeds in a search. They vary timer phases and elected leaders."""
+"""Heuristic: the number of seeds in a search. Seeds vary timer phases and elected leaders."""
 
 
 class Run(NamedTuple):
     """A chain and its result.
 
     Attributes:
-        harm: the amount that the goal measures.
+        harm: the amount of harm, as measured by the goal.
         phases: the states that the world passed through.
         error: the exception, if a model crashed. The harm is then unknown.
     """
@@ -41,7 +41,7 @@ class Run(NamedTuple):
 
 
 class Experiment(NamedTuple):
-    """A design, the harm to look for, and the first seed. It is sent to worker processes.
+    """The parameters of a search that are sent to workers: design, goal and first seed.
 
     ``on_crash`` is called with each run in which a model raises an exception, whether while
     searching, shrinking or estimating a rate.
@@ -54,14 +54,14 @@ class Experiment(NamedTuple):
 
     @property
     def seeds(self) -> range:
-        """The seeds of its worlds."""
+        """The seeds with which chains are simulated."""
         return range(self.seed, self.seed + WORLDS)
 
     def until_ns(self, chain: Chain) -> int:
         """Return the end time of a chain's trial."""
         return chain.end_ns + self.goal.after_ns
 
-    def order(self, chain: Chain) -> TrialConfig:
+    def build_trial_config(self, chain: Chain) -> TrialConfig:
         """Return the parameters of a chain's trial, as `sengu inject` would run it."""
         faults = parse_script(self.design, chain.texts)
         return TrialConfig(self.design, faults, self.until_ns(chain), chain.seed)
@@ -112,7 +112,7 @@ class Experiment(NamedTuple):
 
 
 def release_worlds() -> None:
-    """Free the worlds that this process holds for further trials."""
+    """Free the worlds that this process has cached for further trials."""
     _RUNNERS.clear()
 
 
@@ -126,14 +126,14 @@ def _run_batch(
 
 
 class _RunnerCache:
-    """The worlds of the design that this process simulated last, by seed."""
+    """A cache of the worlds of the most recently simulated design, by seed."""
 
     def __init__(self) -> None:
         self._design: DesignSpec | None = None
         self._runners: dict[int, tuple[TrialRunner, StateRecorder]] = {}
 
     def get(self, design: DesignSpec, seed: int) -> tuple[TrialRunner, StateRecorder]:
-        """Return the world of a seed, built on first use."""
+        """Return the runner and the state recorder for a seed, building them on first use."""
         if design is not self._design and design != self._design:
             self.clear()
         self._design = design

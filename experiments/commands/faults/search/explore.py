@@ -1,7 +1,7 @@
-"""The search loop: rounds of chains, until the budget is spent or no shorter chain is left.
+"""The search loop, which runs rounds of chains until the budget or the candidates run out.
 
-A round is chosen before any of it runs, and its results are read in order. The outcome therefore
-depends on the seed and the budget, never on the workers.
+All chains of a round are chosen before any of them runs, and their results are read in order. The
+outcome therefore depends on the seed and the budget, never on the workers.
 """
 
 from __future__ import annotations
@@ -29,10 +29,10 @@ Rounds grow with the search: early results guide it most, and large rounds keep 
 """
 
 BATCH: Final = 16
-"""Heuristic: the chains that a worker takes at once, a few tenths of a second."""
+"""Heuristic: the number of chains per worker task; a task takes a few tenths of a second."""
 
 MAX_DRAWS: Final = 20
-"""Heuristic: the space is exhausted after this many draws per chain of a round."""
+"""Heuristic: the draws allowed per chain of a round before the space counts as exhausted."""
 
 ALL_WORLDS_WEIGHT: Final = 3
 """Heuristic: a long single fault of at least this weight is tried with every seed."""
@@ -139,13 +139,16 @@ class Search:
 
     @property
     def _useful_depth(self) -> int:
-        """The longest chain still of interest: shorter ones only, once enough are known."""
+        """The maximum chain length that is still worth trying.
+
+        Once enough harmful chains are known, only shorter chains can improve the result.
+        """
         runs = self.harmful_runs
         return len(runs[-1].chain.steps) - 1 if len(runs) == self._wanted else self.depth
 
 
 def _single_faults(space: FaultSpace, seeds: Sequence[int]) -> Iterator[Chain]:
-    """Yield each distinct fault, long and short; the most promising first."""
+    """Yield a chain for each distinct fault and duration, most promising first."""
     distinct: dict[object, Candidate] = {}
     for faults in space.candidates.values():
         for fault in faults:

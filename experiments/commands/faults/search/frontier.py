@@ -5,7 +5,7 @@ adds nothing. The search continues from a new state by replaying the chain up to
 starting or repairing a fault. It prefers states without redundancy, and rarely visited ones.
 
 One move is deterministic: if the service survived a fault by failing over, the same fault is
-applied to the new master. That removes the service's supports one by one.
+applied to the new master. This removes the servers that the service depends on, one by one.
 """
 
 from __future__ import annotations
@@ -38,14 +38,14 @@ P_REPAIR_ONLY: Final = 0.15
 """Heuristic: the share of moves that repair a fault earlier instead of adding one."""
 
 P_PURSUIT: Final = 0.5
-"""Heuristic: the share of moves that follow the master with the same fault, while any are left."""
+"""Heuristic: the share of moves that repeat a fault on the new master, while any are queued."""
 
 AROUND_TIMER: Final = (0.5, 0.9, 1.2, 2.2)
 """Heuristic: durations as multiples of a timeout: well below, just below, just above, double."""
 
 
 class Opening(NamedTuple):
-    """An entry into a state: a chain, and the phase of its trial that lasts until ``end_ns``."""
+    """A way to reach a state: a chain, and the phase of its trial, which ends at ``end_ns``."""
 
     chain: Chain
     phase: Phase
@@ -54,9 +54,9 @@ class Opening(NamedTuple):
 
 @dataclass
 class _Cell:
-    """An abstract state: its entries, and the number of times the search expanded it."""
+    """An abstract state with its priority, its visit count, and the ways to reach it."""
 
-    promise: float = 0.0
+    priority: float = 0.0
     visits: int = 0
     openings: dict[Hashable, tuple[Opening, float]] = field(default_factory=dict)
 
@@ -76,7 +76,7 @@ class Frontier:
         return len({key for cells in self._levels.values() for key in cells})
 
     def add(self, run: Run) -> None:
-        """Record the states of a harmless run, from its last fault on."""
+        """Record the states that a harmless run passed through after its last fault began."""
         chain, space = run.chain, self._space
         cells = self._levels.setdefault(len(chain.steps), {})
         faults = tuple(space.signature(step.fault) for step in chain.steps)
@@ -91,13 +91,13 @@ class Frontier:
             # A state that lasts less than a second is hard to hit, by chance or on purpose.
             weight = prior * min(1.0, (end_ns - phase.start_ns) / NS_PER_S)
             cell = cells.setdefault(self._key(phase), _Cell())
-            cell.promise = max(cell.promise, weight * self._estimate_danger(run, phase))
+            cell.priority = max(cell.priority, weight * self._estimate_danger(run, phase))
             active = tuple(step.is_active(phase.start_ns + 1) for step in chain.steps)
             cell.openings.setdefault((faults, active), (Opening(chain, phase, end_ns), weight))
         self._follow_master(run)
 
     def propose(self, depth: int) -> Chain | None:
-        """Return a chain of at most ``depth`` faults to try next; None if this draw gave none."""
+        """Return a chain of at most ``depth`` faults to try next; None if the draw fails."""
         if self._pursuits and self._random.uniform() < P_PURSUIT:
             chain = self._pursuits.popleft()
             return chain if len(chain.steps) <= depth else None
@@ -107,7 +107,7 @@ class Frontier:
         # From the deepest level no fault can be added.
         level = self._choose(levels, lambda level: P_REPAIR_ONLY if level == depth else 1.0)
         cells = [*self._levels[level].values()]
-        cell = self._choose(cells, lambda cell: cell.promise / (1 + cell.visits))
+        cell = self._choose(cells, lambda cell: cell.priority / (1 + cell.visits))
         cell.visits += 1
         opening, _ = self._choose([*cell.openings.values()], lambda entry: entry[1])
         at_ns = self._draw_time(opening)
@@ -126,7 +126,7 @@ class Frontier:
         return *servers, phase.state.control, phase.state.service
 
     def _estimate_danger(self, run: Run, phase: Phase) -> float:
-        """Estimate how close a state is to the harm. All factors are chosen."""
+        """Estimate how close a state is to the harm. All factors are heuristic."""
         state, goal = phase.state, self._experiment.goal.name
         running = [server for server in state.servers if server.running]
         behind = [server for server in running if not (server.accepts or server.in_sync)]
@@ -146,7 +146,7 @@ class Frontier:
         return danger * near_miss * signs.get(goal, max(signs.values()))
 
     def _estimate_dependence(self, fault: Candidate, opening: Opening, at_ns: int) -> float:
-        """Estimate how much the service depends on a fault's hosts. All factors are chosen."""
+        """Estimate how much the service depends on a fault's hosts. All factors are heuristic."""
         phase = opening.phase
         weights = {host: 0.2 if host in self._space.bystanders else 1.0 for host in fault.hosts}
         for server in phase.state.servers:
@@ -167,19 +167,19 @@ class Frontier:
         return self._random.choice((ticks[0], ticks[-1], *(self._random.choice(ticks),) * 2))
 
     def _follow_master(self, run: Run) -> None:
-        """Plan a fault on the new master, if the chain has applied it to each master so far."""
+        """Queue the same fault on the new master, if the chain has applied it to every master."""
         steps, long_ns = run.chain.steps, self._space.long_ns
         last = steps[-1]
         if last.fault.weight < 1 or last.lasts_ns not in (0, long_ns):
             return
         if any(not step.fault.is_same_except_target(last.fault) for step in steps):
             return
-        before = state_before(run, last).writers
+        old_masters = state_before(run, last).writers
         later = (phase for phase in run.phases if phase.start_ns >= last.at_ns)
-        moved = next((phase for phase in later if phase.state.writers - before), None)
+        moved = next((phase for phase in later if phase.state.writers - old_masters), None)
         if moved is None:
             return
-        masters = moved.state.writers - before
+        masters = moved.state.writers - old_masters
         at_ns = round_to_seconds(moved.start_ns + self._space.detection_ns)
         for faults in self._space.candidates.values():
             for fault in faults:
@@ -193,12 +193,12 @@ class Frontier:
                     self._pursuits.append(Chain((*extended, following), run.chain.seed))
 
     def _repair(self, chain: Chain, at_ns: int) -> Chain | None:
-        """End one of the active faults at that time."""
+        """Repair one of the active faults at ``at_ns``; return None if no fault is active."""
         active = [index for index, step in enumerate(chain.steps) if step.is_active(at_ns)]
         return _with_repair_at(chain, self._random.choice(active), at_ns) if active else None
 
     def _extend(self, opening: Opening, at_ns: int) -> Chain:
-        """Add a fault. Each active fault ends at that time, a little later, or much later."""
+        """Add a fault at ``at_ns``. Each active fault ends then, a little later, or much later."""
         variant = self._choose([*self._space.candidates], lambda variant: variant.weight)
         candidates = self._space.candidates[variant]
         fault = self._choose(
@@ -214,7 +214,7 @@ class Frontier:
         return chain._replace(steps=(*chain.steps, Step(fault, at_ns, lasts_ns)))
 
     def _draw_duration(self) -> int:
-        """Draw a duration near one of the design's timeouts, usually its failure detector's."""
+        """Draw a duration near one of the design's timeouts, usually the failure detection time."""
         timer_ns = self._random.choice(self._space.timers_ns)
         timer_ns = self._random.choice((timer_ns, self._space.detection_ns))
         return round_to_seconds(timer_ns * self._random.choice(AROUND_TIMER))

@@ -48,10 +48,10 @@ class Goal(NamedTuple):
     def text(self) -> str:
         """The harm with its threshold, as a noun phrase."""
         if self.name == "outage":
-            return f"an outage that continues {_duration(self.limit)} after the last repair"
+            return f"an outage that continues {_format_duration(self.limit)} after the last repair"
         if self.name == "lost-writes":
             return f"the loss of more than {self.limit:,.0f} acknowledged writes"
-        return f"split brain for more than {_duration(self.limit)}"
+        return f"split brain for more than {_format_duration(self.limit)}"
 
     def amount_text(self, amount: float) -> str:
         """Describe an amount of this harm in a few words."""
@@ -62,7 +62,7 @@ class Goal(NamedTuple):
         return f"two masters for {format_elapsed(amount)}"
 
 
-def _duration(seconds: float) -> str:
+def _format_duration(seconds: float) -> str:
     return f"{seconds:g} s" if seconds < 60 else format_elapsed(seconds)
 
 
@@ -72,19 +72,23 @@ def split_brain_s(trial: Trial) -> float:
 
 
 def writes_lost(trial: Trial) -> float:
-    """Return the acknowledged writes that are lost, or will be."""
+    """Return the number of acknowledged writes that are lost or will be lost."""
     return sum(store.lost for store in harm_of(trial))
 
 
 def unrepaired_outage_s(trial: Trial) -> float:
-    """Return the downtime after the last repair; 0 unless it dominates and still continues."""
+    """Return the downtime after the last repair, if the outage has not ended.
+
+    The result is 0 unless applications are still failing at the end of the trial, and the downtime
+    covers more than half of the time since the last repair.
+    """
     repaired_ns = trial.start_ns + max(
         (fault.at_ns + (fault.lasts_ns or 0) for fault in trial.config.faults), default=0
     )
     down_ns = sum(
         end_ns - max(start_ns, repaired_ns)
-        for second, start_ns, end_ns in trial.classes
-        if second in ("down", "split-brain") and end_ns > repaired_ns
+        for availability_class, start_ns, end_ns in trial.classes
+        if availability_class in ("down", "split-brain") and end_ns > repaired_ns
     )
     continues = (
         trial.world.service.failing_applications and 2 * down_ns > trial.end_ns - repaired_ns

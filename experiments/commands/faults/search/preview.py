@@ -1,4 +1,4 @@
-"""A search of a few seconds for any harm: the worst chain, for a first look at a design."""
+"""A quick search (a few seconds) for the worst chain of any harm, for a first look at a design."""
 
 from __future__ import annotations
 
@@ -33,11 +33,12 @@ class Preview(NamedTuple):
     """The result of a short search.
 
     Attributes:
-        text: the worst chain and its harm, or the scope of an empty search.
-        chain: that chain as a finding; chains of several faults are preferred.
+        text: a description of the worst chain and its harm or, if none was found, of the search.
+        chain: the worst chain as a finding; chains of several faults are preferred.
         scope: what was searched, such as "120 chains of up to 3 faults".
-        story: the steps of that chain.
-        replay: the command that replays it, or the first chain on which the simulator failed.
+        story: the timeline of the worst chain.
+        replay: the command that replays the worst chain or, if there is none, the first chain on
+            which the simulator failed.
         search: the command for a full search.
     """
 
@@ -50,7 +51,7 @@ class Preview(NamedTuple):
 
 
 def preview(design: DesignSpec, called: Sequence[str], seed: int = 0) -> Preview:
-    """Search a design briefly; ``called``: its command-line arguments."""
+    """Run a quick search; ``called`` lists the command-line arguments that select the design."""
     experiment = Experiment(design, ANY_HARM, seed)
     budget = max(1, BUDGET * HOSTS // max(HOSTS, len(design.hosts)))
     search = Search(experiment, FaultSpace(design), DEPTH).run(budget)
@@ -72,8 +73,12 @@ def preview(design: DesignSpec, called: Sequence[str], seed: int = 0) -> Preview
         text = f"Worst chain in {scope}: {worst.chain.name}{within} ({amounts})."
         story, find = build_story(worst), next(iter(harms), GOALS["outage"]).name
     release_worlds()
-    shown = worst or next(iter(search.crashes), None)
-    replay = replay_command(shown.chain, experiment.until_ns(shown.chain), called) if shown else ""
+    replayed = worst or next(iter(search.crashes), None)
+    replay = (
+        replay_command(replayed.chain, experiment.until_ns(replayed.chain), called)
+        if replayed
+        else ""
+    )
     chain = worst and _analyse_chain(worst.chain, experiment)
     return Preview(
         text + failed,
@@ -86,10 +91,10 @@ def preview(design: DesignSpec, called: Sequence[str], seed: int = 0) -> Preview
 
 
 def _analyse_chain(chain: Chain, experiment: Experiment) -> Finding | None:
-    """Simulate a chain once more, for its consequences and their cause."""
-    design, order = experiment.design, experiment.order(chain)
-    trials = (simulate_consequences(order, passes=True),)
-    until, several = format_duration(order.until_ns), len(design.stores) > 1
+    """Simulate a chain once more to determine its consequences and their cause."""
+    design, config = experiment.design, experiment.build_trial_config(chain)
+    trials = (simulate_consequences(config, passes=True),)
+    until, several = format_duration(config.until_ns), len(design.stores) > 1
     return build_finding(
         FaultOutcome(chain.name, chain.texts, until, chain.seed, trials, several), design
     )

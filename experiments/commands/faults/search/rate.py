@@ -1,4 +1,4 @@
-"""Annual rate of a fault chain under a profile: an order of magnitude, by importance sampling.
+"""Estimate the order of magnitude of a fault chain's annual rate, by importance sampling.
 
 A chain occurs when similar faults hit the same or interchangeable hosts in quick succession. That
 is too rare to wait for, so each sample forces the coincidence and is weighted by its probability:
@@ -33,16 +33,16 @@ from sengu.sim.distributions import Distribution
 from sengu.sim.streams import Stream, Streams
 
 MAX_SAMPLES: Final = 100
-"""Heuristic: the maximum number of trials per fault of a chain; halved if none is harmful."""
+"""Heuristic: the maximum number of trials per fault of a chain; halved if no trial is harmful."""
 
 ENOUGH_HITS: Final = 25
-"""Heuristic: sampling ends at this effective number of harmful samples, an error of about 20 %."""
+"""Heuristic: sampling ends at this effective number of harmful samples (about 20 % error)."""
 
 LONGEST_NS: Final = 2 * 3600 * NS_PER_S
 """Heuristic: longer faults are truncated, to save CPU time."""
 
 NEAR: Final = 2
-"""Heuristic: half of the gaps are drawn within this factor of the chain's own."""
+"""Heuristic: half of the gaps between faults are drawn within this factor of the original gap."""
 
 RAREST: Final = 1e-9
 """The smallest tail probability of a sampled duration."""
@@ -52,7 +52,7 @@ class YearlyRate(NamedTuple):
     """The estimated rate of a chain.
 
     Attributes:
-        per_year: how often similar faults do the harm; 0 if no sample did.
+        per_year: how often similar faults cause the harm; 0 if no sample was harmful.
         samples: the number of samples simulated.
         assumed: the chain's faults that the profile lacks. Each is assumed to occur once a year.
     """
@@ -76,7 +76,7 @@ def yearly_rate(
 ) -> YearlyRate:
     """Estimate how often a chain happens, on these hosts or on interchangeable ones.
 
-    ``lingers``: the earlier faults leave the design exposed until an operator repairs it.
+    ``lingers`` means that the earlier faults leave the design exposed until an operator repairs it.
     """
     space = FaultSpace(experiment.design)
     exposed_ns = space.long_ns
@@ -144,7 +144,7 @@ def _duration(spec: FaultSpec, profile: ProfileSpec) -> Distribution | None:
 
 
 def _is_similar(source: Candidate, fault: Candidate, space: FaultSpace) -> bool:
-    """Return whether a profile's fault has the same family, and a target of the same role."""
+    """Return whether ``source`` has the same family as ``fault`` and a target of the same role."""
     if FAMILY_OF[source.kind] != FAMILY_OF[fault.kind]:
         return False
     if not fault.hosts:
@@ -162,7 +162,7 @@ def _sample(
     exposed_ns: int,
     random: Stream,
 ) -> tuple[tuple[Step, ...], float]:
-    """Draw a coincidence of faults like the chain's, and its weight in events a year."""
+    """Draw a sequence of faults similar to ``chain``; also return its weight in events a year."""
     steps: list[Step] = []
     weight = 1.0
     for index, (model, sources) in enumerate(zip(chain.steps, similar, strict=True)):
@@ -188,7 +188,10 @@ def _sample(
 
 
 def _draw_near(random: Stream, centre: float) -> tuple[float, float]:
-    """Draw from 0 to 1, half of the time near a value; return it and its likelihood ratio."""
+    """Draw a number between 0 and 1; return it and its likelihood ratio.
+
+    Half of the draws are near ``centre``, and the others are uniform.
+    """
     low, high, share = centre / NEAR, max(centre * NEAR, RAREST), random.uniform()
     if random.uniform() < 0.5:
         share = low + (high - low) * share

@@ -25,8 +25,11 @@ from sengu.sim.streams import Stream, Streams
 
 RETIMINGS: Final = 16
 STRETCH: Final = (0.5, 5.0)
-"""Heuristic: a change that only shifts the harmful window fixes nothing. A chain is also tried with
-this many other timings, with each gap between its events scaled by a factor in this range."""
+"""Heuristic: the number of other timings of a chain, and the range of their scale factors.
+
+A change that only shifts the harmful window fixes nothing. Each chain is therefore also tried with
+`RETIMINGS` other timings, in which each gap between events is scaled by a factor in `STRETCH`.
+"""
 
 LIMITED: Final = 1 / 3
 """Heuristic: a change limits a chain if at most this share of the harm remains."""
@@ -41,7 +44,7 @@ class Remedy(NamedTuple):
             stays below the threshold.
         regressions: the single faults that the change makes worse, the most serious first.
         searched: the number of chains that a new search tried with the change.
-        remaining: the shortest harmful chain that it found, if any.
+        remaining: the shortest harmful chain that the new search found, if any.
         crashed: the number of chains on which the simulator failed.
         alternatives: other changes that do as well at all timings, and have no serious regression.
     """
@@ -64,7 +67,10 @@ class Remedy(NamedTuple):
 def find_remedies(
     evaluator: FixEvaluator, search: Search, runs: Sequence[Run], budget: int, map_over: MapInOrder
 ) -> dict[Chain, Remedy]:
-    """Return a remedy for each chain that has one; ``budget``: the chains of each new search."""
+    """Return a remedy for each chain that has one.
+
+    Each remedy is verified by a new search of at most ``budget`` chains.
+    """
     experiment = search.experiment
     remedies: dict[Chain, Remedy] = {}
     searches: dict[ProposedChange, Search] = {}
@@ -83,11 +89,11 @@ def find_remedies(
             space = FaultSpace(design, search.space.variants)
             changed = experiment._replace(design=design)
             searches[best.change] = Search(changed, space, search.depth).run(budget, map_over)
-        again = searches[best.change]
+        verification = searches[best.change]
         remedies[run.chain] = best._replace(
-            searched=again.searched.total(),
-            remaining=next(iter(again.harmful_runs), None),
-            crashed=len(again.crashes),
+            searched=verification.searched.total(),
+            remaining=next(iter(verification.harmful_runs), None),
+            crashed=len(verification.crashes),
             alternatives=tuple(
                 other.change
                 for other in others
@@ -100,7 +106,7 @@ def find_remedies(
 def _screen(
     evaluator: FixEvaluator, experiment: Experiment, runs: Sequence[Run], map_over: MapInOrder
 ) -> Iterator[list[ProposedChange]]:
-    """Yield, for each run, the changes that help against its own timing, the best first."""
+    """Yield, for each run, the changes that help with its original timing, best first."""
     if not runs:
         return
     guesses = guessed_fixes(experiment.design)
@@ -131,7 +137,7 @@ def _run_each(runs: Sequence[Run], experiment: Experiment, design: DesignSpec) -
 def _evaluate(
     evaluator: FixEvaluator, experiment: Experiment, run: Run, changes: Sequence[ProposedChange]
 ) -> Iterator[Remedy]:
-    """Yield the changes that help at all timings of a chain and keep redundancy, with costs."""
+    """Yield a remedy for each change that keeps redundancy and helps at all timings of a chain."""
     random = Streams(experiment.seed, 0).stream("search", "retiming")
     timings = [run.chain] * len(experiment.seeds)
     timings += [_retime(run.chain, random) for _ in range(RETIMINGS)]
@@ -140,13 +146,13 @@ def _evaluate(
         for timing, seed in zip(timings, cycle(experiment.seeds), strict=False)
     ]
 
-    def measure_harm(change: ProposedChange, tried: Sequence[Chain]) -> float:
+    def measure_harm(change: ProposedChange, candidates: Sequence[Chain]) -> float:
         design = evaluator.build(Scenario(change.settings))
-        return inf if design is None else _worst_harm(experiment, design, run, tried)
+        return inf if design is None else _worst_harm(experiment, design, run, candidates)
 
     for change in changes:
         safe = evaluator.preserve_redundancy(
-            change, lambda both: measure_harm(both, [run.chain]) < inf
+            change, lambda combined: measure_harm(combined, [run.chain]) < inf
         )
         if safe is not None and (harm := measure_harm(safe, chains)) < inf:
             yield Remedy(safe, harm, tuple(evaluator.regressions(safe)))
@@ -155,17 +161,20 @@ def _evaluate(
 def _worst_harm(
     experiment: Experiment, design: DesignSpec, run: Run, chains: Sequence[Chain]
 ) -> float:
-    """Return the worst harm of some chains in a changed design: 0 if minor, infinite if no help."""
+    """Return the worst harm that ``chains`` cause in a changed design.
+
+    The result is 0 if the harm stays below the threshold, and infinite if the change does not help.
+    """
     changed = Experiment(design, experiment.goal, experiment.seed)
     worst, limit = 0.0, max(changed.goal.threshold, LIMITED * run.harm)
     for timing in chains:
         try:
-            now = changed.run(timing)
+            rerun = changed.run(timing)
         except ValueError:
             return inf  # The change only moves a process that the chain targets.
-        if now.error or now.harm > limit or now.phases[0].state.service == "down":
+        if rerun.error or rerun.harm > limit or rerun.phases[0].state.service == "down":
             return inf
-        worst = max(worst, now.harm * changed.is_harmful(now))
+        worst = max(worst, rerun.harm * changed.is_harmful(rerun))
     return worst
 
 

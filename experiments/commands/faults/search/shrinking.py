@@ -11,7 +11,7 @@ from sengu.experiments.commands.faults.search.space import SHORTEST_LONG_NS
 from sengu.experiments.commands.faults.search.states import State
 
 FAR_WORSE: Final = 4
-"""Heuristic: a chain is reported beside a simpler one if its harm is this many times greater."""
+"""Heuristic: a chain is reported in addition to a simpler one if it is this many times worse."""
 
 SAME_HARM: Final = 0.8
 """Heuristic: a fault is shortened only while this share of the harm remains."""
@@ -36,7 +36,7 @@ def mechanism_of(run: Run) -> Mechanism:
 
 
 def subsumes(known: Run, run: Run) -> bool:
-    """Return whether a run has all the causes of a known one, and is not far worse."""
+    """Return whether ``run`` has all the causes of ``known`` and is not far worse than it."""
     has_causes = Counter(mechanism_of(known)) <= Counter(mechanism_of(run))
     return has_causes and not _is_far_worse(run, known)
 
@@ -59,7 +59,7 @@ def _cause(step: Step, state: State) -> Cause:
     fault = step.fault
     servers = [server for server in state.servers if server.host in fault.hosts]
     others = [server for server in state.servers if server not in servers]
-    # To partition all replicas from the rest is to partition the master.
+    # Partitioning all replicas from the other hosts is equivalent to partitioning the master.
     leaves_master = fault.kind == "partition" and all(server.is_master for server in others)
     role = "master" if leaves_master or any(server.is_master for server in servers) else "replica"
     if fault.program and all(server.address != fault.target for server in servers):
@@ -81,7 +81,7 @@ def drop_faults(experiment: Experiment, run: Run) -> Run:
 
 
 def shorten_faults(experiment: Experiment, run: Run) -> Run:
-    """Halve the duration of each fault for as long as the harm stays the same."""
+    """Halve the duration of each fault for as long as the harm stays about the same."""
     enough = SAME_HARM * run.harm
     for index in reversed(range(len(run.chain.steps))):
         for _ in range(MAX_HALVINGS):

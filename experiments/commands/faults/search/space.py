@@ -74,7 +74,7 @@ MAX_TWINS: Final = 4
 """Heuristic: the number of interchangeable hosts that get faults, besides their replicas."""
 
 MAX_TARGETS: Final = 300
-"""Heuristic: the maximum number of links and of partitions. It covers all for up to nine hosts."""
+"""Heuristic: the maximum number of links or partitions; up to nine hosts are fully covered."""
 
 SHORTEST_LONG_NS: Final = 90 * NS_PER_S
 """Heuristic: a long fault outlasts timeouts of a minute, such as ``wal_sender_timeout``."""
@@ -138,7 +138,7 @@ class FaultSpace:
                 )
 
     def _targets(self, variant: Variant) -> list[tuple[str, tuple[str, ...]]]:
-        """Return the targets of a variant's sort, each with its hosts."""
+        """Return the targets of the variant's target type, each with its hosts."""
         names, hosts = self.names, self._hosts
         sites = [(site, names.hosts_of(site)) for site in self.design.sites]
         sites = [(site, members) for site, members in sites if len(members) > 1]
@@ -154,8 +154,8 @@ class FaultSpace:
                 return [(name, (host,)) for name, host in placed if host in hosts]
             case "pair":
                 pairs = combinations(sorted(hosts, key=self.bystanders.__contains__), 2)
-                talking = (pair for pair in pairs if pair[1] in self._network.find_peers(pair[0]))
-                links = [*islice(talking, MAX_TARGETS)]
+                connected = (pair for pair in pairs if pair[1] in self._network.find_peers(pair[0]))
+                links = [*islice(connected, MAX_TARGETS)]
                 links += [link[::-1] for link in links if variant.options == "one-way"]
                 return [("-".join(link), link) for link in links]
             case "group":

@@ -18,12 +18,12 @@ class ServerState(NamedTuple):
     """One server of a data store.
 
     Attributes:
-        address, host: where it runs.
+        address, host: where the server runs.
         status: its role or halt state, as a timeline shows it.
-        running: its process is alive and not paused.
-        is_master: it considers itself the master.
-        accepts: it would acknowledge a write.
-        in_sync: it replicates from a master that accepts writes.
+        running: whether its process is alive and not paused.
+        is_master: whether it considers itself the master.
+        accepts: whether it would acknowledge a write.
+        in_sync: whether it replicates from a master that accepts writes.
     """
 
     address: str
@@ -57,9 +57,9 @@ class State(NamedTuple):
 
 
 class Phase(NamedTuple):
-    """A state, and when it began in ns since the start of the script.
+    """A state and its start time, in ns since the start of the script.
 
-    ``stale``: the servers that lacked acknowledged writes at that moment, by address.
+    ``stale`` lists the addresses of the servers that lacked acknowledged writes at that time.
     """
 
     start_ns: int
@@ -68,13 +68,13 @@ class Phase(NamedTuple):
 
 
 class StateRecorder:
-    """Records the phases of a trial."""
+    """A recorder of the phases of a trial."""
 
     def __init__(self) -> None:
         self.phases: list[Phase] = []
 
     def attach(self, trial: Trial) -> None:
-        """Start recording; the first phase is the design at rest."""
+        """Start recording; the first phase is the steady state before any fault."""
         world = trial.world
         self.phases = []
 

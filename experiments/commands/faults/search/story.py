@@ -32,7 +32,7 @@ class Event(NamedTuple):
 
 
 def build_story(run: Run) -> list[Event]:
-    """Return the events of a run in chronological order, merged by the second."""
+    """Return the events of a run in chronological order, merging those in the same second."""
     events = [event for step in run.chain.steps for event in _fault_events(run, step)]
     reactions = [
         (after.start_ns, text)
@@ -57,9 +57,13 @@ def build_story(run: Run) -> list[Event]:
 
 
 def cause_of(experiment: Experiment, chain: Chain) -> str:
-    """Simulate a chain once more, and return the cause of its harm, with unverified hints."""
+    """Simulate a chain once more, and return the cause of its harm.
+
+    Any settings that the cause mentions are hints that have not been verified yet.
+    """
     recorders: list[CauseRecorder] = []
-    trial = run_trial(experiment.order(chain), lambda trial: recorders.append(CauseRecorder(trial)))
+    config = experiment.build_trial_config(chain)
+    trial = run_trial(config, lambda trial: recorders.append(CauseRecorder(trial)))
     return recorders[0].causes(trial).get(experiment.goal.kind, "")
 
 
@@ -82,7 +86,7 @@ def _lasting_outage(phases: tuple[Phase, ...]) -> list[tuple[int, str]]:
 
 
 def _last_phases(phases: tuple[Phase, ...]) -> list[Phase]:
-    """Return the last phase of each instant: a reaction takes several steps of the kernel."""
+    """Return the last phase of each instant, since one reaction takes several kernel steps."""
     return [[*same][-1] for _, same in groupby(phases, key=lambda phase: phase.start_ns)]
 
 

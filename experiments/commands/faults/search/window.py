@@ -14,7 +14,10 @@ LATEST_NS: Final = 3600 * NS_PER_S
 
 
 class Window(NamedTuple):
-    """The harmful window of the last fault, in s after the one before; None: no limit found."""
+    """The window in which the last fault does harm, in seconds after the previous fault.
+
+    ``latest_s`` is None if no upper limit was found.
+    """
 
     earliest_s: float
     latest_s: float | None
@@ -30,7 +33,7 @@ class Window(NamedTuple):
 
 
 def find_window(experiment: Experiment, chain: Chain) -> Window | None:
-    """Find by bisection the window around the chain's own timing; None for a single fault."""
+    """Find the window around the chain's timing by bisection; return None for a single fault."""
     last = len(chain.steps) - 1
     if not last:
         return None
@@ -47,7 +50,7 @@ def find_window(experiment: Experiment, chain: Chain) -> Window | None:
 
 
 def _find_extent(predicate: Callable[[int], bool], limit: int) -> int:
-    """Return how far from 0 a predicate is true, up to a limit: gallop, then bisect."""
+    """Return how far from 0 ``predicate`` stays true, up to ``limit``, by exponential search."""
     good, bad = 0, limit + 1
     while bad - good > 1:
         probe = min(3 * good + 1, limit) if bad > limit else (good + bad) // 2
