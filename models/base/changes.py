@@ -1,4 +1,6 @@
-"""Candidate design changes that several systems share; each system record lists its own.
+"""Candidate design changes that several systems share.
+
+Each ``System`` lists the ones that apply to it in ``changes``.
 
 A candidate is only a guess. Commands simulate it before they recommend it.
 """
@@ -35,7 +37,7 @@ def describe_location(design: DesignSpec, site: str) -> str:
 def new_host(site: str) -> tuple[str, str]:
     """Return the name of a new host at a site, and the setting that adds it.
 
-    Two changes that need a host at the same site share it.
+    Two changes that need a new host at the same site get the same host.
     """
     name = f"new-{site}"
     return name, f"hosts.{name}={{site: {site}}}"
@@ -54,9 +56,9 @@ def programs_of(design: DesignSpec, system: System) -> Iterator[PlacedProgram]:
 
 
 def groups_of(design: DesignSpec, system: System) -> Iterator[tuple[str, str, Any]]:
-    """Yield the path, the name (if any) and the spec of each block of a system.
+    """Yield the path, the name (if any) and the spec of each of a system's design blocks.
 
-    Servers that another system lists, such as the shards of a cluster, are skipped.
+    Servers that are declared in another system's block, such as a cluster's shards, are skipped.
     """
     programs = (
         program for program in programs_of(design, system) if program.place[0] == system.name
@@ -87,16 +89,16 @@ def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedC
     }
     for place, group in groups.items():
         count_by_site = Counter(design.hosts[program.host].site for program in group)
-        site, most = count_by_site.most_common(1)[0]
+        site, site_count = count_by_site.most_common(1)[0]
         # After a move, one of two equal sites would still have half of the votes.
-        is_tied = len(count_by_site) == 2 and 2 * most == len(group)
-        if 2 * (len(group) - most) > len(group) or len(group) < 3 or is_tied:
+        is_tied = len(count_by_site) == 2 and 2 * site_count == len(group)
+        if 2 * (len(group) - site_count) > len(group) or len(group) < 3 or is_tied:
             continue
-        crowded = [program for program in group if design.hosts[program.host].site == site]
+        at_fullest_site = [program for program in group if design.hosts[program.host].site == site]
         free = [name for name in design.sites if name not in count_by_site] or [
             unused_site_name(design)
         ]
-        idle = [program for program in crowded if program.host not in busy_hosts]
+        idle = [program for program in at_fullest_site if program.host not in busy_hosts]
         for program in idle[:1]:
             for other in (*free[:1], *(used for used in count_by_site if used != site)):
                 text = f"Put {program.host} {describe_location(design, other)}"
@@ -105,7 +107,7 @@ def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedC
                 )
         if not idle:
             host, setting = new_host(free[0])
-            moved = crowded[-1]
+            moved = at_fullest_site[-1]
             text = f"Put the {system.singular} of {moved.host} on a new host"
             settings = (setting, _format_move_setting(place, group, moved, host))
             location = describe_location(design, free[0])
@@ -177,7 +179,7 @@ def _add_as_backups(design: DesignSpec, store: str, hosts: Sequence[str]) -> Ite
 
 
 def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose one more replica, at a site that has none or at the site of the only replica."""
+    """Propose an extra replica, at a site without a server or at the site of the only replica."""
     for path, name, block in groups_of(design, system):
         master_key, replicas_key = block.short_form[:2]
         master, replicas = getattr(block, master_key), getattr(block, replicas_key)
@@ -258,7 +260,7 @@ def _propose_pod_changes(
 
 
 def propose_host_move(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose moving a host to another site, if it runs neither a data store nor a voter.
+    """Propose moving each host that runs neither a data store nor a voter to another site.
 
     An application that is spread over several sites keeps an instance at each of them.
     """
@@ -283,7 +285,7 @@ def propose_host_move(design: DesignSpec, system: System) -> Iterator[ProposedCh
 
 
 def propose_fewer_replicas(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose removing one of several replicas, and its host if nothing else runs there."""
+    """Propose removing one of several replicas, if its host is needed for nothing else."""
     for path, name, block in groups_of(design, system):
         replicas_key = block.short_form[1]
         replicas = getattr(block, replicas_key)
@@ -306,7 +308,7 @@ def propose_fewer_replicas(design: DesignSpec, system: System) -> Iterator[Propo
 def _choose_replica_host(design: DesignSpec, site: str) -> tuple[str, str, tuple[str, ...]]:
     """Choose a host for a new replica at a site: one that runs only voters, or else a new one.
 
-    Returns its name, its description, and the settings that add it.
+    Returns the host's name, a description of its location, and the settings that add the host.
     """
     busy_hosts = {
         program.host
@@ -325,9 +327,9 @@ def propose_supervisor(design: DesignSpec, system: System) -> Iterator[ProposedC
 
     The delay is systemd's: ``DefaultRestartSec`` in systemd-system.conf(5).
     """
-    provided = design.endpoint if system.stores_data else ()
+    managed_stores = design.endpoint if system.stores_data else ()
     for path, name, block in groups_of(design, system):
-        if getattr(block, "restart", "") is None and name not in provided:
+        if getattr(block, "restart", "") is None and name not in managed_stores:
             programs = (program for program in programs_of(design, system) if program.group == name)
             targets = tuple(f"{program.process}@{program.host}" for program in programs)
             text = f"Let a supervisor restart {system.plural} after a crash"

@@ -24,7 +24,7 @@ class SenguError(Exception):
     """Base class of all errors that sengu raises deliberately.
 
     Attributes:
-        exit_code: 2 if the user can correct the input, 1 if the work failed.
+        exit_code: 2 if the user can correct the input, 1 if the run itself failed.
         has_location: whether the message begins with ``file:line`` and needs no prefix.
     """
 

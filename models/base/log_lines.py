@@ -1,8 +1,8 @@
 """Log message patterns: the types behind each system's ``log_lines.py``.
 
 Each system has one table, next to its model. A pattern is written as in the program's source, with
-``{word}`` for a one-word value and ``{several words...}`` for a longer one. Event names match those
-of the trace and of timelines, where these have one.
+``{word}`` for a one-word value and ``{several words...}`` for a longer one. An event that also
+appears in the trace or in timelines has the same name there.
 
 The same table parses real logs and renders simulated ones, so a wrong pattern shows in both.
 """
@@ -57,11 +57,11 @@ class LogLine(NamedTuple):
 
     Attributes:
         shared_id: identifies the event on all hosts that log it at once, to compare clocks.
-        setting: the option that governs it.
-        at: the start of the trace record that causes it; empty if it is not simulated.
+        setting: the option that controls the logged behaviour.
+        at: the prefix of the trace record that produces this line; empty if it is not simulated.
         suffix, level: the rest of the line and its log level, for simulated logs.
-        repeats: the program repeats it every ten seconds.
-        optional: only some versions or log levels have it.
+        repeats: whether the program repeats it every ten seconds.
+        optional: whether it appears only in some versions or at some log levels.
     """
 
     event: str
@@ -105,7 +105,8 @@ class LogLine(NamedTuple):
 class Notice(NamedTuple):
     """A condition that a program would log but the trace omits, expressed as a trace record.
 
-    ``record`` is emitted once the condition has lasted ``after_s``, and ``ends`` when it is over.
+    ``record`` is emitted once the condition has lasted ``after_s``, and ``ends`` is emitted when
+    the condition clears.
     """
 
     record: str
@@ -139,7 +140,7 @@ class ProgramLog:
 
     Attributes:
         tags: its identifiers in syslog and the journal.
-        form: matches the prefix of its lines, which precedes the table's text. Without
+        form: a pattern for the prefix (such as a timestamp) that precedes each message. Without
             ``tags`` and ``form``, the lines may appear anywhere in any other program's log.
         known_by: words that distinguish its log from others of the same format.
         child: a program that it starts, whose lines may be mixed with its own.

@@ -33,7 +33,7 @@ class InputIsOutput(Exception):
 
 @contextmanager
 def declare_outputs(outputs: Iterable[tuple[str, Path]]) -> Iterator[None]:
-    """Declare files that the block will replace, each with the argument that names it."""
+    """Declare the files that the ``with`` block will replace, each with its argument's name."""
     existing = [(known, name, path) for name, path in outputs if (known := _identify(path))]
     token = _OUTPUTS.set((*_OUTPUTS.get(), *existing))
     try:

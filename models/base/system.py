@@ -1,8 +1,8 @@
 """The system record: a simulated program's labels, lanes, log patterns and proposed changes.
 
 Each system's package has a ``system.py`` with its :class:`System`. ``models/assembly/systems.py``
-registers them all. Checks, faults, drawings, timelines and tables use that list, and name no system
-themselves.
+registers them all. Checks, faults, drawings, timelines and tables use that list, so they need no
+system-specific code.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ States = Mapping[str, Look]
 """The states that a lane may be in, by name."""
 
 HALTED: Final[States] = {"frozen": "frozen", "down": "failed"}
-"""The states of a halted process (``Process.halt``)."""
+"""The states of a halted process (``Process.halt_label``)."""
 
 Fields = Mapping[str, object]
 Label = Callable[[str, Fields], str]
@@ -68,7 +68,7 @@ class Lane(NamedTuple):
 
     @classmethod
     def of(cls, process: Process, kind: str, state: Callable[[], str], group: str = "") -> Lane:
-        """Build a program's lane, which shows ``state()`` while it runs, else a halted state."""
+        """Build a lane that shows ``state()`` while the process runs, else "frozen" or "down"."""
         return cls(process.path, kind, lambda: process.halt_label or state(), group)
 
 
@@ -97,12 +97,12 @@ class ProposedChange(NamedTuple):
     """A candidate change to a design.
 
     Attributes:
-        text: an instruction, without a full stop.
+        text: the change as an imperative sentence, without a full stop.
         settings: the change as ``--set`` arguments.
         against: the harm that it may reduce.
         struck: the sites, hosts and processes whose faults it may mitigate; empty for all.
         slower_ns: the added latency of each write.
-        price: a cost that no single fault shows, in words.
+        price: a description of any cost that simulating single faults does not reveal.
         note: what else an operator must do to apply it.
     """
 
@@ -124,7 +124,7 @@ class System:
     """The metadata of a simulated program, for tables, drawings and timelines.
 
     Attributes:
-        singular, plural: the names of its programs in a count.
+        singular, plural: the nouns used to count its programs, as in "3 Sentinels".
         role: its description in the legend of a drawing.
         name: the name of its package, its design block and its page in ``docs/models``.
         omits: the limits of the model that a reviewer must know.
@@ -139,10 +139,11 @@ class System:
         is_multi_primary: whether all its servers accept writes.
         unit: its systemd unit, if that differs from ``process``.
         package: its Debian package, if that differs from ``unit``.
-        runs: a process on the same host that it starts and stops itself.
+        runs: a process on the same host that this program starts and stops.
         stops: the unit for ``systemctl stop``, if ``unit`` is a wrapper that exits first.
-        upgrade: how a new Debian package takes effect: ``stop`` before and start after,
-            ``restart`` after, a restart by the ``package`` itself, or a ``reload`` by the package.
+        upgrade: how a new Debian package takes effect. With ``stop``, an operator stops the program
+            before the upgrade and starts it afterwards. With ``restart``, an operator restarts it
+            afterwards. With ``package`` and ``reload``, the package restarts or reloads it.
         upgraded_with: a process on the same host whose package must have the same version.
         upgrade_note: the main warning of its upgrade guide.
         removal_note: how an operator removes a departed member from the quorum.
@@ -152,11 +153,12 @@ class System:
         in_words: translates a command for a version of the program.
         lanes: the kinds of its timeline lanes, each with its possible states.
         observer_lanes: the lanes that show an observer's view, with their titles.
-        marks: the log events that are marked on the lane of the process that logs them.
-        milestones: the columns of a table of trials, each with the event that it times.
-        log: the messages of the real program's log about an outage.
+        marks: the log events that are marked on the timeline, each with its label function.
+        milestones: the columns of a table of trials, each with the event whose time it shows.
+        log: the patterns of the messages that the real program logs during an outage.
         changes: the changes that are tried as fixes (see ``models/base/changes.py``).
-        option_releases: the release that introduced each option, the minimum for proposing it.
+        option_releases: the release that introduced each option. An option is not proposed for
+            earlier releases.
     """
 
     singular: str
@@ -197,8 +199,8 @@ class PlacedProgram(NamedTuple):
     """One program of a design: its path in the file, its process and its host.
 
     ``text`` is its label in a drawing; empty if it runs on every host and is not drawn. ``copies``
-    is the host that it replicates from, and ``watches`` the server group that it monitors.
-    ``group`` is the name of its block in the file; Consul and etcd have none.
+    is the host that the program replicates from, and ``watches`` is the server group that it
+    monitors. ``group`` is the name of its block in the file; Consul and etcd have none.
     """
 
     system: System

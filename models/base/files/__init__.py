@@ -13,7 +13,7 @@ shell/            static evaluation of shell scripts
 placeholders.py   placeholders, and the tags of templates
 programs.py       the interface that each system's reader implements
 options.py        mapping of a file's options to design keys, derived from the specs
-known_options.py  the harmless options of a program; all others are used or reported
+known_options.py  the options of a program that sengu may ignore without a warning
 option_values.py  conversion of option values
 values.py         parsing of durations, integers and Booleans for lint rules
 hosts.py          host names and IP addresses

@@ -14,7 +14,7 @@ _HOST: Final = re.compile(r"[\w.:-]+")
 
 
 class Address(NamedTuple):
-    """A listen address; the host is "" for the local one or a placeholder."""
+    """A listen address. ``host`` is empty for a loopback address, a wildcard or a placeholder."""
 
     host: str
     port: str
@@ -44,7 +44,10 @@ class Address(NamedTuple):
 
 
 def address_of(text: str, port: str = "") -> Address:
-    """Parse an address such as ``10.0.0.1:5432``. A placeholder or ``0.0.0.0`` gives no host."""
+    """Parse an address such as ``10.0.0.1:5432``.
+
+    The host is empty for a placeholder or ``0.0.0.0``.
+    """
     host, colon, explicit_port = text.strip(" '\"").split("@")[-1].rpartition(":")
     if not colon or "]" in explicit_port:
         host, explicit_port = text, port

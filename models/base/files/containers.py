@@ -19,7 +19,7 @@ ENTRYPOINT: Final = "entrypoint"
 """A placeholder for the image's entrypoint, which receives any command that starts with a dash."""
 
 _LAUNCHER: Final = re.compile(r".*(?:\.sh|entrypoint|wait.*|python[\d.]*|service|systemctl|ize)")
-"""Commands that start the program that their arguments name."""
+"""Wrapper commands, which start the program given in their arguments."""
 
 
 @dataclass(frozen=True)
@@ -30,7 +30,7 @@ class Container:
         service: its entry in the file.
         image: the name of its image, without registry and tag, such as ``bitnami/redis``.
         variables: its environment, each variable with its value and position.
-        files: its mounts, the files of its image, and those that its commands write.
+        files: its file system: mounts, the files of its image, and files that its commands write.
         directory: its working directory.
         start: its entrypoint and command, if they differ from those in ``service``.
     """
@@ -49,7 +49,7 @@ class Container:
 
     @cached_property
     def commands(self) -> list[Command]:
-        """The commands that it starts, with its scripts evaluated."""
+        """The commands that the container runs, including those in its scripts."""
         words = [*self.start] or start_command(self.service, "entrypoint", "command", "args")
         if words and words[0].text.startswith("-"):
             words.insert(0, Span(ENTRYPOINT, words[0].mark))
@@ -101,14 +101,20 @@ class Container:
                 yield Directive((name, value) if value else (name,), mark)
 
     def setting(self, variable: str, *words: str, default: str = "") -> list[Directive]:
-        """Convert an environment variable to the directive ``words + VALUE``; empty if unset."""
+        """Convert an environment variable to a directive of ``words`` and the variable's value.
+
+        The list is empty if the variable is unset and has no ``default``.
+        """
         line = self.variables.get(variable)
         value = (line.value if line else "") or default
         return [Directive((*words, value), line.mark if line else self.mark)] if value else []
 
 
 def start_command(entry: Directive, *keys: str) -> list[Span]:
-    """Return the start command in these keys, splitting a single string unless it is a script."""
+    """Return the words of the start command that is stored under ``keys``.
+
+    A single string is split into words, unless it is a script for ``sh -c``.
+    """
     words: list[Span] = []
     for key in keys:
         lines = [*entry.each(key)]

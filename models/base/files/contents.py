@@ -25,7 +25,7 @@ _STREAM_CONTENTS: Final[dict[object, bytes]] = {}
 
 
 def is_stream(path: str | Path) -> bool:
-    """Return whether a path names standard input, or a pipe from ``<(command)``."""
+    """Return whether a path refers to standard input or to a pipe from ``<(command)``."""
     return _STREAM.fullmatch(str(path)) is not None
 
 
@@ -62,7 +62,7 @@ def read_bytes(path: Path, max_bytes: int) -> bytes:
     except (OSError, ValueError) as error:
         raise SpecError(name, 0, 0, f"cannot read the file: {_describe_os_error(error)}") from None
     if stat.S_ISDIR(status.st_mode):
-        raise SpecError(name, 0, 0, "this is a directory; name one YAML file in it")
+        raise SpecError(name, 0, 0, "this is a directory; pass one of the YAML files in it")
     # A named pipe or a device would block or never end.
     if not stat.S_ISREG(status.st_mode):
         raise SpecError(name, 0, 0, "not a regular file")

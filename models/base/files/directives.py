@@ -31,7 +31,7 @@ class Directive:
         return (line for line in self.inside if line.words[: len(words)] == words)
 
     def last(self, *words: str) -> Directive | None:
-        """Return the last child that begins with these words, since later settings override."""
+        """Return the last child that begins with these words; it overrides any earlier ones."""
         return next(
             (line for line in reversed(self.inside) if line.words[: len(words)] == words), None
         )
@@ -62,7 +62,7 @@ class Directive:
         return self.section(*keys).value
 
     def section(self, *keys: str) -> Directive:
-        """Look up a path of keys; an empty section if it is absent."""
+        """Return the section at a path of keys, or an empty section if there is none."""
         return self.at(*keys) or Directive((), self.mark)
 
     def everywhere(self) -> Iterator[Directive]:
@@ -73,5 +73,8 @@ class Directive:
 
 
 def with_mark(line: Directive, mark: Mark) -> Directive:
-    """Set the position of a directive and its children, for settings that an image generates."""
+    """Return a copy of a directive and its children at the position ``mark``.
+
+    This is used for settings that a container image generates.
+    """
     return Directive(line.words, mark, tuple(with_mark(child, mark) for child in line.inside))

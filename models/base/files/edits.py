@@ -60,7 +60,7 @@ def insert_line_before(text: str) -> LineEdit:
 
 
 def insert_entry_before(key: str, value: str, *, alone: bool) -> LineEdit:
-    """Insert a YAML or JSON entry above another, copying its quotes and comma.
+    """Insert a YAML or JSON entry above an existing one, with the same quoting and comma.
 
     If a quoted entry is ``alone`` in its section, the edit fails: it is unclear whether a comma is
     needed.
@@ -110,8 +110,8 @@ def insert_after_word(word: str, text: str) -> LineEdit:
 def format_like(value: str, old: str, unit: str) -> str:
     """Format a duration such as ``20s`` in the file's style; bare numbers are in ``unit``.
 
-    A value without a unit is returned unchanged. The design's unit ``min`` is never used, because
-    no program accepts it. Raises ValueError if the value is not a whole number of the file's unit.
+    A value without a unit is returned unchanged. The unit ``min`` is never written, because it is
+    valid only in designs. Raises ValueError if the value is not a whole number of the file's unit.
     """
     if value.lstrip("-").isdecimal():
         return value

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from sengu.models.base.files.gaps import Gap
 
 _SECRETS = re.compile(
-    r"(?P<before>(?:[\w.+-]+|//):)[^\s@/'\"]+(?=@)"
+    r"(?P<url_user>(?:[\w.+-]+|//):)[^\s@/'\"]+(?=@)"
     r"|(?P<key>(?:pass(?:word|wd|phrase)?|pwd|secret|token)['\"]?\s*[=:]\s*"
     r"|(?:requirepass|masterauth|auth_pass|auth-pass(?:\s+\S+)?|identified\s+by)\s+"
     # mysql -pPASSWORD
@@ -28,7 +28,7 @@ _SECRETS = re.compile(
 
 def redact_secrets(text: str) -> str:
     """Replace passwords and tokens with ``***``, in case a message quotes a configuration file."""
-    return _SECRETS.sub(lambda match: f"{match['before'] or match['key']}***", text)
+    return _SECRETS.sub(lambda match: f"{match['url_user'] or match['key']}***", text)
 
 
 class SpecError(SenguError):
@@ -37,14 +37,14 @@ class SpecError(SenguError):
     Attributes:
         file: path as the user gave it, or `--set some.path` for an override.
         line: counted from 1; 0 if the error has no position.
-        column: counted from 1; 0 like `line`.
+        column: counted from 1; 0 if the error has no position.
         message: one sentence on one line.
     """
 
     has_location = True
 
     def __init__(self, file: str, line: int, column: int, message: str) -> None:
-        # Text of the file is quoted in messages, and may hold line breaks or terminal codes.
+        # Messages quote text from the file, which may contain line breaks or terminal codes.
         message = printable(redact_secrets(message)[:500])
         super().__init__(file, line, column, message)
         self.file = file
@@ -61,7 +61,7 @@ class SpecError(SenguError):
 
 @dataclass(frozen=True, slots=True)
 class Mark:
-    """A position in a file, with line and column counted from 1; line 0 is an override.
+    """A position in a file. Line and column count from 1; an override (``--set``) has line 0.
 
     ``gap`` is set if the line at this position depends on something that was not evaluated.
     """

@@ -22,7 +22,7 @@ notice points out a trade-off.
 
 
 class Breach(NamedTuple):
-    """A violation of a rule: its position, the offending values, and the fix.
+    """A violation of a rule: its position, the offending ``values``, and the fix (``instead``).
 
     ``source`` overrides the rule's source, if another document applies to this program.
     """
@@ -87,8 +87,8 @@ class Finding:
 def find(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
     """Run the rules; return the distinct findings by severity, then by file and line.
 
-    In a template, a missing setting may be inside a condition. A breach counts only if it remains
-    when all conditional lines are included.
+    In a template, a setting that seems to be missing may be inside a conditional block. A violation
+    is therefore reported only if it remains when all conditional lines are included.
     """
     findings = _run_rules(rules, deployment)
     if any(config.perhaps for config in deployment.configs):

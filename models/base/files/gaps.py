@@ -1,10 +1,10 @@
 """Gaps: the parts of the input that a reader skipped or had to guess.
 
-sengu evaluates only a subset of Compose, Helm, Kustomize, Ansible and the shell. Each evaluator
-lists what it understands, and reports everything else as a `Gap`, in one of two ways:
+sengu evaluates only a subset of Compose, Helm, Kustomize, Ansible and the shell. Each evaluator has
+a list of supported constructs, and reports everything else as a `Gap`, in one of two ways:
 
 * `report_gap` records a gap that affects whole files.
-* `attach_gap` attaches it to the position of a line. The gap travels with that line, and is
+* `attach_gap` attaches a gap to the position of a line. The gap travels with that line, and is
   reported only if the design uses the line.
 
 Both kinds appear on the "Guessed" line, and the values that depend on them are marked as assumed.
@@ -29,11 +29,11 @@ class Gap:
     Attributes:
         guess: the entry on the "Guessed" line, such as ``the effect of images``.
         place: a path, or a file and line.
-        remedy: how to get an exact reading; usually a command.
+        remedy: what the user can do to remove the guess; usually a command.
         scope: the gap matters only if settings come from these files or directories. If empty, it
             always matters.
         affects: the files or directories whose values are marked as assumed.
-        is_minor: whether the reading remains conclusive.
+        is_minor: whether the result is conclusive despite the gap.
         hides_lines: whether the file that carries the gap may have further, unknown lines.
         value: the uncertain value, if the gap belongs to a variable.
     """
@@ -61,7 +61,7 @@ _LOG: Final = ContextVar[GapLog | None]("gaps", default=None)
 
 @contextmanager
 def collect_gaps() -> Iterator[GapLog]:
-    """Yield a log of the gaps and refusals that readers report inside the block."""
+    """Yield a log of the gaps and refused files that are reported inside the ``with`` block."""
     token = _LOG.set(log := GapLog())
     try:
         yield log

@@ -11,7 +11,7 @@ from sengu.models.base.files.sourced import ASSUMED, Sourced
 
 
 class Member(NamedTuple):
-    """An instance of a program: its host, the file and line that name it, and its settings."""
+    """An instance of a program. ``evidence`` is the file and line that mention it, if any."""
 
     host: str
     evidence: str = ASSUMED
@@ -30,7 +30,7 @@ class Group:
             all members; the rules then skip it.
         voters: the hosts of which a majority must be up; empty if it has no quorum.
         title: its name in findings.
-        origin: the comment beside its hosts in a design; by default their evidence.
+        origin: the comment beside its hosts in a design; by default the members' ``evidence``.
     """
 
     block: str
@@ -48,7 +48,7 @@ class Group:
 
     @property
     def known_hosts(self) -> list[str]:
-        """The hosts that the files name, as opposed to assumed hosts."""
+        """The hosts that are mentioned in the files, as opposed to assumed hosts."""
         return [host for host, evidence, _ in self.members if not evidence.startswith(ASSUMED)]
 
     @property

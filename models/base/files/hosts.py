@@ -36,7 +36,7 @@ def is_local(text: str) -> bool:
 
 
 def is_generic_host(host: str) -> bool:
-    """Return whether a host identifies no machine: the loopback, a wildcard address, or empty."""
+    """Return whether a host is a loopback address, a wildcard address or empty."""
     return host in _ANY or _LOCAL.fullmatch(host) is not None
 
 
@@ -60,7 +60,7 @@ class HostAliases(NamedTuple):
     Attributes:
         addresses: the addresses at which others reach it.
         names: labels, which need not be unique.
-        file: the file, if it is the machine's own.
+        file: the name of the file, if it is the machine's own configuration.
     """
 
     addresses: tuple[str, ...]

@@ -1,16 +1,16 @@
-"""Classify each option of a file as used in the design, harmless, or to be reported.
+"""Find the options of a file that are neither used in the design nor known to be harmless.
 
-Each system lists its options in ``options.toml``, with the source that it was compared with:
+Each system lists its options in ``options.toml``, and cites the source of that list. The keys are:
 
 ``harmless``
-    Names or shell patterns of options and sections that change no failover, or that the rules and
-    the inventory read.
+    Names or shell patterns of options and sections that do not affect failovers, or that are read
+    by the lint rules or the inventory.
 ``[defaults]``
     Options that matter although a pattern or section above covers them, or that are harmless with
     some values only. Each lists its harmless values, in lower case; shell patterns are allowed. A
     name may include the first word of the value.
 ``includes``
-    Directories of other programs whose options the file can hold.
+    The directories of other programs whose options may also appear in this program's file.
 ``flags_from_depth``
     The nesting depth from which a name without a value is a switch, not an empty section.
 """
@@ -54,7 +54,7 @@ class KnownOptions:
 
     @property
     def defaults(self) -> dict[str, tuple[str, ...]]:
-        """The options that matter unless they have one of these values."""
+        """The options that can change a result, each with its harmless values."""
         return {name: tuple(values) for name, values in self._table["defaults"].items()}
 
     def is_harmless(self, name: str) -> bool:

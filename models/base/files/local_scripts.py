@@ -16,7 +16,8 @@ _COMMENT: Final = re.compile(r"(?m)^\s*#.*")
 def read_local_script(command: Directive) -> tuple[str, str]:
     """Return the path of the script and its text without comments, or two empty strings.
 
-    The script is looked up below the directory that holds ``etc``, then beside the file.
+    The script's path is first resolved against the parent directory of ``etc``. Failing that, the
+    script is looked for next to the configuration file.
     """
     directory = Path(command.mark.source).parent
     roots = [parent.parent for parent in (directory, *directory.parents) if parent.name == "etc"]

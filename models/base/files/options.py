@@ -37,8 +37,8 @@ _DESIGN_ONLY: Final = ("version", "restart")
 class Options(Mapping[str, Option]):
     """The scalar options of a spec, by their names in the file.
 
-    The spec is imported on first access, so a check loads no spec, and a draft loads only those
-    of its own programs.
+    The spec is imported on first access, so linting imports no specs, and a draft imports only the
+    specs of the programs that it uses.
 
     Args:
         spec: the package and class of the spec, such as ``etcd.EtcdSpec``. A bare number is a

@@ -1,8 +1,8 @@
 """Detect placeholders, and strip the tags of Jinja, Go, ERB and Terraform templates.
 
 ``${QUORUM}``, ``{{ aof }}``, ``<db1_ip>`` and ``x.x.x.x`` are placeholders: their values are not in
-the file. A template's conditional lines are uncertain too. All its other lines appear in every
-rendered file.
+the file. In a template, the lines inside a conditional block may or may not be rendered. All other
+lines appear in every rendered file.
 
 Sources: the manuals of Jinja (Ansible, Salt), of Go's text/template (Helm, consul-template), of ERB
 (Puppet, Chef), of Terraform's string templates, and of Mustache.
@@ -30,12 +30,12 @@ _MAX_TAG: Final = 2000
 """The maximum length of a tag. Without a limit, many unclosed tags would take hours to scan."""
 
 _TAG: Final = re.compile(
-    rf"\{{\{{\{{(?P<whole>[^{{}}]{{0,{_MAX_TAG}}})\}}\}}\}}"
+    rf"\{{\{{\{{(?P<triple_mustache>[^{{}}]{{0,{_MAX_TAG}}})\}}\}}\}}"
     rf"|\{{\{{[-+]?(?P<go>.{{0,{_MAX_TAG}}}?)[-+]?\}}\}}"
     rf"|\{{%[-+]?(?P<jinja>.{{0,{_MAX_TAG}}}?)[-+]?%\}}"
-    rf"|<%(?P<ruby>(?!=).{{0,{_MAX_TAG}}}?)%>|<%=(?P<shown>.{{0,{_MAX_TAG}}}?)%>"
+    rf"|<%(?P<ruby>(?!=).{{0,{_MAX_TAG}}}?)%>|<%=(?P<erb_output>.{{0,{_MAX_TAG}}}?)%>"
     rf"|%\{{~?(?P<terraform>\s*(?:if|for|else|endif|endfor)\b.{{0,{_MAX_TAG}}}?)~?\}}"
-    rf"|(?P<remark>\{{\#.{{0,{_MAX_TAG}}}?\#\}})",
+    rf"|(?P<comment>\{{\#.{{0,{_MAX_TAG}}}?\#\}})",
     re.DOTALL,
 )
 _CONDITIONAL_TAGS: Final = {
@@ -78,7 +78,10 @@ def is_filled_in(line: Directive | None) -> bool:
 
 
 class StrippedTemplate(NamedTuple):
-    """A template reduced to its unconditional lines; ``template`` is the line of its first tag."""
+    """A template reduced to its unconditional lines.
+
+    ``template`` is the line number of the first tag, or None if the text is not a template.
+    """
 
     text: str
     template: int | None
@@ -90,12 +93,12 @@ _TAG_LINE: Final = re.compile(r"(?P<indent>[ \t]*)(?P<tag>\{%[^\n]*%\})")
 def strip_template(text: str, *, keep_conditionals: bool = False) -> StrippedTemplate:
     """Drop conditional blocks, keep loop bodies once, and turn ``{{ a.name }}`` into ``<a_name>``.
 
-    This form is a single word in every format, and has none of their brackets. With
-    ``keep_conditionals``, conditional lines are kept.
+    Every configuration format parses ``<a_name>`` as a single word, because it contains no spaces,
+    braces or square brackets. With ``keep_conditionals``, conditional lines are kept.
     """
     parts: list[str] = []
     position = block_start = 0
-    hidden: list[bool] = []  # one entry for each open block
+    is_block_hidden: list[bool] = []  # one entry for each open block
     template: int | None = None
     for tag in _TAG.finditer(text):
         kind = tag.lastgroup or ""
@@ -103,26 +106,26 @@ def strip_template(text: str, *, keep_conditionals: bool = False) -> StrippedTem
         is_conditional = (
             kind in _CONDITIONAL_TAGS and _CONDITIONAL_TAGS[kind].match(content) is not None
         )
-        is_unconditional = kind == "remark" or (
+        is_unconditional = kind == "comment" or (
             kind in _UNCONDITIONAL_TAGS and _UNCONDITIONAL_TAGS[kind].match(content) is not None
         )
         is_end = kind in _END_TAGS and _END_TAGS[kind].match(content) is not None
-        is_value = kind in ("go", "shown", "whole") and not (
+        is_value = kind in ("go", "erb_output", "triple_mustache") and not (
             is_conditional or is_unconditional or is_end
         )
-        if not any(hidden):
+        if not any(is_block_hidden):
             parts.append(text[position : tag.start()])
             position = block_start = tag.start()
         if not (is_value and _SOCKADDR.match(content)):
             template = template or text.count("\n", 0, tag.start()) + 1
-        if is_conditional or (is_unconditional and kind != "remark"):
-            hidden.append(
+        if is_conditional or (is_unconditional and kind != "comment"):
+            is_block_hidden.append(
                 is_conditional
                 and not (keep_conditionals and _has_only_tags(text, tag.start(), tag.end()))
             )
-        elif is_end and hidden:
-            is_unconditional = not hidden.pop()
-        if not any(hidden):
+        elif is_end and is_block_hidden:
+            is_unconditional = not is_block_hidden.pop()
+        if not any(is_block_hidden):
             word = (
                 ""
                 if is_unconditional
@@ -130,7 +133,7 @@ def strip_template(text: str, *, keep_conditionals: bool = False) -> StrippedTem
             )
             parts.append(word or _line_breaks(text[block_start : tag.end()]))
             position = tag.end()
-    parts.append(_line_breaks(text[position:]) if any(hidden) else text[position:])
+    parts.append(_line_breaks(text[position:]) if any(is_block_hidden) else text[position:])
     return StrippedTemplate("".join(parts), template)
 
 

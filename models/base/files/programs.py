@@ -34,7 +34,11 @@ Paths = tuple[tuple[str, ...], ...]
 
 
 class VersionMarkers(NamedTuple):
-    """Option names that imply a minimum version of a program, named as in ``--version``."""
+    """Option names that imply a minimum version of a program.
+
+    ``program`` is the program's name in sengu's ``--version`` option. A file that has an option
+    matching ``names`` needs ``release`` or later.
+    """
 
     program: str
     release: str
@@ -48,36 +52,42 @@ class ConfiguredProgram:
     Attributes:
         name: its display name.
         read: the parser for its files.
-        signature: a pattern of words that are typical of its files. The default matches nothing.
+        signature: a pattern that matches words typical of its files. The default matches nothing.
         in_yaml: whether its configuration can be a YAML file, or be embedded in one.
         include: the directives that include other files.
-        in_parts: whether it reads all files in a directory such as ``conf.d``.
+        in_parts: whether its configuration may be split over several files, as in ``conf.d``.
         started_as: the names of its executables, starting with the canonical one.
-        log: a pattern of its log lines, to recognise a log that was passed by mistake.
+        log: a pattern that matches its log lines, to recognise a log that was passed by mistake.
         from_command: yields the settings in a container's command or variables, for any image.
-        images: a pattern of the names of its container images and Ansible groups.
-        in_container: yields the settings that such an image derives from command and environment.
+        images: a pattern that matches the names of its container images and Ansible groups.
+        in_container: yields the settings that such an image derives from the container's command
+            and environment.
         in_script: yields the settings that a script's command applies, such as ``redis-cli``.
         scripts: yields the commands in its file that run a script which sengu reads from disk.
-        manages: the kind of data store whose failover it handles, as a block of a design.
-        known_options: its harmless options; all others that a draft does not use are reported.
-        new_words: option names that imply a minimum version.
-        versions: the names in ``--version`` that affect the meaning of its files.
-        release: returns the line of the program's output that states its version.
+        manages: the design key of the data store whose failover it handles, such as ``mysql``.
+        known_options: its harmless options. Any other option is reported unless the draft uses it.
+        new_words: option names that were added in a later release, and so imply a minimum version.
+        versions: the programs whose versions affect the meaning of its files, named as in sengu's
+            ``--version`` option.
+        release: returns the directive that states the program's version, if the file has one.
         machines: yields the sections of a file that describe one machine each.
         addresses, names: the options in such a section that give the machine's address and name.
-        lists: yields the other machines that a file lists.
+        lists: yields the aliases of each other machine that is mentioned in a file.
         block: its key in a design.
         locate: adds its instances to the inventory, if the deployment has its files.
         add: adds its block to a draft, for the instances in the inventory.
-        written: converts its blocks for one data store ('' for none) back to files, for the rules.
-        store: the kind of data store whose servers its files name, as a block of a design.
-        listens: yields the listen addresses of these servers; for a proxy, its own.
+        written: generates its configuration files from a design, so that the lint rules can check
+            the design. It is called with the name of each data store, and with an empty name for
+            the files that belong to no store.
+        store: the design key of the data store whose servers its files describe, such as ``redis``.
+        listens: yields the listen addresses of these servers or, for a proxy, of the proxy itself.
         groups: yields the servers that can become primary in each replication group, by name.
-        before: yields each list of the servers behind it, for one kind of data store.
+        before: for a proxy or manager, yields each list of servers that it connects to. The second
+            argument is the design key of the data store.
         tuned: the timeouts that ``sengu tune`` can write to its files.
         edits: yields the file edits that set a path of the design to a value.
-        commands: yields the shell commands that apply such values at runtime; # begins a comment.
+        commands: yields the shell commands that apply such values at run time. Lines that begin
+            with ``#`` are comments.
     """
 
     name: str
@@ -105,16 +115,16 @@ class ConfiguredProgram:
     block: str = ""
     locate: Callable[[Inventory], None] = lambda inventory: None
     add: Callable[[Draft], None] = lambda draft: None
-    written: Callable[[DesignFileBuilder, str], Iterator[Config]] = lambda *asked: iter(())
+    written: Callable[[DesignFileBuilder, str], Iterator[Config]] = lambda *args: iter(())
     store: str = ""
     listens: Callable[[Deployment], Iterator[Address]] = lambda deployment: iter(())
     groups: Callable[[Deployment], Iterator[Mapping[str, Address]]] = lambda deployment: iter(())
-    before: Callable[[Deployment, str], Iterator[Iterable[Server]]] = lambda *asked: iter(())
+    before: Callable[[Deployment, str], Iterator[Iterable[Server]]] = lambda *args: iter(())
     tuned: tuple[str, ...] = ()
-    edits: Callable[[Deployment, Sequence[str], str], Iterator[Edit]] = lambda *asked: iter(())
-    commands: Callable[[Values, Deployment | None], Iterator[str]] = lambda *asked: iter(())
+    edits: Callable[[Deployment, Sequence[str], str], Iterator[Edit]] = lambda *args: iter(())
+    commands: Callable[[Values, Deployment | None], Iterator[str]] = lambda *args: iter(())
 
-    # Released in 0.4.0; sengu itself uses the attributes above.
+    # Kept for compatibility with 0.4.0; sengu itself uses the attributes above.
 
     @property
     def telling(self) -> re.Pattern[str]:
@@ -127,7 +137,7 @@ class ConfiguredProgram:
         return self.known_options.defaults if self.known_options else {}
 
     def that_matters(self, one: Directive) -> str:
-        """Return the name of an option if its value can change a result; otherwise empty."""
+        """Return the name of the option ``one`` if its value can change a result, or else ""."""
         name, *values = one.words[one.words[:1] == ("sentinel",) :] or ("",)
         options = self.known_options
         return name if options and options.is_significant(name, values) else ""
@@ -135,13 +145,13 @@ class ConfiguredProgram:
     def contained(
         self, about: Directive, variables: Mapping[str, Directive]
     ) -> Iterator[Directive]:
-        """Yield the settings that come from a service's command and environment variables."""
+        """Yield the settings from the command and environment of the service ``about``."""
         from sengu.models.base.files.containers import Container
 
         return self.from_command(Container(about, "", variables))
 
     def voters(self, deployment: Deployment) -> Iterator[Group]:
-        """Yield the program's groups that need a majority."""
+        """Yield the groups of this program's instances that decide by majority."""
         return (group for group, _ in deployment.inventory.quorums(self.block))
 
 

@@ -28,7 +28,7 @@ class Server:
 
     Attributes:
         aliases: the names and addresses of its machine.
-        lines: the directives that name it.
+        lines: the directives that mention it.
         port: its port, if a file sets it.
         first: whether it is the initial primary; None if that is unknown.
         settings: the options of its own file, if it has one.
@@ -49,7 +49,8 @@ class Server:
 class Roster:
     """The servers of one data store, collected from their own files and then from server lists.
 
-    ``is_closed`` is true if Compose or Ansible declares the servers. A list then cannot add one.
+    ``is_closed`` is true if Compose or Ansible declares the servers. A server list then cannot add
+    further servers.
     """
 
     def __init__(self, inventory: Inventory, from_files: Iterable[Server]) -> None:
@@ -76,7 +77,10 @@ class Roster:
                 self.servers.append(entry)
 
     def _match_declared(self, server: Server) -> bool:
-        """Return whether a server is a declared container or host, adding that name if so."""
+        """Return whether a server is a declared container or host.
+
+        If so, the declared name is added to the server's addresses.
+        """
         names = [name for name in server.aliases.names if name in self.inventory.instances]
         if names:
             server.lines.insert(0, Directive((), self.inventory.instances[names[0]].mark))
@@ -184,7 +188,7 @@ class Roster:
     def members(self, prefix: str) -> Iterator[Member]:
         """Yield a member for each server, starting with the initial primary.
 
-        A host that no file names is called ``prefix`` plus a number.
+        A host whose name is not in any file is called ``prefix`` plus a number.
         """
         used: set[str] = set()
         unlisted = [server for server in self.servers if id(server) not in self._listed]
@@ -195,7 +199,7 @@ class Roster:
         if len(ports - {""}) > 1:
             self.inventory.guesses.append("that each server has a host of its own")
             self.inventory.doubts.append(
-                f"Your files name only ports, not hosts ({', '.join(sorted(ports))}). If these "
+                f"Your files give only ports ({', '.join(sorted(ports))}), not hosts. If these "
                 "servers share a host, they fail together. In the design, each server has its "
                 "own host"
             )
@@ -233,7 +237,7 @@ ROLE: Final = re.compile(
 def server_configs(inventory: Inventory, configs: Sequence[Config]) -> Iterator[Config]:
     """Yield the files that represent a server.
 
-    In a deployment with containers, skip the files that identify no host.
+    In a deployment with containers, files that cannot be assigned to a host are skipped.
     """
     containers = any(config.hosts for config in configs)
     for config in configs:
@@ -243,7 +247,10 @@ def server_configs(inventory: Inventory, configs: Sequence[Config]) -> Iterator[
 
 
 def _role_sort_key(server: Server) -> tuple[int, int]:
-    """Return a sort key: the initial primary, unknown roles, then replicas; names break ties."""
+    """Return a key that sorts the initial primary first, then unknown roles, then replicas.
+
+    Ties are broken by words such as ``master`` or ``replica`` in the file and host names.
+    """
     roles = [
         *ROLE.finditer(
             " ".join((server.aliases.file, *server.aliases.addresses, *server.aliases.names))

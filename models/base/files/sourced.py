@@ -18,12 +18,13 @@ PLACED: Final = "--place"
 """The origin of hosts that the user assigned to a program."""
 
 RESTART: Final = "*restart"
-"""YAML alias of the assumed restart delay, which the top of the design defines."""
+"""The YAML alias of the assumed restart delay, which is defined at the top of the design."""
 
 ASSUMED_HOSTS: Final = ("app1", "app2")
 """The hosts of the assumed application.
 
-With a single host, its own failures would dominate the downtime and hide the data store's.
+With a single host, that host's failures would dominate the downtime and hide the effect of data
+store failures.
 """
 
 

@@ -66,7 +66,7 @@ def is_split_by_decimal_comma(before: Any, key: Any, value: Any) -> bool:
 
 
 def syntax_error(error: Exception, last: Mark, text: str) -> SpecError:
-    """Convert any error of the YAML parser to a `SpecError`; ``last`` is its last position."""
+    """Convert any YAML parser error to a `SpecError`; ``last`` is the last position parsed."""
     mark = getattr(error, "problem_mark", None) or getattr(error, "context_mark", None)
     if isinstance(error, OverflowError) or str(error).startswith("chr()"):
         # Python's message for this differs between versions.

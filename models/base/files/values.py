@@ -74,9 +74,9 @@ def read_int(line: Directive | None, default: int) -> int:
 
 
 def _warn_invalid(line: Directive, kind: str) -> None:
-    """Warn that a value such as ``${TTL}`` is invalid, without including it in the message.
+    """Warn about an invalid value such as ``${TTL}``, without quoting the value.
 
-    A template gets one note for all its placeholders instead.
+    Template expressions cause no warning, because one note reports all those in a file.
     """
     if _TEMPLATE_VALUE.fullmatch(line.value):
         return
@@ -87,7 +87,7 @@ def _warn_invalid(line: Directive, kind: str) -> None:
 
 
 def is_enabled(line: Directive | None) -> bool:
-    """Return whether a switch is on, in any program's spelling."""
+    """Return whether a Boolean option is on: ``yes``, ``true``, ``on`` or ``1``."""
     return line is not None and line.value.lower() in ("yes", "true", "on", "1")
 
 

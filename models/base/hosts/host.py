@@ -24,7 +24,8 @@ class Host(Entity):
         running: whether it executes code and answers packets.
         slow_factor: the multiplier of all work durations.
         added_fsync_ns: the delay that a stalled disk adds to each fsync.
-        resolv_conf_lost: the resolver bypasses 127.0.0.1, so no name of the design resolves.
+        resolv_conf_lost: resolv.conf was overwritten. The resolver then bypasses 127.0.0.1, so DNS
+            cannot resolve the design's names.
     """
 
     name: Final[str]

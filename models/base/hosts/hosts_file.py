@@ -42,7 +42,7 @@ class HostsFile(Entity):
 
     @computed
     def address_table(self) -> Mapping[str, tuple[str, ...]]:
-        """The addresses of each name in lower case, in file order."""
+        """The addresses of each name, in file order, keyed by the lower-case name."""
         return addresses_by_name(self.manual_lines + self.lines)
 
     def addresses(self, name: str) -> tuple[str, ...]:

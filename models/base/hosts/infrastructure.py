@@ -68,7 +68,8 @@ class ProcessTable:
         """Create the process ``program@host``.
 
         ``restart`` is the supervisor's restart delay, if it has one. ``boots`` is false if another
-        program starts the process. ``runs`` names the program if it differs from ``program``.
+        program starts the process. ``runs`` is the kind of program, if ``program`` is a custom
+        process name.
         """
         name = f"{program}@{host}"
         if name in self.by_name:
@@ -85,7 +86,8 @@ class ProcessTable:
 class Infrastructure:
     """Infrastructure shared by all models of a run: kernel, trace, hosts, network, processes.
 
-    ``started_by_manager`` names the data stores whose servers only their manager starts.
+    ``started_by_manager`` holds the names of the data stores whose servers are started by their
+    failover manager rather than at boot.
     """
 
     kernel: Kernel

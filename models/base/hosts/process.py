@@ -71,10 +71,12 @@ class Process(Entity):
         incarnation: the number of starts. A connection belongs to one incarnation of its peer.
         boot: the delay from the host's boot to its start; None if another program starts it.
         runs: the name of the program, by default taken from the path.
-        latent_faults: defects that appear only on promotion, such as configuration drift.
-        latent_noticed: whether a latent fault has appeared and not all are repaired yet.
-        logins_refused: faults that make it accept connections but reject new logins.
-        disk_full: faults that prevent writes to its data directory.
+        latent_faults: the number of defects that appear only on promotion, such as configuration
+            drift.
+        latent_noticed: true from the time a latent fault appears until all of them are repaired.
+        logins_refused: the number of active faults that make it accept connections but reject new
+            logins.
+        disk_full: the number of active faults that prevent writes to its data directory.
         given_up: whether the supervisor has hit its start limit and leaves it dead.
         shutting_down: whether its program has begun to shut down.
 
@@ -125,7 +127,7 @@ class Process(Entity):
 
     @property
     def halt_label(self) -> str:
-        """The timeline label of a process that is not running ("frozen" or "down"); else empty."""
+        """The timeline label "frozen" or "down"; empty while the process is running."""
         if self.running:
             return ""
         return "frozen" if self.alive else "down"
@@ -142,7 +144,7 @@ class Process(Entity):
 
     @property
     def is_unsupervised(self) -> bool:
-        """Whether the process has no supervisor, so that it stays down until its host reboots."""
+        """Whether the process has no supervisor, and so is started only when its host boots."""
         return self.supervisor is None and self.boot is not None
 
     @property

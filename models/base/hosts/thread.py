@@ -1,8 +1,9 @@
 """A thread of a simulated program, written as a generator.
 
 The generator yields a `Wait`, and the thread resumes it when the wait is over. Checkpoints cannot
-restore generators (``sim/checkpoint.py``), so an idle program must not have one suspended. An
-endless loop sleeps in a ticker instead while all is well; see ``mysqlfailover/tool.py``.
+restore generators (``sim/checkpoint.py``), so an idle program must not have one suspended. While
+nothing is wrong, a program's endless loop is therefore replaced by a ticker; see
+``mysqlfailover/tool.py``.
 """
 
 from __future__ import annotations

@@ -87,7 +87,7 @@ class End(NamedTuple):
         return other.running and self.route(other).tcp
 
     def reaches(self, host: Host) -> bool:
-        """Return whether a host is reachable, in which case it resets unknown connections."""
+        """Return whether a host is reachable. A reachable host resets unknown connections."""
         return self.network.route(self.process.host.name, host.name).tcp and host.running
 
     def can_reach_host_of(self, other: Process) -> bool:
@@ -150,7 +150,7 @@ class Connection(NamedTuple):
         )
 
     def _connecting_end(self, client: End) -> End:
-        """Return the end that connects to the server: the proxy's if there is one."""
+        """Return the end that connects to the server: the proxy, if any, or else the client."""
         return client if self.relay is None else End(self.relay.process, client.network)
 
     def _is_relay_working(self, client: End) -> bool:

@@ -25,7 +25,7 @@ class Resolution(NamedTuple):
         shares: the probability that each server is the first address; equal if empty.
         wait_ns: how long a failed lookup takes.
         relays: the proxy relay to each server; empty for direct connections.
-        address: the floating address through which they are reached, if any.
+        address: the floating address through which the servers are reached, if any.
         proxy: the proxy process that accepts the connections, if known.
         silent_first: the number of unresponsive hosts that are tried first.
     """

@@ -42,7 +42,7 @@ class Server(Entity):
 
     @property
     def answers_reads(self) -> bool:
-        """Whether the server serves reads. By default it does whenever clients can connect."""
+        """Whether the server serves reads. By default, this is the same as ``listening``."""
         return self.listening
 
     @property
@@ -88,7 +88,7 @@ class Server(Entity):
     def answer(self, question: str) -> bool | None:
         """Return whether a health check passes, or None on a timeout.
 
-        The check passes if the server has the role that it names, such as `role:master` or
+        The check passes if the server has the role named in ``question``, such as `role:master` or
         `/slave`.
         """
         if question.endswith(("master", "primary")):

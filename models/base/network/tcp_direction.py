@@ -1,9 +1,9 @@
 """One direction of an established replication connection, during and after a partition.
 
-After a partition heals, each end waits for its own next retransmission. The primary's brings the
-replica up to date; the replica's delivers its acknowledgements again. In measurements with Redis
-(``tests/fidelity/data/own``), a replica resumed 3.26 s after a partition of 10 s (M9c), and 23.8 s
-after one of 30 s (M9b).
+After a partition heals, each end waits for its own next retransmission. The primary's
+retransmission brings the replica up to date, and the replica's restores the flow of
+acknowledgements. In measurements with Redis (``tests/fidelity/data/own``), a replica resumed 3.26 s
+after a partition of 10 s (M9c), and 23.8 s after one of 30 s (M9b).
 
 A busy connection starts its backoff later. The receiver delays each ACK until the next segment, so
 the sender's RTT estimate equals the interval between segments. Each new segment then restarts the
@@ -41,7 +41,8 @@ _SEGMENTS_IN_FLIGHT: Final = 80
 class Traffic(NamedTuple):
     """A steady flow of small segments to which the receiving program does not reply.
 
-    ``per_s`` returns their current rate, and ``missing`` the number sent but not yet received.
+    ``per_s`` returns the current rate of segments, and ``missing`` the number sent but not yet
+    received.
     """
 
     per_s: Callable[[], float]
@@ -52,9 +53,10 @@ class Sender(NamedTuple):
     """The interface that this model needs from the sending program.
 
     Attributes:
-        cut: whether a connection exists, but a network or host fault blocks its data.
-        next_sent_ns: the time of the next send.
-        replaced_ns: given the start of a silence, when the sender reconnects; None if never.
+        cut: returns whether a connection exists, but a network or host fault blocks its data.
+        next_sent_ns: returns the time of the next send.
+        replaced_ns: takes the time at which the connection went silent, and returns the time at
+            which the sender reconnects, or None if it never does.
         traffic: the steady flow on the connection, if any.
         first_waits_s: the minimum, median and maximum initial retransmission timeout.
     """
@@ -69,9 +71,9 @@ class Sender(NamedTuple):
 class TcpDirection(Entity):
     """One direction of a TCP connection.
 
-    ``carries`` is true unless data is stuck in a partition or in the backoff after it.
-    ``interval_ns`` is the time between segments when the partition began, or 0 if the connection
-    was not busy.
+    ``carries`` is true while the connection delivers data. It is false during a partition, and
+    during the retransmission backoff that follows. ``interval_ns`` is the time between segments
+    when the partition began, or 0 if the connection was not busy.
     """
 
     sender: Final[Sender]

@@ -47,9 +47,9 @@ class OnCall(NamedTuple):
     ) -> None:
         """Add an alert: if ``is_firing()`` stays true, the crew is paged and calls ``act``.
 
-        ``act`` returns whether to check again later, in case it did not help. With
+        ``act`` returns whether to check again later, in case the remedy did not help. With
         ``verify_first``, the job is dropped if the alert has cleared when the operator responds.
-        ``name`` is the operator's name in the trace, and defaults to the job's.
+        ``name`` is the operator's name in the trace, and defaults to ``job``.
         """
         Alert(self, job, is_firing, act, name or job, verify_first=verify_first)
 
@@ -58,7 +58,7 @@ class Alert(Operator):
     """An alert, which pages an operator once per episode to apply a remedy.
 
     If the remedy fails, the operator retries with exponential backoff, or soon after a fault begins
-    or ends. ``tries`` counts the attempts. Each distinct action is traced once per episode.
+    or ends. ``attempts`` counts the attempts. Each distinct action is traced once per episode.
     """
 
     on_call: Final[OnCall]
@@ -66,8 +66,8 @@ class Alert(Operator):
     is_firing: Final[Callable[[], object]]
     act: Final[Callable[[Operator], bool]]
     verify_first: Final[bool]
-    tries: int = state(0)
-    recorded: frozenset[str] = hidden(frozenset())
+    attempts: int = state(0)
+    traced_actions: frozenset[str] = hidden(frozenset())
 
     def __init__(
         self,
@@ -90,27 +90,27 @@ class Alert(Operator):
 
     @property
     def _faults(self) -> int:
-        return self.on_call.board.active if self.tries else 0
+        return self.on_call.board.active if self.attempts else 0
 
     def _page(self) -> bool:
         crew = self.on_call.crew
         if self.is_firing() and self.job not in crew.open_jobs:
             wanted = self.is_firing if self.verify_first else lambda: True
-            crew.call(self.job, self._apply_remedy, wanted=wanted, again=self.tries > 0)
+            crew.call(self.job, self._apply_remedy, wanted=wanted, again=self.attempts > 0)
         return False
 
     def _apply_remedy(self) -> None:
         if not self.act(self):
             return
-        self.tries += 1
-        if self.tries > 1 and self.is_firing():
+        self.attempts += 1
+        if self.attempts > 1 and self.is_firing():
             targets = sorted({fault.target for fault in self.on_call.board.faults})
             self.record("nothing-helps", **({"until": " ".join(targets)} if targets else {}))
-        self._retry_after(self.on_call.spec.alert_after << (self.tries - 1))
+        self._retry_after(self.on_call.spec.alert_after << (self.attempts - 1))
 
     def _on_faults_changed(self, faults: int) -> None:
-        if self.tries and self.job not in self.on_call.crew.open_jobs:
-            self.tries = 1
+        if self.attempts and self.job not in self.on_call.crew.open_jobs:
+            self.attempts = 1
             self._retry_after(self.on_call.spec.alert_after)
 
     def _retry_after(self, wait_ns: int) -> None:
@@ -118,13 +118,13 @@ class Alert(Operator):
 
     def _on_resolved(self) -> None:
         self.on_call.crew.withdraw(self.job)
-        self.tries, self.recorded = 0, frozenset()
+        self.attempts, self.traced_actions = 0, frozenset()
 
     def record(self, event: str, **fields: object) -> None:
         """Trace an action, unless it was already traced in this episode."""
         entry = f"{event} {fields}"
-        if entry not in self.recorded:
-            self.recorded |= {entry}
+        if entry not in self.traced_actions:
+            self.traced_actions |= {entry}
             super().record(event, **fields)
 
 
@@ -202,7 +202,7 @@ def add_stuck_client_alert(
     """Add an alert for clients of a store that keep failing, whatever the cause.
 
     The operator makes the master writable and publishes its name, corrects client settings that
-    have another address, restarts the programs that ``find_misrouted`` returns, and resets all
+    point to another server, restarts the programs that ``find_misrouted`` returns, and resets all
     stuck connections.
     """
     store = runbook.store

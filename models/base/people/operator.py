@@ -30,7 +30,7 @@ from sengu.sim.watch import Watch
 class MoveSpec(StrictModel):
     """After a failover, move a Sentinel so that the new replica's host has the majority.
 
-    This follows slide 39 of the talk. Without this block, Sentinels are never moved.
+    This follows slide 39 of the case study. Without this block, Sentinels are never moved.
     """
 
     kind: ClassVar[str] = "move-sentinels"
@@ -102,12 +102,12 @@ DEFAULT_OPERATOR: Final = OperatorSpec(restore_redundancy=RestoreSpec(after=Fixe
 class Operator(Entity):
     """An operator who acts after a delay, or when a condition has persisted.
 
-    ``acts`` counts the actions that needed no page.
+    ``acts`` counts the actions that were performed without a page.
     """
 
     trace: Final[Trace]
     acts: int = hidden(0)
-    waiting: ScheduledCall | None = hidden(None)
+    pending_action: ScheduledCall | None = hidden(None)
 
     def __init__(self, kernel: Kernel, name: str, trace: Trace) -> None:
         super().__init__(kernel, f"operator/{name}")
@@ -129,7 +129,7 @@ class Operator(Entity):
         def on_change(is_true: bool) -> None:
             self.cancel()
             if is_true:
-                self.waiting = self.kernel.call_at(self.kernel.now + duration_ns, rank, act)
+                self.pending_action = self.kernel.call_at(self.kernel.now + duration_ns, rank, act)
             else:
                 on_clear()
 
@@ -150,7 +150,7 @@ class Operator(Entity):
         wait_ns = delay.sample_ns(self.kernel.stream(self.path, "delay"))
         self.kernel.controls.add_duration(f"{self.path}/delay", delay, wait_ns)
         rank = self.kernel.claim_rank(f"{self.path}/acts")
-        self.waiting = self.kernel.call_at(self.kernel.now + wait_ns, rank, perform)
+        self.pending_action = self.kernel.call_at(self.kernel.now + wait_ns, rank, perform)
 
     def record(self, event: str, **fields: object) -> None:
         """Trace an action of this operator."""
@@ -158,6 +158,6 @@ class Operator(Entity):
 
     def cancel(self) -> None:
         """Cancel the pending action, if any."""
-        if self.waiting is not None:
-            self.waiting.cancel()
-            self.waiting = None
+        if self.pending_action is not None:
+            self.pending_action.cancel()
+            self.pending_action = None

@@ -55,8 +55,8 @@ class FieldError(ValueError):
 class StrictModel(BaseModel):
     """Base class of all specs: frozen, with kebab-case keys and no unknown keys or coercion.
 
-    `kind` names the spec in error messages: `sentinel` gives "in sentinel 'foo'". If it is empty,
-    errors use the spec's key in its parent.
+    `kind` identifies the spec in error messages: `sentinel` gives "in sentinel 'foo'". If it is
+    empty, errors use the spec's key in its parent.
     """
 
     model_config = ConfigDict(
@@ -72,14 +72,14 @@ class StrictModel(BaseModel):
     other_names: ClassVar[Mapping[str, str]] = {}
     """Alternative spellings of keys, each mapped to the real key or to an explanation."""
     unknown_key_hint: ClassVar[str] = ""
-    """The hint for an unknown key that resembles no known one, instead of a list of all keys."""
+    """The hint shown instead of the list of valid keys if an unknown key has no close match."""
     units: ClassVar[Mapping[str, str]] = {}
     """The keys that accept a bare number, each with the unit that the real program uses."""
     short_form: ClassVar[tuple[str, ...] | None] = None
-    """The keys whose values can replace the whole mapping, as `{a: east}` does `{a: {site: east}}`.
+    """The keys of the spec's shorthand, in which `{a: east}` stands for `{a: {site: east}}`.
 
-    In a list, the first key takes the first value and the last key takes the rest. Empty if a name
-    alone is enough; None if the mapping is required.
+    If the shorthand is a list, the first key takes the first value and the last key takes the rest.
+    The tuple is empty if a name alone is enough, and None if the spec has no shorthand.
     """
     conflicting_keys: ClassVar[Mapping[str, tuple[str, ...]]] = {}
     """For each key, the alternative keys that are dropped when it is overridden."""
@@ -89,8 +89,7 @@ class StrictModel(BaseModel):
     A combination is feasible if the validators accept it without a warning.
     """
     tunable_values: ClassVar[Mapping[str, tuple[str, ...]]] = {}
-    """For some tunable fields, the only values to try; any other value is equivalent to one of
-    them.
+    """The only values to try for some tunable fields; other values are equivalent to one of these.
     """
     safeguards: ClassVar[tuple[Mapping[str, str], ...]] = ()
     """Groups of settings that protect data or redundancy.

@@ -69,7 +69,7 @@ def require_distinct_hosts(hosts: Sequence[str], place: Place) -> None:
 
 
 def require_one_per_host(program: str, blocks: Mapping[str, Any], place: Place) -> None:
-    """Raise FieldError if a host of the block at ``place`` already runs such a program."""
+    """Raise FieldError if a host of the block at ``place`` already runs ``program``."""
     name, hosts = str(place[-1]), {key: block.hosts for key, block in blocks.items()}
     for number, host in enumerate(hosts[name]):
         if other := find_earlier_block(host, number, name, hosts):
@@ -83,8 +83,8 @@ def find_earlier_block(
 ) -> str:
     """Return the name of an earlier block that already uses ``host``, or an empty string.
 
-    ``blocks`` maps each block to its hosts. ``host`` is at index ``number`` in the block ``name``,
-    whose earlier entries count too.
+    ``blocks`` maps each block to its hosts. ``host`` is at index ``number`` in the block ``name``.
+    The earlier entries of that block are searched too.
     """
     for other, hosts in blocks.items():
         if host in (hosts[:number] if other == name else hosts):

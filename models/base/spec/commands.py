@@ -52,14 +52,17 @@ class ParsedCommand(NamedTuple):
 
 
 def parse_command(text: str, table: Sequence[Command], program: str) -> ParsedCommand:
-    """Parse a command. Raises ValueError, with the known commands, if it is not in ``table``."""
-    typed = " ".join(text.split()).rstrip("; ")
+    """Parse a command.
+
+    Raises ValueError if it is not in ``table``. The message suggests supported commands.
+    """
+    normalised = " ".join(text.split()).rstrip("; ")
     for command in table:
-        if match := _pattern(command.words).fullmatch(typed):
+        if match := _pattern(command.words).fullmatch(normalised):
             return ParsedCommand(command, match.groups())
     known = [command.words for command in table]
-    hint = did_you_mean(typed, known) or f"; supported commands: {', '.join(known)}"
-    raise ValueError(f"{program} does not support '{typed[:60]}'{hint}")
+    hint = did_you_mean(normalised, known) or f"; supported commands: {', '.join(known)}"
+    raise ValueError(f"{program} does not support '{normalised[:60]}'{hint}")
 
 
 @lru_cache(maxsize=256)

@@ -149,13 +149,17 @@ def _continues_values(values: Sequence[object], value: object) -> bool:
 
 def _continues_run(run: Sequence[str], name: str) -> bool:
     """Return whether ``name`` has the next number after the names in ``run``."""
-    before, after = _NUMBERED.fullmatch(run[0]), _NUMBERED.fullmatch(name)
-    if before is None or after is None or before.group(1, 3) != after.group(1, 3):
+    first_match, name_match = _NUMBERED.fullmatch(run[0]), _NUMBERED.fullmatch(name)
+    if (
+        first_match is None
+        or name_match is None
+        or first_match.group(1, 3) != name_match.group(1, 3)
+    ):
         return False
-    first = before[2]
+    first = first_match[2]
     has_zeros = first.startswith("0") and len(first) > 1
-    follows = after[2] == f"{int(first) + len(run):0{len(first)}}"
-    return follows and not (has_zeros and len(after[2]) > len(first))
+    is_next = name_match[2] == f"{int(first) + len(run):0{len(first)}}"
+    return is_next and not (has_zeros and len(name_match[2]) > len(first))
 
 
 def _format_range(run: Sequence[str]) -> str:

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
     from sengu.sim.distributions import Distribution
 
-# Times and tables are 64-bit: 292 years in nanoseconds.
+# Times are stored as 64-bit nanoseconds, which cover 292 years.
 _LONGEST_NS: Final = 2**63 - 1
 _RATE: Final = re.compile(
     r"(?P<count>[-+]?[0-9]*\.?[0-9]+(?:[eE][-+]?[0-9]{1,3})?)\s*/\s*"
@@ -168,7 +168,7 @@ def read_distribution(value: object, info: ValidationInfo) -> Distribution:
 
 
 def _protect_traces(value: object, directory: Path) -> None:
-    """Report the trace files of a distribution, also inside a mixture, to the overwrite guard."""
+    """Check the trace files of a distribution or mixture against the overwrite guard."""
     if isinstance(value, Mapping):
         if isinstance(file := value.get("file"), str):
             protect_input(directory / file)

@@ -30,7 +30,10 @@ class Since(NamedTuple):
     first: tuple[str, ...]
 
     def applies_to(self, version: str) -> bool:
-        """Return whether a version has the change, judged by its own or the last earlier series."""
+        """Return whether a version has the change.
+
+        If its release series is not listed in ``first``, the closest earlier series decides.
+        """
         release = _version_key(self.program.release(version))
         series = [first for first in map(_version_key, self.first) if first[:2] <= release[:2]]
         return bool(series) and release >= max(series)

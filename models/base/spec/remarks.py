@@ -17,7 +17,7 @@ def warn_once(text: str) -> None:
     """Issue a warning once, attributed to the calling line of the user's program.
 
     A design is parsed again whenever it is changed, run or opened, so duplicates are suppressed,
-    unless a filter collects all warnings or turns them into errors.
+    unless a warnings filter records all warnings or turns them into errors.
     """
     deduplicate = not warnings.filters or warnings.filters[0][2] is not Warning
     if deduplicate and text in _WARNED:

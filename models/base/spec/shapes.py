@@ -81,7 +81,7 @@ def choices(shape: Shape) -> list[str]:
 
 
 def coerce_literal(value: object, shape: Shape) -> object:
-    """Convert a number to the matching string literal, if the shape allows only the string.
+    """Convert a number to the matching string literal, if the shape does not allow the number.
 
     YAML parses the version 0.10 as the number 0.1, and the version 2015 as an integer.
     """

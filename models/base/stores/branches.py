@@ -16,9 +16,10 @@ from typing import NamedTuple
 class Head(NamedTuple):
     """The contents of a data set: the first ``offset`` acknowledged writes along ``branch``.
 
-    ``checkpoints`` counts records that servers add themselves. Clients never miss them, but a
-    physical replica cannot follow a branch that lacks one of its records. ``padding`` is unused log
-    space, measured in writes; it advances the log position but not ``offset``.
+    ``checkpoints`` counts records that servers add themselves. Losing these does not affect
+    clients, but a physical replica cannot follow a branch that lacks one of its records.
+    ``padding`` is unused log space, measured in writes; it advances the log position but not
+    ``offset``.
     """
 
     branch: int

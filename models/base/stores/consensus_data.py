@@ -44,7 +44,7 @@ class ConsensusData(ReplicatedData):
         return self.source
 
     def lag_ns(self, master: ReplicatedData) -> int:
-        """Return 0: every server has a write by the time it is acknowledged."""
+        """Return 0, because a write is acknowledged only after every server has it."""
         return 0
 
     def receive(self, source: ReplicatedData | None) -> None:
@@ -55,7 +55,10 @@ class ConsensusData(ReplicatedData):
             self.head, self.head_since_ns = source.current_head(), self.kernel.now
 
     def copy(self, donor: ReplicatedData, others: Iterable[ReplicatedData] = ()) -> None:
-        """Replace the data with the donor's. Writes that ``others`` also lack are lost."""
+        """Replace the data with the donor's.
+
+        Writes that neither the donor nor any of the ``others`` has are counted as lost.
+        """
         own_head, donor_head = self.current_head(), donor.current_head()
         self.source, self.follows = None, False
         self.head, self.head_since_ns = donor_head, self.kernel.now

@@ -16,7 +16,8 @@ from sengu.models.base.hosts.thread import Work
 class Item(NamedTuple):
     """A key with its value.
 
-    ``session`` is the attached lease, or 0 for none. ``revision`` is that of its last change.
+    ``session`` is the attached lease, or 0 for none. ``revision`` is the revision at which the key
+    last changed.
     """
 
     key: str

@@ -99,7 +99,7 @@ class ManagerOf(Entity, Generic[D_co]):
 
     @property
     def obstacle(self) -> str:
-        """The reason why no failover can start, as a clause. It is used only in stage ``repair``.
+        """A clause that explains why no failover can start; used only in the stage ``repair``.
 
         Empty if the manager works but considers the master healthy.
         """
@@ -122,7 +122,7 @@ class ManagerOf(Entity, Generic[D_co]):
 
     @property
     def fencing_gap(self) -> str:
-        """The reason why a replaced master still accepts writes, as a clause."""
+        """A clause that explains why a replaced master still accepts writes."""
         return "nothing fences the old master"
 
     @property
@@ -136,7 +136,7 @@ class ManagerOf(Entity, Generic[D_co]):
 
     @property
     def loops(self) -> Mapping[Process, Ticker]:
-        """The periodic loops of each process, where a fault's timing strongly affects the outcome.
+        """The periodic loop of each process in which a fault's timing strongly affects the outcome.
 
         Importance sampling places faults in every step of these loops, however short.
         """
@@ -230,10 +230,10 @@ class ManagerOf(Entity, Generic[D_co]):
         return ""
 
     def force_master(self, replica: Server | None) -> None:
-        """Ask the manager to promote a master when there is none, forcing ``replica`` if needed."""
+        """Ask the manager to promote ``replica``, by force if needed, when there is no master."""
 
     def rebuild(self, server: Server) -> bool:
-        """Request a fresh copy of a server's data. Return False if operators must make it."""
+        """Request a fresh copy of a server's data. Return False if it must be made manually."""
         return False
 
     def programs_to_restart(self, master: Server) -> tuple[str, ...]:
@@ -248,7 +248,7 @@ class ManagerOf(Entity, Generic[D_co]):
         return ()
 
     def assign_operators(self, infra: Infrastructure, on_call: OnCall | None) -> Iterable[Operator]:
-        """Set up manual maintenance of the programs, and return the operators who act unpaged."""
+        """Set up manual maintenance, and return the operators who act without being paged."""
         return ()
 
     def set_runbook(self, runbook: Runbook) -> None:

@@ -54,7 +54,7 @@ Announce = Callable[[Holder], None]
 class VirtualAddress:
     """A floating address, with the ARP entry of each client host.
 
-    ``holders`` are the programs that can hold it; ``first`` holds it in the steady state.
+    ``holders`` are the programs that can hold the address; ``first`` holds it in the steady state.
     """
 
     def __init__(

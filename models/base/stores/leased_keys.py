@@ -44,15 +44,15 @@ class Lease:
 
     ttl_ns: int
     holder: str
-    ending: Timer
+    expiry_timer: Timer
     renewals: Grid | None = None
 
 
 class LeasedKeys(Entity):
     """The committed keys of a DCS; ``revision`` counts the entries of its log.
 
-    ``can_commit`` returns whether a leader with a quorum exists. Only lease expiry checks it;
-    writers must have found the leader already.
+    ``can_commit`` returns whether a leader with a quorum exists. It is checked only when a lease
+    expires, because a writer must already have found the leader.
     """
 
     trace: Final[Trace]
@@ -61,7 +61,7 @@ class LeasedKeys(Entity):
     leases: Final[dict[int, Lease]]
     items: Items = state(())
     revision: int = hidden(1)
-    granted: int = hidden(0)
+    last_lease_id: int = hidden(0)
     leader_since_ns: int = hidden(0)
     renewed_ns: int = hidden(0)
 
@@ -86,8 +86,9 @@ class LeasedKeys(Entity):
     def log_end(self) -> tuple[int, int]:
         """A comparable log position: the revision, and the time of the last renewal.
 
-        A holder that renews its lease also writes a status that is not modelled, such as the WAL
-        position in Patroni's member key (``touch_member`` in its ``ha.py``).
+        Renewals count because a holder that renews its lease also writes a status that is not
+        modelled, such as the WAL position in Patroni's member key (``touch_member`` in its
+        ``ha.py``).
         """
         grids = (lease.renewals for lease in self.leases.values() if lease.renewals is not None)
         skipped_ns = max(
@@ -118,11 +119,13 @@ class LeasedKeys(Entity):
 
     def grant(self, ttl_ns: int, holder: str = "") -> int:
         """Grant a lease and return its ID."""
-        self.granted += 1
-        ending = Timer(self.kernel, self.path)
-        self.leases[self.granted] = Lease(max(ttl_ns, self.times.min_ttl_ns), holder, ending)
-        self.renew(self.granted)
-        return self.granted
+        self.last_lease_id += 1
+        expiry_timer = Timer(self.kernel, self.path)
+        self.leases[self.last_lease_id] = Lease(
+            max(ttl_ns, self.times.min_ttl_ns), holder, expiry_timer
+        )
+        self.renew(self.last_lease_id)
+        return self.last_lease_id
 
     def renew(self, number: int) -> bool:
         """Reset a lease to its full TTL. Return False if it no longer exists."""
@@ -141,7 +144,7 @@ class LeasedKeys(Entity):
         lease = self.leases.get(number)
         if lease is not None:
             lease.renewals = ticks
-            lease.ending.clear()
+            lease.expiry_timer.clear()
 
     def stop_renewing(self, number: int) -> None:
         """End the periodic renewals. The TTL runs from the last tick."""
@@ -169,13 +172,13 @@ class LeasedKeys(Entity):
     def _expire_at(self, number: int, at_ns: int) -> None:
         phase = self.kernel.stream(self.path, "expiry", str(number)).uniform_at(at_ns)
         seen_ns = max(at_ns, self.kernel.now) + round(phase * self.times.check_interval_ns)
-        self.leases[number].ending.set(seen_ns, lambda: self._expire(number))
+        self.leases[number].expiry_timer.set(seen_ns, lambda: self._expire(number))
 
     def _expire_overdue(self, can_commit: bool) -> None:
         """Revoke the leases that expired while the leader had no quorum."""
         if can_commit:
             for number, lease in tuple(self.leases.items()):
-                if not lease.ending.is_pending and lease.renewals is None:
+                if not lease.expiry_timer.is_pending and lease.renewals is None:
                     self._expire(number)
 
     def _expire(self, number: int) -> None:
@@ -185,9 +188,9 @@ class LeasedKeys(Entity):
 
     def revoke(self, number: int) -> None:
         """End a lease, and delete its keys."""
-        self.leases.pop(number).ending.clear()
-        ended = tuple(item.key for item in self.items if item.session == number)
+        self.leases.pop(number).expiry_timer.clear()
+        expired_keys = tuple(item.key for item in self.items if item.session == number)
         self.revision += 1
         self.items = tuple(item for item in self.items if item.session != number)
         store = self.path.partition("/")[0]
-        self.trace.add(self.kernel.now, store, "lease-expired", keys=" ".join(ended) or "-")
+        self.trace.add(self.kernel.now, store, "lease-expired", keys=" ".join(expired_keys) or "-")

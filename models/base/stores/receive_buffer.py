@@ -24,8 +24,8 @@ of a stopped reader took 70 to 78 kB (``tests/fidelity/data/chains``)."""
 class ReceiveBuffer(Entity):
     """Writes that have reached a replica's host, but not its process.
 
-    ``source`` is the master whose stream currently fills the buffer. ``unread`` is the position
-    that the replica reaches by reading the earlier data, or None if there is none.
+    ``source`` is the master whose stream currently fills the buffer. ``unread`` is the position up
+    to which data was buffered from earlier sources, or None if there is no such data.
     """
 
     replica: Final[ReplicatedData]

@@ -32,7 +32,7 @@ class ReplicatedData(Server):
     offered_per_s: Callable[[], float] = hidden(lambda: 0.0)
 
     def replication_source(self) -> ReplicatedData | None:
-        """Return the server that this one replicates from, if one is configured."""
+        """Return this server's replication source, or None if none is configured."""
         raise NotImplementedError
 
     def recoverable_head(self) -> Head:

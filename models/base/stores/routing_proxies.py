@@ -101,7 +101,7 @@ P = TypeVar("P", bound=RoutingProxy)
 
 
 class RoutingProxies(dict[str, list[P]], Generic[P]):
-    """The proxies of one kind, by the name of their store. ``lane`` is their kind of lane."""
+    """The proxies of one kind, keyed by store name. ``lane`` is their kind of timeline lane."""
 
     def __init__(
         self,
@@ -128,7 +128,7 @@ class RoutingProxies(dict[str, list[P]], Generic[P]):
                 self[name].append(proxy)
 
     def nearest_proxy(self, store: str, host: str) -> P:
-        """Return the store's proxy on this host, or else its first proxy."""
+        """Return the store's proxy on ``host``, or the store's first proxy if ``host`` has none."""
         proxies = self[store]
         return next((proxy for proxy in proxies if proxy.process.host.name == host), proxies[0])
 

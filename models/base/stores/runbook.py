@@ -14,10 +14,12 @@ D_co = TypeVar("D_co", bound=Store, covariant=True)
 
 
 class RunbookOf(Entity, Generic[D_co]):
-    """An operator's actions on a data store. Its queries are observable and deterministic.
+    """An operator's actions on a data store.
 
-    Actions that the store's manager can perform are delegated to it. ``planned`` is true during
-    planned work, which suppresses pages.
+    Query methods are deterministic, and read only observable state.
+
+    An action is delegated to the store's manager if the manager can perform it. ``planned`` is true
+    during planned work, which suppresses pages.
 
     :meth:`execute` takes both the commands of an action and their simulated effect, so a printed
     runbook always matches the simulation. ``typed`` collects the commands until
@@ -52,8 +54,8 @@ class RunbookOf(Entity, Generic[D_co]):
     def take_commands(self) -> tuple[str, ...]:
         """Return and clear the recorded commands.
 
-        ``final_commands`` go at the end, because clients should not wait for them. Editing a unit
-        file is an example.
+        ``final_commands`` go at the end, because they should not prolong the outage. An example is
+        a command that edits a unit file.
         """
         typed = (*self.typed, *self.final_commands)
         self.typed = self.final_commands = ()

@@ -44,7 +44,7 @@ class StoreOf(Entity, Generic[S_co]):
     lane: ClassVar[str] = "process"
     """The kind of its servers' lanes in a timeline."""
     master_is_authoritative: ClassVar[bool] = True
-    """Whether a write is lost as soon as the master lacks it, or only when every server does."""
+    """True if a write is lost as soon as the master lacks it; False if only when all servers do."""
     name: Final[str]
     # mypy rejects a type variable in Final, which could be a class attribute. Here it never is.
     servers: Final[Mapping[str, S_co]]  # type: ignore[misc]
@@ -77,7 +77,7 @@ class StoreOf(Entity, Generic[S_co]):
         return (master,)
 
     def redraw_tiebreakers(self) -> None:
-        """Redraw the random constants of an installation that decide its elections, if any."""
+        """Redraw any random per-installation constants that break ties in elections."""
 
     def write_block_ns(self, every_ns: int) -> int:
         """Return how long a demoted master blocks a client that writes once per ``every_ns``."""
@@ -115,7 +115,7 @@ class StoreOf(Entity, Generic[S_co]):
     def stranded_writes(self, survivors: Collection[Server]) -> dict[str, float]:
         """Return the number of acknowledged writes that the ``survivors`` lack, by server address.
 
-        Writes that several servers have are counted once, for the server with the most.
+        A write that several servers have is counted once, for the server with the most such writes.
         """
         counted, stranded = [*survivors], dict[str, float]()
         others: list[Server] = [

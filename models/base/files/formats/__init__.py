@@ -4,7 +4,8 @@ lines.py      one directive per line
 sections.py   formats with sections, such as INI
 persisted.py  the variables saved by MySQL's ``SET PERSIST``
 hcl.py        HCL and JSON
-mappings.py   YAML as directives; yaml_1_1.py: as Python values, for Ansible and Helm
+mappings.py   YAML, parsed to directives
+yaml_1_1.py   YAML 1.1, parsed to Python values for Ansible and Helm
 
 A format that only one program uses is in that system's package.
 """

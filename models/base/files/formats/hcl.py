@@ -37,7 +37,7 @@ class _Token(NamedTuple):
 
 
 def read_hcl(text: str, name: str, *, unescape: bool = False) -> Directive:
-    """Parse HCL or JSON; raises SpecError, which never quotes the file.
+    """Parse HCL or JSON. A syntax error raises a SpecError that does not quote the file.
 
     With ``unescape``, JSON's escape sequences in strings are decoded.
     """

@@ -1,4 +1,4 @@
-"""Parse YAML and JSON to directives, as leniently as Patroni's PyYAML does.
+"""Parse YAML and JSON to directives, as leniently as PyYAML, the parser that Patroni uses.
 
 Scalars keep their text. Errors never quote the file, because the line may hold a password.
 """

@@ -23,9 +23,9 @@ def read_persisted(text: str, name: str) -> Directive:
         raise SpecError(name, line, 1, "not valid JSON") from None
     options = []
     for variable, value in variables:
-        before = text[: text.index(json.dumps(variable))]
-        line = before.count("\n") + 1
-        mark = Mark(name, line, len(before) - before.rfind("\n"))
+        preceding_text = text[: text.index(json.dumps(variable))]
+        line = preceding_text.count("\n") + 1
+        mark = Mark(name, line, len(preceding_text) - preceding_text.rfind("\n"))
         key = variable.lower().replace("_", "-")
         options.append(Directive((key, value) if value else (key,), mark))
     start = Mark(name, 1, 1)

@@ -35,7 +35,7 @@ def option_name(name: str) -> str:
 def read_unit(text: str, name: str) -> Directive:
     """Parse a systemd unit, in which comments take a whole line.
 
-    A trailing backslash continues a line on the next one that is not a comment.
+    A trailing backslash joins a line to the next non-comment line.
     """
     return _parse_sections(_join_continuations(numbered_lines(text, name)), name)
 

@@ -5,8 +5,10 @@ executed here, and nothing is written to disk.
 
 files.py         the files of a container or host, each line with its origin
 expansion.py     quoting, parameters, arithmetic and brace expansion
-conditions.py    the ``test`` builtin; probes.py: which unknown results make a value uncertain
-utilities.py     the commands that write files: cat, echo, cp and others; sed.py: sed
+conditions.py    the ``test`` builtin
+probes.py        tests for whether an unknown result makes a value uncertain
+utilities.py     the commands that write files: cat, echo, cp and others
+sed.py           a subset of sed
 control_flow.py  conditions, loops and functions, on the syntax tree of tree-sitter-bash
 interpreter.py   ``Shell``: commands, redirections and the scripts that a script starts
 """

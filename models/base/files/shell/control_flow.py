@@ -1,8 +1,8 @@
 """Follow the control flow of a shell script: conditions, loops, functions and assignments.
 
 Where a condition is known only at run time, both branches are followed, a loop runs once, and
-whatever they assign or write carries a gap. tree-sitter-bash gives the structure; words are
-expanded from their source text, because its trees miss some expansions in here-documents.
+whatever they assign or write carries a gap. tree-sitter-bash parses the structure. Words are
+expanded from their source text, because the syntax tree misses some expansions in here-documents.
 """
 
 from __future__ import annotations
@@ -129,7 +129,7 @@ class ControlFlow:
 
     @contextlib.contextmanager
     def subshell(self) -> Iterator[None]:
-        """Restore the variables and the working directory after the block."""
+        """Restore the variables and the working directory after the ``with`` block."""
         variables, gaps, directory = dict(self.variables), dict(self.expander.gaps), self.directory
         exported, jumps = {*self._exported}, dict(self._jump_gaps)
         try:
@@ -145,7 +145,7 @@ class ControlFlow:
         return posixpath.normpath(posixpath.join(self.directory, word))
 
     def run(self, script: Text, arguments: Sequence[str] | None = None) -> None:
-        """Evaluate a script. Without ``arguments``, it inherits those of its caller."""
+        """Evaluate a script. If ``arguments`` is None, it inherits its caller's arguments."""
         self._enter(_parse(join_lines(script)), script, arguments)
 
     def _enter(self, node: Node, script: Text, arguments: Sequence[str] | None) -> bool | None:
@@ -178,12 +178,12 @@ class ControlFlow:
         self, action: Callable[[], bool | None], stdin: Text
     ) -> tuple[bool | None, Text]:
         """Call ``action`` with this input; return its result and its output."""
-        before = self._stdin, self._stdout
+        previous = self._stdin, self._stdout
         self._stdin, self._stdout = stdin, []
         try:
             return action(), tuple(self._stdout[:MAX_LINES])
         finally:
-            self._stdin, self._stdout = before
+            self._stdin, self._stdout = previous
 
     def _substitute_command(self, source: str) -> str:
         """Return the output of ``$(source)``."""
@@ -227,8 +227,8 @@ class ControlFlow:
         for child in node.named_children:
             name = node_text(child.child_by_field_name("name") or child)
             if keyword in ("local", "declare", "typeset") and " -g" not in node_text(node):
-                before = self.variables.get(name), self.expander.gaps.get(name)
-                self._locals.setdefault(name, before)
+                previous = self.variables.get(name), self.expander.gaps.get(name)
+                self._locals.setdefault(name, previous)
             if keyword == "export" or " -x" in node_text(node):
                 self._exported.add(name)
             if child.type == "variable_assignment":
@@ -338,11 +338,11 @@ class ControlFlow:
                 return
 
     def _run_loop(
-        self, node: Node, conditions: Iterator[bool | None], *, waits: bool = False
+        self, node: Node, conditions: Iterator[bool | None], *, is_polling: bool = False
     ) -> None:
-        """Run a loop's body once per condition. With ``waits``, the loop causes no gap."""
+        """Run a loop's body once per condition. A polling loop (``is_polling``) causes no gap."""
         for condition in conditions:
-            gap = None if waits else self._find_condition_gap(condition, node)
+            gap = None if is_polling else self._find_condition_gap(condition, node)
             try:
                 self._run_unless_false(condition, *node.children_by_field_name("body"), gap=gap)
             except Jump as jump:
@@ -393,7 +393,7 @@ class ControlFlow:
                 yield logical_not(condition) if node.children[0].type == "until" else condition
 
         self._run_loop(
-            node, iterations(), waits=not (is_counting or _ACCUMULATES.search(node_text(node)))
+            node, iterations(), is_polling=not (is_counting or _ACCUMULATES.search(node_text(node)))
         )
 
     def _on_function_definition(self, node: Node) -> None:
@@ -407,27 +407,27 @@ class ControlFlow:
 
     def _calculate(self, source: str) -> int | None:
         """Evaluate arithmetic as a statement, whose assignments may be uncertain."""
-        before = dict(self.variables)
+        previous = dict(self.variables)
         self.expander.take_gap()
         number = self.expander.evaluate_arithmetic(source)
         self._condition_gap = gap = self.expander.take_gap()
         for name, values in [*self.variables.items()]:
-            if values != before.get(name):
+            if values != previous.get(name):
                 self.assign(name, values, gap or self.gap)
         return number
 
     def _on_variable_assignment(self, node: Node) -> None:
         name, value = node_text(node.child_by_field_name("name")), node.child_by_field_name("value")
-        before = self.variables.get(name, []) if node.children[1].type == "+=" else []
-        self.expander.gap = self.expander.gaps.get(name) if before else None
+        previous = self.variables.get(name, []) if node.children[1].type == "+=" else []
+        self.expander.gap = self.expander.gaps.get(name) if previous else None
         if value is not None and value.type == "array":
             spans = self._expand_words(value.named_children)
-            self.assign(name, before + [span.text for span in spans], first_gap(spans))
+            self.assign(name, previous + [span.text for span in spans], first_gap(spans))
         else:
             itself_without_default = rf"\$\{{?{re.escape(name)}\b(?!:?[-=?])"
             if re.search(itself_without_default, node_text(value)):
                 self.variables.setdefault(name, [""])  # a list that begins empty
-            text = "".join(before) + self.expander.expand_word(node_text(value))
+            text = "".join(previous) + self.expander.expand_word(node_text(value))
             self.assign(name, [text], self.expander.gap)
         if "[" in name:
             self.expander.gaps[name.partition("[")[0]] = self.make_gap(

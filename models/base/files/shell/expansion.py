@@ -81,7 +81,7 @@ def unescape(text: str) -> str:
 
 
 def compile_pattern(pattern: str, *, extended: bool = True) -> re.Pattern[str] | None:
-    """Translate a POSIX regular expression; None if it is invalid, or could take very long."""
+    """Compile a POSIX regular expression; None if it is invalid or could be very slow to match."""
     # The dollar sign of a placeholder is not an anchor.
     pattern = re.sub(r"(?<!\\)\$(?=[\w{])", r"\\$", pattern.replace("[[:space:]]", r"\s"))
     if not extended:  # in a basic expression, these characters are special only if escaped
@@ -120,7 +120,7 @@ class Expander:
         in_condition: whether an unset variable expands to nothing, instead of a placeholder.
         mark: the position of the current statement.
         gaps: the variables whose values are uncertain.
-        unset_gap: set once a file that was not read may have defined further variables.
+        unset_gap: the gap for unset variables, if an unread file may have defined them.
         gap: the last gap that an expansion depended on; the caller resets it.
     """
 
@@ -235,7 +235,7 @@ class Expander:
         return None if position is None else values[position:][:1]
 
     def _apply_operator(self, value: str, action: str, operand: str) -> str:
-        """Apply ``#``, ``%``, ``/`` or a substring."""
+        """Apply the operator ``#``, ``%`` or ``/``, or take a substring."""
         if action.startswith("/"):
             old, _, new = operand.partition("/")
             count = -1 if action == "//" else 1

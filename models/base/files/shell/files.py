@@ -26,7 +26,10 @@ Text = tuple[Span, ...]
 
 
 def lines_at(text: str, mark: Mark, *, numbered: bool = False) -> Text:
-    """Split a text into lines, all at one position or ``numbered`` consecutively from it."""
+    """Split a text into lines that all have the position ``mark``.
+
+    With ``numbered``, the line numbers count up from ``mark`` instead.
+    """
     lines = enumerate(text.removesuffix("\n").split("\n"), mark.line)
     return tuple(
         Span(line, Mark(mark.source, number, 1) if numbered else mark) for number, line in lines
@@ -57,7 +60,7 @@ class Files:
     Attributes:
         read: returns the text of a real file; empty if it is unreadable.
         mounts: the real file or directory at each path.
-        written: files that a script wrote, or that a manifest holds.
+        written: files that a script wrote, or that are embedded in a manifest.
         incomplete: files whose original content is unknown; only edits are recorded.
         gaps: the mounted files that a command may have changed.
     """
@@ -120,9 +123,10 @@ class Files:
         return [*dict.fromkeys((*self._listed[count], *self.written))]
 
     def find(self, path: str) -> str:
-        """Return the path if it exists, or else the only path with the same base name, or else "".
+        """Return ``path`` if it exists; otherwise the only file with the same base name, or "".
 
-        An image has links, a ``PATH`` and a working directory that the repository does not show.
+        The fallback is needed because an image has links, a ``PATH`` and a working directory that
+        the repository does not show.
         """
         if path in self.written or self._is_real_file(path):
             return path

@@ -30,7 +30,7 @@ _READ_ONLY_COMMANDS: Final = re.compile(
     r"|keydb|mysql|maria|patroni|postgres|psql|etcd|consul|haproxy|keepalived|proxysql|orchestrator"
     r"|garbd|pgbouncer|dnsmasq|vip-manager).*"
 )
-"""Commands that leave the settings in a file unchanged. Any other may edit a file that it names."""
+"""Commands that leave the settings in a file unchanged. Any other may edit its operands."""
 
 
 class Shell(ControlFlow):
@@ -53,12 +53,12 @@ class Shell(ControlFlow):
         """Write a file of the in-memory file system."""
         if (path := self.path(file)).startswith("/dev/"):
             return
-        before = self.files.get(path) or ()
+        old_lines = self.files.get(path) or ()
         self._steps += len(text) // 10
         if append:
-            text = (*before, *taint_lines(text, self.gap))
+            text = (*old_lines, *taint_lines(text, self.gap))
         elif self.gap:
-            text = taint_changed_lines(before, text, self.gap)
+            text = taint_changed_lines(old_lines, text, self.gap)
         self.files.written[path] = text[:MAX_LINES]
 
     def variable_gap(self, name: str) -> Gap | None:
@@ -119,7 +119,7 @@ class Shell(ControlFlow):
         body = parts.get("heredoc_body")
         if body is None:
             return ()
-        # The grammar ends it at any line that begins with the delimiter.
+        # The grammar wrongly ends a here-document at any line that begins with the delimiter.
         delimiter = node_text(parts.get("heredoc_start")).strip("'\"\\")
         rest = self._script[body.start_point.row :]
         lines = takewhile(lambda line: line.text.strip() != delimiter, rest)
@@ -242,8 +242,8 @@ class Shell(ControlFlow):
         """Evaluate a builtin that changes the shell's state; return False for any other command."""
         match command.name, command.arguments:
             case "exit" | "return" | "break" | "continue", codes:
-                # Ignore an exit with an error: the script lacks something here that its real
-                # environment has.
+                # Ignore an exit with an error status, which is probably caused by something that
+                # exists only in the script's real environment.
                 if codes in ([], ["0"]) or command.name != "exit":
                     self._jump(command.name)
             case "cd", [*_, directory]:
@@ -293,15 +293,15 @@ class Shell(ControlFlow):
         return True
 
 
-def taint_changed_lines(before: Text, after: Text, gap: Gap) -> Text:
+def taint_changed_lines(old_lines: Text, new_lines: Text, gap: Gap) -> Text:
     """Attach a gap to the lines of a file that may or may not have been overwritten.
 
     Changed lines carry the gap. If lines were only removed, all the others carry it.
     """
-    old = {line.text: line for line in before}
-    if {line.text for line in after} < old.keys():
-        return taint_lines(after, replace(gap, hides_lines=True))
-    return tuple(old.get(line.text) or taint_lines((line,), gap)[0] for line in after)
+    old = {line.text: line for line in old_lines}
+    if {line.text for line in new_lines} < old.keys():
+        return taint_lines(new_lines, replace(gap, hides_lines=True))
+    return tuple(old.get(line.text) or taint_lines((line,), gap)[0] for line in new_lines)
 
 
 def _redirect_operator(redirect: Node) -> str:
@@ -310,7 +310,7 @@ def _redirect_operator(redirect: Node) -> str:
 
 
 def _shell_operands(command: Command) -> tuple[tuple[Span, ...], Text | None]:
-    """Return a shell's operands and its inline script, or None for the script if it is a file."""
+    """Return a shell's operands and its inline script. The script is None if it is in a file."""
     flags = (index for index, span in enumerate(command.spans) if _FLAG_C.fullmatch(span.text))
     inline_at = 0 if command.name == "eval" else next(flags, None)
     words = command.spans[(inline_at or 0) + 1 :]

@@ -40,7 +40,7 @@ def uses_tested_file(test: str, body: str) -> bool:
 
 
 def unknown_option(declaration: Node) -> str:
-    """Return the option of ``declare`` or ``local`` that changes how values are assigned."""
+    """Return any option of ``declare`` or ``local`` that changes how values are assigned."""
     text = (declaration.text or b"").decode(errors="replace")
     option = re.match(r"\w+ +(-\w*[^-arxg\s]\w*)", text)
     return option[1] if option else ""

@@ -34,7 +34,7 @@ _EDIT: Final = re.compile(
 def sed(shell: Shell, command: Command) -> Text | None:
     """Edit files or a stream. If a file's content is unknown, each replacement is appended."""
     words, operands = command.arguments, [word for word in command.operands if word]
-    scripts = [after for word, after in pairwise(words) if word == "-e"] or operands[:1]
+    scripts = [next_word for word, next_word in pairwise(words) if word == "-e"] or operands[:1]
     script = "\n".join(scripts)
     files = [word for word in operands if word not in scripts]
     flags = "".join(word for word in words if re.match(r"-\w|--in-place", word))
@@ -45,9 +45,9 @@ def sed(shell: Shell, command: Command) -> Text | None:
         if text is None:
             shell.files.incomplete |= paths
         for edit in _EDIT.finditer(script):
-            before = text or ()
-            text = tuple(_apply_edit(before, edit, command.mark, extended=extended))
-            if text == before and paths & shell.files.incomplete:
+            unedited = text or ()
+            text = tuple(_apply_edit(unedited, edit, command.mark, extended=extended))
+            if text == unedited and paths & shell.files.incomplete:
                 text += _new_text(edit, command.mark)
         if text and not _is_supported(script, flags, extended=extended):
             text = taint_lines(text, shell.make_gap("a sed script", hides_lines=True))

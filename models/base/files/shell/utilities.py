@@ -38,7 +38,7 @@ class Command:
         stdin: what is piped or redirected into it.
         host: the container, pod or host of ``docker exec``, ``kubectl exec`` or ``ssh``.
         directory: its working directory.
-        variables: those of the shell at that time.
+        variables: the shell's variables when the command starts.
     """
 
     spans: tuple[Span, ...]
@@ -190,9 +190,9 @@ def _envsubst(shell: Shell, command: Command) -> Text:
 def _seq(shell: Shell, command: Command) -> Text | None:
     if not command.operands or not all(re.fullmatch(r"\d{1,9}", word) for word in command.operands):
         return None
-    *before, last = map(int, command.operands)
-    first = before[0] if before else 1
-    step = before[1] if len(before) > 1 else 1
+    *leading, last = map(int, command.operands)
+    first = leading[0] if leading else 1
+    step = leading[1] if len(leading) > 1 else 1
     numbers = range(first, last + 1, step or 1)[:MAX_WORDS]
     return tuple(Span(str(number), command.mark) for number in numbers)
 
