@@ -13,8 +13,8 @@ A client replaces a killed server at once. It replaces a silent server
   connection (``rpc_connection.py``). Calls in flight always wait for the keepalive.
 
 Since Consul 0.7, a client also moves to the next server after any failed call
-(``NotifyFailedServer``). That matters only without a leader, when it may land on a restarted server
-that cannot answer.
+(``NotifyFailedServer``). That matters only while there is no leader, because the client may then
+pick a restarted server that cannot answer.
 """
 
 from __future__ import annotations
@@ -44,7 +44,8 @@ ServerState = Literal["idle", "available", "suspect", "held"] | Reachability
 # in ``agent/config/default.go``). Without a leader, each update fails after the RPC hold.
 _COORDINATE_NS: Final = 15 * NS_PER_S
 # ``Serf.Leave`` broadcasts twice, for two gossip rounds each, and the leader acts on the first
-# round of the second broadcast. It then waits for ``LeavePropagateDelay``, in Consul 3 s.
+# round of the second broadcast. The agent then waits for ``LeavePropagateDelay``, which is 3 s in
+# Consul.
 _LEAVE_NOTICED_NS: Final = from_seconds(2.5 * GOSSIP_INTERVAL_S)
 _LEAVE_DONE_NS: Final = from_seconds(3.5 * GOSSIP_INTERVAL_S + 3.0)
 
@@ -53,8 +54,8 @@ class Agent(Entity):
     """A Consul agent.
 
     Attributes:
-        server: The server that receives its calls. A server calls itself. A client keeps a random
-            one, or has None if it could reach none.
+        server: The server that receives its calls. A server calls itself. A client keeps using a
+            randomly chosen server; None if it could not reach any.
         forwarding: Each server's connection to the leader, by host; empty before 0.7.
         lists_lost_servers: Whether it is isolated, but has not declared all servers failed yet.
         leaving: Whether it has begun to leave the cluster.
@@ -107,9 +108,9 @@ class Agent(Entity):
             f"{self.path}/hang", process, self.network, self.era, remote_server, self._on_closed
         )
 
-        def get_received_news() -> ReportedLeader | None:
-            news = reported_leader()
-            return news if news is not None and self.reaches(news.leader) else None
+        def get_reported_leader() -> ReportedLeader | None:
+            reported = reported_leader()
+            return reported if reported is not None and self.reaches(reported.leader) else None
 
         self.anti_entropy = AntiEntropy(
             process,
@@ -117,7 +118,7 @@ class Agent(Entity):
             servers[0].catalogue,
             len(gossip.members),
             lambda: None if self.leaving else self.reachable_leader,
-            get_received_news,
+            get_reported_leader,
             self._find_hanging_connection,
         )
         process.program = self
@@ -182,7 +183,10 @@ class Agent(Entity):
         return any(other.has_seen_leader for other in self.reachable_servers())
 
     def _find_hanging_connection(self) -> RpcConnection | None:
-        """Return the connection, the agent's or its server's, on which a write would hang."""
+        """Return the connection on which a write would hang, if any.
+
+        That is either the agent's own connection or its server's connection to the leader.
+        """
         if self.connection.new_calls_hang:
             return self.connection
         if self.server is None or self.reachability != "answered":
@@ -200,9 +204,10 @@ class Agent(Entity):
         return tuple(server for server in self.servers if self.reaches(server))
 
     def _known_servers(self) -> tuple[Server, ...]:
-        """Return the reachable servers that are in its server list.
+        """Return the reachable servers that are in the agent's server list.
 
-        Since Consul 0.7, failed servers are missing from it until the member lists have merged.
+        Since Consul 0.7, failed servers are missing from that list until the member lists have
+        merged.
         """
         if self.era == "2015" or self.lists_lost_servers:
             return self.reachable_servers()
@@ -211,7 +216,7 @@ class Agent(Entity):
         return tuple(server for server in reachable if views[server.host, host].status == "alive")
 
     def _server_state(self) -> tuple[ServerState, Server | None]:
-        """Return the state of the agent's server, and the server if a timer depends on it."""
+        """Return the state of the agent's server, plus that server if a timer depends on it."""
         server = self.server
         if not self.process.running:
             return "idle", None

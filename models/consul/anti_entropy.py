@@ -13,10 +13,10 @@ of an hour. A single loop makes all calls, so later updates queue behind it. If 
 Consul 0.7 or later, a single change is not sent again, and a full sync is retried as above.
 
 The leader event, ``consul:new-leader``, follows every election, even if the same server wins
-(``leaderLoop`` in ``consul/leader.go``). A client treats the return of the servers to its member
-list alike (``nodeJoin`` in ``consul/client.go``). Since 0.7, it responds with a full sync after
-U(0, 3 s). Before Consul 0.7, the event only shortens the wait after a failed full sync; otherwise
-it stays buffered in ``consulCh`` until the next failure.
+(``leaderLoop`` in ``consul/leader.go``). A client reacts in the same way when the servers return to
+its member list (``nodeJoin`` in ``consul/client.go``). Since 0.7, it responds with a full sync
+after U(0, 3 s). Before Consul 0.7, the event only shortens the wait after a failed full sync;
+otherwise it stays buffered in ``consulCh`` until the next failure.
 
 Left out: the return of a single server, which also triggers a sync on a real client.
 """
@@ -50,7 +50,7 @@ _UNSCALED_MEMBERS: Final = 128
 
 
 def scale_factor(members: int) -> int:
-    """Return the multiplier of the random waits: 1 up to 128 members, plus 1 for each doubling.
+    """Return the multiplier of random waits: 1 for up to 128 members, plus 1 for each doubling.
 
     Before Consul 0.7, it also multiplies the fixed part of the full sync interval. Source:
     ``aeScale`` in ``command/agent/util.go``; since 0.7, ``scaleFactor`` and ``resetNextFullSyncCh``
@@ -77,7 +77,7 @@ class ReportedLeader(NamedTuple):
 
     leader: Server
     term: int
-    returns: int
+    rejoins: int
 
 
 class AntiEntropy(Entity):
@@ -110,7 +110,7 @@ class AntiEntropy(Entity):
     queued: SyncKind | None = state(None)
     hold: Final[Timer]
     grid_count: int = hidden(0)
-    last_news: ReportedLeader | None = hidden(None)
+    last_reported_leader: ReportedLeader | None = hidden(None)
     has_buffered_event: bool = hidden(True)
 
     def __init__(
@@ -188,7 +188,7 @@ class AntiEntropy(Entity):
                 self.process.record("synced", check=check.spec.check_id, status=check.status)
 
     def push_change(self) -> None:
-        """Send a changed status. On failure, drop it (before Consul 0.7) or retry for 7 s.
+        """Send a changed status. On failure, retry for 7 s or, before Consul 0.7, drop the change.
 
         After a failed full sync, the change waits for the retry of that sync.
         """
@@ -272,9 +272,9 @@ class AntiEntropy(Entity):
         return self.process.running and self.failing and self.blocked is None and self.can_push
 
     def _on_leader_event(self, reported: ReportedLeader | None) -> None:
-        if reported is None or reported == self.last_news:
+        if reported is None or reported == self.last_reported_leader:
             return
-        previous, self.last_news = self.last_news, reported
+        previous, self.last_reported_leader = self.last_reported_leader, reported
         if self.failing or (self.era == "new" and previous is not None):
             self._sync_soon()
         elif self.era == "2015":

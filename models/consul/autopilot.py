@@ -7,8 +7,8 @@ defaults in ``agent/consul/config.go`` of consul v1.19.2 (``CleanupDeadServers``
 Every 10 s the leader removes the servers that gossip reports as failed, like ``consul
 force-leave``. The node and its services leave the catalogue, and the server leaves the quorum. One
 pass removes fewer than half of the voters. So if five servers fail one by one, the last two still
-have a leader; neither of those can be removed. A returning server joins as a non-voter, and is
-promoted once it has been healthy for 10 s.
+have a leader; if one of those two fails, it cannot be removed. A returning server joins as a
+non-voter, and is promoted once it has been healthy for 10 s.
 
 Simplification: a server is healthy while it hears from the leader.
 """
@@ -36,9 +36,9 @@ SERVER_STABILIZATION_NS: Final = 10 * NS_PER_S
 class Autopilot(Entity):
     """The autopilot of one server, active while that server leads.
 
-    ``others`` are the autopilots of the other servers, and ``views`` this server's views of them,
-    in the same order. ``stable`` is due once this server, as a non-voter, has been healthy for long
-    enough.
+    ``others`` are the autopilots of the other servers, and ``views`` are this server's views of
+    those servers, in the same order. ``stable`` is due once this server, as a non-voter, has been
+    healthy for long enough.
     """
 
     server: Final[Server]

@@ -85,7 +85,7 @@ class ServiceRecord(Entity):
 
     @computed
     def rows(self) -> tuple[Row, ...]:
-        """The registered instances by node name. One critical check makes an instance unhealthy."""
+        """The registered instances, sorted by node. Any critical check makes one unhealthy."""
         rows: dict[str, Row] = {}
         for check in self.checks:
             if check.status is None:
@@ -137,7 +137,7 @@ class Catalogue(Entity):
         return self._nodes.get(name)
 
     def rows(self, service: str) -> tuple[Row, ...]:
-        """Return the registered instances of a service, by node name."""
+        """Return the registered instances of a service, sorted by node name."""
         record = self._services.get(service)
         return () if record is None else record.rows
 

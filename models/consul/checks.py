@@ -5,9 +5,9 @@ Source: ``CheckMonitor`` and ``CheckHTTP`` in ``command/agent/check.go``; since 
 starts one interval after the previous one ends, so the period is interval + run time. A run that
 hangs becomes critical at the timeout.
 
-Simplifications: a run reads DNS and the role at its start. The agent's own status changes together
-with the catalogue's, one commit late. On a slow host the result is late, but the period is
-unchanged.
+Simplifications: a run does its DNS lookup and role check as soon as it starts. The agent's local
+status changes at the same time as the status in the catalogue, which is one commit too late. On a
+slow host the result is late, but the period is unchanged.
 """
 
 from __future__ import annotations
@@ -47,8 +47,8 @@ class CheckBody(Protocol):
 class Check(Entity):
     """A check of one agent.
 
-    ``status`` is the agent's local status, and ``record`` the catalogue's. ``hanging`` is true from
-    a run that gets no answer until a run gets one.
+    ``status`` is the agent's local status, and ``record`` holds the status in the catalogue.
+    ``hanging`` is set when a run gets no answer, and cleared when a run is answered.
     """
 
     process: Final[Process]
@@ -119,7 +119,7 @@ class Check(Entity):
         return round(self.spec.run_time_ns * self.process.host.slow_factor)
 
     def _outcome(self) -> Outcome:
-        """Return the outcome of a run that starts now; one that exceeds its timeout is hung."""
+        """Return the outcome of a run that starts now; ``hung`` if it would exceed the timeout."""
         return "hung" if self._run_ns > self.timeout_ns else self.body.outcome()
 
     def _run(self) -> None:

@@ -41,8 +41,8 @@ from sengu.sim.trace import Trace
 class ConsulCluster(Entity):
     """A Consul datacenter. ``processes`` has the Consul process of each host with an agent.
 
-    ``name_servers`` has, for each host with its own name server, the function that answers ``host``
-    or ``dig`` there. Other hosts query their agent directly.
+    ``name_servers`` maps each host that has its own name server to the function that answers the
+    commands ``host`` and ``dig`` on that host. Other hosts query their agent directly.
 
     Raises ValueError if a server has no process, or if an external node has the name of an agent's
     node or points to an unknown host.
@@ -164,13 +164,15 @@ class ConsulCluster(Entity):
             view.other_views = tuple(other for other in views.values() if other is not view)
         node = self.catalogue.node(host)
         assert node is not None
-        own = self.servers.get(host)
-        Reconciler(self.kernel, node, own, self.catalogue, views, lambda: self.leader)
+        own_server = self.servers.get(host)
+        Reconciler(self.kernel, node, own_server, self.catalogue, views, lambda: self.leader)
 
     def _reported_leader(self, host: str) -> ReportedLeader | None:
-        """Return the leader that gossip reports to ``host``; None if that host is marked failed.
+        """Return the leader that gossip reports to ``host``.
 
-        When members return, only a client adds the servers to its list again.
+        The result is None if there is no leader, or if the leader does not list ``host`` as alive.
+        Rejoining the cluster counts as a leader event only for a client, which then adds the
+        servers to its list again.
         """
         leader = self.leader
         if leader is None:
@@ -178,7 +180,7 @@ class ConsulCluster(Entity):
         view = self.views[leader.host, host]
         if view.status != "alive":
             return None
-        return ReportedLeader(leader, leader.term, 0 if host in self.servers else view.returns)
+        return ReportedLeader(leader, leader.term, 0 if host in self.servers else view.rejoins)
 
     @computed
     def leader(self) -> Server | None:
@@ -216,8 +218,8 @@ class ConsulCluster(Entity):
     ) -> Check:
         """Register an instance of ``service`` on ``host``, with a script check.
 
-        The script resolves the service's name, with its first tag if any, at the host's name
-        server. Call this during setup, before the processes start.
+        The script looks up the service's name at the host's name server. The name includes the
+        first tag, if there is one. Call this during setup, before the processes start.
         """
         name = ".".join((*tags[:1], service, "service", self.spec.datacenter, "consul"))
 

@@ -66,9 +66,10 @@ def _add(draft: Draft) -> None:
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add the servers: those with a file, those that agents join, and assumed ones.
+    """Add the Consul servers, from their own files and from the agents' join addresses.
 
-    A server whose file has only its name may be one that the others join by address.
+    Missing servers are assumed. A server whose file has a name but no address may be the same as
+    one that the others join by address.
     """
     configs = inventory.deployment.of(CONSUL_FILES)
     if not configs:

@@ -1,7 +1,7 @@
 """Add the services that Consul agents register to the draft design.
 
 A service with an HTTP check becomes an application, with an instance on each agent that registers
-it. A service whose script checks for the Redis master publishes that Redis.
+it. A service whose script checks for the Redis master publishes the master of that Redis group.
 """
 
 from __future__ import annotations
@@ -66,7 +66,10 @@ def script_commands(root: Directive) -> Iterator[Directive]:
 
 
 def draft_services(draft: Draft, configs: Sequence[Config]) -> dict[str, Any]:
-    """Return the ``services`` block, assuming a service if there is none and no data store."""
+    """Return the ``services`` block.
+
+    If the files define neither a service nor a data store, a service called ``web`` is assumed.
+    """
     services: dict[str, Any] = {}
     definitions = [*registrations(configs)]
     for registration in definitions:
@@ -102,7 +105,7 @@ def _instance_hosts(
 ) -> list[str]:
     """Return the hosts whose agents register a service.
 
-    If the files are those of a single agent, or name no host, two instances are assumed.
+    Two instances are assumed if all files belong to a single agent, or if their hosts are unknown.
     """
     if placed := draft.placed_hosts(name):
         return placed
@@ -117,8 +120,9 @@ def _instance_hosts(
 
 
 def _agent_host(draft: Draft, config: Config, configs: Sequence[Config]) -> str:
-    """Return the host of a file, from its own options, its path, or the only agent in its
-    directory.
+    """Return the host that a file belongs to.
+
+    The host is inferred from the file's options, its path, or the only agent in its directory.
     """
     if host := draft.machine(next(own_aliases(config))) or draft.find_host_for_file(config):
         return host
@@ -182,8 +186,8 @@ def _classify_role_script(draft: Draft, command: Directive, labels: str) -> Sour
 def _report_disabled_scripts(draft: Draft, check: Directive, configs: Sequence[Config]) -> None:
     """Report that no file enables script checks (``agent/agent.go``, ``addCheck``).
 
-    Only a check with ``args`` is reported: the releases that use ``script`` include those that
-    needed no such option.
+    Only a check with ``args`` is reported. A check with ``script`` may be from an old release that
+    did not need such an option.
     """
     names = ("enable_script_checks", "enable_local_script_checks")
     if check.last("args") and not any(

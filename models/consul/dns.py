@@ -6,9 +6,10 @@ Source: ``command/agent/dns.go`` (``dispatch``, ``nodeLookup``, ``serviceLookup`
 its health, and all TTLs are 0.
 
 Without ``dns_config.allow_stale``, every query goes to the leader. With it, a server that has lost
-the leader answers from its last state, until that is older than ``max_stale``. The age counts from
-the loss of contact; in reality, from the last heartbeat. Since Consul 0.7, a restarted server must
-first hear from a leader (``canServeReadRequest`` in ``agent/consul/rpc.go``).
+the leader answers from its last state, until that is older than ``max_stale``. The model measures
+that age from the loss of contact, whereas Consul measures it from the last heartbeat. Since Consul
+0.7, a restarted server must first hear from a leader (``canServeReadRequest`` in
+``agent/consul/rpc.go``).
 
 Left out: a follower's lag of up to 50 ms (since 0.7), the 7 s hold before a SERVFAIL (since 0.7),
 SOA and other record types, and prepared queries.
@@ -124,7 +125,7 @@ class Dns:
             too_stale.disarm()
 
     def look_up(self, question: Question, server: Server) -> DnsAnswer:
-        """Return the answer of a server that the agent reaches."""
+        """Return the answer that ``server`` gives, assuming that the agent can reach it."""
         view: Catalogue | Snapshot = self.catalogue
         too_stale = self._too_stale.get(server.host)
         if too_stale is None or too_stale.due:

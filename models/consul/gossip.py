@@ -5,10 +5,10 @@ Source: memberlist (``state.go``, ``suspicion.go``, ``util.go``, ``config.go``) 
 instead: the wait for the first probe, one probe interval, the suspicion timeout, and the spread of
 the message. The draw is keyed by member and instant, so simultaneous observers agree.
 
-Only silence makes a member fail; packet loss and slow hosts do not. Measured with seven serf agents
-that all lose packets, a live member is briefly declared failed 0 times an hour at 10 % loss, twice
-at 20 % and 13 times at 30 %. A single member that loses 30 % is never declared failed
-(``serf_loss.csv`` in ``tests/fidelity/data/own``).
+Only silence makes a member fail; packet loss and slow hosts do not. In measurements with seven serf
+agents that all lose packets, a live member was briefly declared failed 0 times an hour at 10 %
+loss, twice an hour at 20 % and 13 times an hour at 30 %. A single member that loses 30 % is never
+declared failed (``serf_loss.csv`` in ``tests/fidelity/data/own``).
 """
 
 from __future__ import annotations
@@ -36,8 +36,8 @@ GOSSIP_INTERVAL_S: Final = 0.2
 # ``ReconnectInterval`` in serf: how often a member tries to contact a failed member.
 _RECONNECT_S: Final = 30.0
 # Since 0.7, Consul gossips to a failed member for 30 s (``GossipToTheDeadTime``), so a short
-# partition may heal at once. Measured, 12 of 24 healed within 2 s; in the others no message was
-# left to gossip (``serf_cuts.csv`` in ``tests/fidelity/data/own``).
+# partition may heal at once. In measurements, 12 of 24 healed within 2 s; in the others no message
+# was left to gossip (``serf_cuts.csv`` in ``tests/fidelity/data/own``).
 _GOSSIP_TO_THE_DEAD_NS: Final = 30 * NS_PER_S
 _SHORT_SPLIT_S: Final = 2.0
 _P_GOSSIP_HEALS: Final = 0.5
@@ -74,20 +74,21 @@ def lifeguard_factor(members: int, probers: int, spec: ConsulSpec) -> float:
     return max(1.0, _SUSPICION_MAX_MULT - progress * (_SUSPICION_MAX_MULT - 1))
 
 
-def first_probe_s(members: int, probers: int, u: float) -> float:
+def first_probe_intervals(members: int, probers: int, u: float) -> float:
     """Return the wait for the first probe of a dead member, in probe intervals.
 
     Each prober walks a shuffled list (``probe`` in ``state.go``), so the wait is the minimum of
-    uniform times. It is scaled to the means from a simulation of these lists with N - 1 probers:
-    0.74 s for 3 members, 0.9 s for 5 and 1 s for 10 or more, with linear interpolation.
+    uniformly distributed times. It is scaled to the means from a simulation of these lists with N -
+    1 probers: 0.74 intervals for 3 members, 0.9 for 5 and 1 for 10 or more, with linear
+    interpolation. ``u`` is a uniform random number.
     """
     if members >= 10:
-        mean_s = 1.0
+        mean = 1.0
     elif members >= 5:
-        mean_s = 0.9 + 0.02 * (members - 5)
+        mean = 0.9 + 0.02 * (members - 5)
     else:
-        mean_s = 0.74 + 0.08 * (members - 3)
-    return mean_s * max(2, members) * (1.0 - math.pow(u, 1.0 / probers))
+        mean = 0.74 + 0.08 * (members - 3)
+    return mean * max(2, members) * (1.0 - math.pow(u, 1.0 / probers))
 
 
 class Gossip:
@@ -125,7 +126,7 @@ class Gossip:
         ]
 
     def can_probe(self, observer_host: str, server: Server) -> bool:
-        """Return whether ``server`` answers a direct or indirect probe from that host."""
+        """Return whether ``server`` answers a direct or indirect probe from the observer."""
         return server.process.running and any(
             host == server.host or self.network.route(host, server.host).open
             for host in self._neighbours(observer_host)
@@ -143,13 +144,13 @@ class Gossip:
             alive = sum(view.status == "alive" for view in self._member_list(server))
             factor = lifeguard_factor(alive, max(1, probers), spec)
         draw = self.kernel.stream("consul/gossip", member.path)
-        intervals = first_probe_s(size, max(1, probers), draw.uniform_at(2 * now)) + 1.0
+        intervals = first_probe_intervals(size, max(1, probers), draw.uniform_at(2 * now)) + 1.0
         probe_s = intervals * (spec.gossip.probe_interval / NS_PER_S)
         spread_s = GOSSIP_INTERVAL_S * draw.uniform_at(2 * now + 1)
         return from_seconds(probe_s + factor * suspicion_s(size, spec) + spread_s)
 
     def list_decay_ns(self, observer_host: str) -> int:
-        """Return the time between an isolated client marking its first and last server failed.
+        """Return how long an isolated client takes to mark all servers failed, after the first.
 
         Return 0 if the client is not isolated. It suspects one member for each slowed probe. The
         last of S servers in a shuffled list of N - 1 members is at the mean position S N / (S + 1).
@@ -161,7 +162,7 @@ class Gossip:
         return round(probes * _AWARENESS_MAX_MULT * self.spec.gossip.probe_interval)
 
     def merge_wait_s(self, server: Server) -> float:
-        """Return the time from the heal of a partition until the member lists merge.
+        """Return the time from the end of a partition until the member lists merge.
 
         Each member of both sides tries to reconnect every 30 s. The first attempt that crosses
         the old partition merges both lists, including members that have left. Observers on both
@@ -209,7 +210,7 @@ class MemberView(Entity):
 
     Attributes:
         deadline_ns: When the current suspicion expires; -1 if there is none.
-        returns: How many times the member has rejoined.
+        rejoins: How many times the member has rejoined.
         other_views: The other servers' views of the same member.
     """
 
@@ -217,11 +218,11 @@ class MemberView(Entity):
     member: Final[Process]
     direct: Final[Route | None]
     gossip: Final[Gossip]
-    verdict: Final[Timer]
+    status_timer: Final[Timer]
     relays: tuple[Relay, ...] = state(())
     other_views: tuple[MemberView, ...] = hidden(())
     status: MemberStatus = state("left")
-    returns: int = state(0)
+    rejoins: int = state(0)
     incarnation: int = hidden(0)
     deadline_ns: int = hidden(-1)
     failed_at_ns: int = hidden(0)
@@ -234,7 +235,7 @@ class MemberView(Entity):
         source, target = observer.host, member.host.name
         self.direct = gossip.network.route(source, target) if source != target else None
         self.gossip = gossip
-        self.verdict = Timer(kernel, f"{self.path}/verdict")
+        self.status_timer = Timer(kernel, f"{self.path}/verdict")
         unknown: Contact = "unknown"
         Watch(kernel, f"{self.path}/sight", self._contact_state, self._on_contact, initial=unknown)
 
@@ -290,7 +291,7 @@ class MemberView(Entity):
         return self.kernel.stream("consul/gossip", "left-to-say").uniform_at(now) < _P_GOSSIP_HEALS
 
     def _detection_at_ns(self) -> int:
-        """Return when the suspicion expires, using a reachable server's deadline if it has one."""
+        """Return when the suspicion expires. If a reachable server has a deadline, use that one."""
         now = self.kernel.now
         for other in self.other_views:
             if self.observer.reaches(other.observer):
@@ -303,11 +304,11 @@ class MemberView(Entity):
     def _schedule(self, status: MemberStatus, at_ns: int) -> None:
         if status == "failed":
             self.deadline_ns = at_ns
-        self.verdict.set(at_ns, lambda: self._set(status))
+        self.status_timer.set(at_ns, lambda: self._set(status))
 
     def _cancel_pending(self) -> None:
         self.deadline_ns = -1
-        self.verdict.clear()
+        self.status_timer.clear()
 
     def _set(self, status: MemberStatus) -> None:
         self._cancel_pending()
@@ -315,7 +316,7 @@ class MemberView(Entity):
         if status == "failed":
             self.failed_at_ns = self.kernel.now
         else:
-            self.returns += 1
+            self.rejoins += 1
 
     def join(self) -> None:
         """Mark a member as alive after it leaves and restarts at the same instant."""

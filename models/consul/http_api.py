@@ -1,11 +1,11 @@
 """The HTTP API of an agent: catalogue writes and listings.
 
 Source: ``command/agent/http.go`` and ``catalog_endpoint.go``; ``forward`` in ``consul/rpc.go``.
-Each write is one commit. The status is 200, or 500 without a leader or server: at once before 0.7,
-after up to 7 s since 0.7. A call waits while the agent's server is silent, and fails when that
-connection closes (``rpc_connection.py``). It also waits for a paused agent, and for a leader
-without a quorum. If no agent is listening, the status is None. If the host goes down, so does the
-caller, and ``done`` is never called.
+Each write is one commit. The status is 200 on success, and 500 if there is no leader or no server.
+The 500 is immediate before Consul 0.7, and takes up to 7 s in later versions. A call waits while
+the agent's server is silent, and fails when that connection closes (``rpc_connection.py``). It also
+waits for a paused agent, and for a leader without a quorum. If no agent is listening, the status is
+None. If the host goes down, so does the caller, and ``done`` is never called.
 
 A listing needs a leader. Without one, a consistent query fails, and a stale query blocks on its
 server until that server catches up. Left out: the 2 s of staleness that consul-template tolerates,
@@ -240,5 +240,5 @@ class AgentListing(Entity):
         return self.catalogue.listed_nodes
 
     def services(self) -> tuple[tuple[str, tuple[tuple[str, str], ...]], ...]:
-        """Return all services by name, with (node, address) of the passing instances by node."""
+        """Return all services, each with the (node, address) of its passing instances, sorted."""
         return self.catalogue.passing_services

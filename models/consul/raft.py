@@ -3,9 +3,9 @@
 Source: ``raft.go`` of hashicorp/raft (``runFollower``, ``runCandidate``, ``electSelf``,
 ``requestVote``). Neither era has pre-vote, so a server that returns from a partition disrupts the
 cluster. It has raised its term at each failed election; the leader sees that term and steps down,
-and the returning server cannot win with its older log. Measured, the leader steps down 0.6 s after
-a partition of up to a minute heals, and 5 s (at most 13 s) after a longer one (``raft_cuts.csv`` in
-``tests/fidelity/data/own``). The model always takes 0.2 s.
+and the returning server cannot win with its older log. In measurements, the leader steps down 0.6 s
+after a partition of up to a minute heals, and 5 s (at most 13 s) after a longer one
+(``raft_cuts.csv`` in ``tests/fidelity/data/own``). The model always takes 0.2 s.
 
 The quorum counts voters only. A server that leaves gracefully loses its vote, and with autopilot so
 does a dead one (``autopilot.py``).
@@ -38,7 +38,8 @@ from sengu.sim.watch import Watch
 Role = Literal["follower", "candidate", "leader"]
 Suffrage = Literal["voter", "nonvoter", "none"]
 
-# At multiplier 1. The election timeout is equal (``DefaultConfig`` in raft's ``config.go``).
+# The value at multiplier 1. The election timeout is the same (``DefaultConfig`` in raft's
+# ``config.go``).
 HEARTBEAT_TIMEOUT_S: Final = 1.0
 # A new leader waits for a barrier and loads leader-only state (``leaderLoop`` in
 # ``consul/leader.go``). The duration is an estimate.
@@ -47,8 +48,8 @@ ESTABLISH_HIGH_NS: Final = from_seconds(0.5)
 
 
 # A leader retries a server that refuses connections with exponential backoff, from 10 ms to 10.24 s
-# (``backoff`` in raft's ``util.go``). Measured with raft 1.1.2, the late retries come 13.4, 23.7
-# and 33.9 s after the kill (``raft_restarts.csv`` in ``tests/fidelity/data/own``).
+# (``backoff`` in raft's ``util.go``). In measurements with raft 1.1.2, the late retries come 13.4,
+# 23.7 and 33.9 s after the kill (``raft_restarts.csv`` in ``tests/fidelity/data/own``).
 _LONGEST_BACKOFF_NS: Final = from_seconds(10.24)
 _FIRST_LATE_RETRY_NS: Final = from_seconds(13.4)
 # Consul's Raft transport times out after 10 s (``setupRaft`` in ``agent/consul/server.go``). Within
@@ -64,10 +65,10 @@ class Server(Entity):
         suffrage: Its role in the other servers' Raft configuration. A removed server ("none") does
             not know that it was removed.
         known_leader: The server that it considers leader, possibly itself; None if there is none.
-        heard_a_leader: Whether it has heard from a leader since it started.
+        has_seen_leader: Whether it has heard from a leader since it started.
         established: Whether it leads and has finished taking over, so that it answers queries.
         stale_view: Its catalogue when it lost the leader; None while it receives all commits.
-        not_yet_called_by: A leader that has not noticed yet that this server is back.
+        awaited_leader: A leader that has not noticed yet that this server is back.
         final_caller: A leader that has removed this server, and will call it once more.
         cannot_win_since_ns: The start of the failed elections that are not yet added to its term;
             -1 if there are none.
@@ -188,7 +189,7 @@ class Server(Entity):
         return Paired(first_ns, timeout_ns, 2 * timeout_ns, stream)
 
     def _heartbeat_source(self) -> Server | None:
-        """Return the leader whose heartbeats it receives."""
+        """Return the leader whose heartbeats this server receives."""
         heard = [
             other
             for other in self.others
@@ -236,7 +237,7 @@ class Server(Entity):
                 other.term = self.term
 
     def _lose_contact(self) -> None:
-        """Start the heartbeat timeout, from a last heartbeat up to one interval ago."""
+        """Start the heartbeat timeout, assuming a last heartbeat up to one interval ago."""
         timeout_s = self.heartbeat_timeout_ns / 1e9
         heartbeat_gap = Uniform(timeout_s / 10, timeout_s / 5)
         age_ns = heartbeat_gap.first_residual_ns(self.kernel.stream(self.path, "last-contact"))
@@ -375,7 +376,8 @@ class Server(Entity):
         """Drop this server from the Raft configuration of ``leader``.
 
         Since Consul 0.7, the leader makes one last call to it once the current call has timed out
-        (``replicate`` in ``replication.go``). If a partition heals by then, it deposes the leader.
+        (``replicate`` in ``replication.go``). If a partition heals by then, the removed server
+        deposes the leader.
         """
         if self.era == "new" and self.suffrage != "none" and self.process.alive:
             wait_ns = self.kernel.stream(self.path, "final-call").between(0, _TRANSPORT_TIMEOUT_NS)
@@ -401,13 +403,13 @@ class Server(Entity):
         self.election_timer.regrid(self._election_grid())
 
     def _await_leader_contact(self) -> None:
-        """Wait for the leader's next retry, which backs off during a long outage (before 0.7).
+        """Wait for the leader's next retry. Before Consul 0.7, retries back off in a long outage.
 
         By then this server has started an election, and its newer term deposes the leader for about
-        1.6 s. Measured, that happened for 38 of 41 servers that were down for 25 to 35 s, for half
-        of those down for 15 s (in the model, for all), and for none that returned within 6 s
-        (``raft_restarts.csv`` in ``tests/fidelity/data/own``). Since raft 1.3.7, the leader waits
-        at most half a heartbeat timeout.
+        1.6 s. In measurements, that happened for 38 of 41 servers that were down for 25 to 35 s,
+        for half of those down for 15 s (in the model, for all), and for none that returned within
+        6 s (``raft_restarts.csv`` in ``tests/fidelity/data/own``). Since raft 1.3.7, the leader
+        waits at most half a heartbeat timeout.
         """
         self.awaited_leader = None
         now, incarnation = self.kernel.now, self.process.incarnation
@@ -442,7 +444,7 @@ class Server(Entity):
 #
 # A leader has two connections to each follower. One carries heartbeats; the other carries entries
 # and, every 50 to 100 ms, the commit index (``heartbeat`` and ``replicate`` in raft's
-# ``replication.go``). Either counts as contact, so a follower loses it only if both stall.
+# ``replication.go``). Either counts as contact, so a follower loses contact only if both stall.
 #
 # A leader that cannot reach a quorum steps down when its lease expires (``checkLeaderLease`` in
 # ``raft.go``). Until then it serves reads from old data, and cannot commit.
@@ -492,31 +494,31 @@ _LEASE_CHECK_DELAY_NS: Final = from_seconds(0.05)
 class Lease(Entity):
     """The lease timer of a leader without a quorum; ``length_ns`` is the minimum duration.
 
-    Measured, an isolated leader steps down after 0.475 to 0.62 s (median 0.52), and at multiplier 5
-    after 2.48 to 2.52 s (``raft_cuts.csv`` in ``tests/fidelity/data/own``).
+    In measurements, an isolated leader steps down after 0.475 to 0.62 s (median 0.52), and at
+    multiplier 5 after 2.48 to 2.52 s (``raft_cuts.csv`` in ``tests/fidelity/data/own``).
     """
 
     server: Final[Server]
     length_ns: Final[int]
-    ending: Final[Timer]
+    expiry_timer: Final[Timer]
 
     def __init__(self, server: Server, multiplier: int) -> None:
         kernel = server.kernel
         super().__init__(kernel, f"{server.path}/lease")
         self.server = server
         self.length_ns = from_seconds(LEADER_LEASE_S * multiplier)
-        self.ending = Timer(kernel, self.path)
+        self.expiry_timer = Timer(kernel, self.path)
         Watch(kernel, f"{self.path}/quorum", self._lacks_quorum, self._on_quorum_change, False)
 
     def _lacks_quorum(self) -> bool:
         return self.server.role == "leader" and not self.server.has_quorum
 
     def _on_quorum_change(self, lacks_quorum: bool) -> None:
-        self.ending.clear()
+        self.expiry_timer.clear()
         if lacks_quorum:
             draw = self.kernel.stream(self.server.path, "lease")
             at_ns = self.kernel.now + self.length_ns + draw.between(0, _LEASE_CHECK_DELAY_NS)
-            self.ending.set(at_ns, self._expire)
+            self.expiry_timer.set(at_ns, self._expire)
 
     def _expire(self) -> None:
         # A paused process steps down when it resumes.

@@ -107,7 +107,10 @@ class RpcConnection(Entity):
         return self.hangs_begun + (self.silent_server is None)
 
     def get_call_state(self, hangs_begun: int) -> Literal["", "silent", "error"]:
-        """Return the state of a call made after ``hangs_begun`` hangs; "" if it is unaffected."""
+        """Return the state of a call, or "" if no hang affects it.
+
+        ``hangs_begun`` is the number of hangs that had begun when the call was made.
+        """
         if self.last_failed_hang > hangs_begun:
             return "error"
         return "silent" if self.hangs_begun > hangs_begun and self.silent_server is not None else ""

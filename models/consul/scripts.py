@@ -25,8 +25,8 @@ class RedisMasterCheck:
     The script has three conditions:
 
     1. If ``host -W 1 master.foo-redis.service...`` lists more than one address, the result is
-       critical. If DNS or Consul is down, it lists none, and the script continues. ``host`` queries
-       the name server in resolv.conf, and does not read /etc/hosts.
+       critical. If DNS or Consul is down, ``host`` lists none, and the script continues. ``host``
+       queries the name server in resolv.conf, and does not read /etc/hosts.
     2. If ``netstat`` does not show port 6379, the result is critical. This is left out: it never
        triggers, because Ruby's backticks never return nil.
     3. If ``redis-cli info`` shows role:master, the result is passing; otherwise it is critical.
@@ -47,7 +47,7 @@ class RedisMasterCheck:
         self.probe = probe
 
     def outcome(self) -> Outcome:
-        """Return the outcome of a run that reads DNS and the role now."""
+        """Return the outcome of a run that does its DNS lookup and role check now."""
         role = self.probe()
         # The script queries DNS first, but the answer is irrelevant for a replica or a dead Redis.
         if role not in ("master", "hung") or self._fails_dns_condition():

@@ -84,7 +84,8 @@ class Reconciler(Entity):
             return
         leader.record(_EVENTS[status], node=self.node.name)
         # Adding a server to the Raft configuration is a commit of its own (``joinConsulServer``).
-        # So clients that return with it are marked healthy before it can depose the leader.
+        # So clients that return at the same time are marked healthy before the server can depose
+        # the leader.
         rejoins = status == "alive" and self.server is not None and self.server.suffrage == "none"
         at_ns = self.kernel.now + (1 + rejoins) * (COMMIT_NS + leader.process.host.fsync_ns)
         self.kernel.call_at(at_ns, self.rank, self._write)

@@ -40,7 +40,8 @@ _TEN_YEARS_MAX_STALE: Final = RELEASES.since("0.7.1")
 SMOOTH_SUSPICION: Final = RELEASES.since("0.7.2")
 AUTOPILOT: Final = RELEASES.since("0.8.0")
 _SUSPICION_MULT_4: Final = RELEASES.since("0.9.0")
-# Before, autopilot started and stopped with the leadership (consul pull request 12617).
+# In earlier versions, autopilot started and stopped with the leadership (consul pull request
+# 12617).
 AUTOPILOT_ON_FOLLOWERS: Final = RELEASES.since("1.12.0")
 
 Era = Literal["2015", "new"]
@@ -67,8 +68,8 @@ class HooksSpec(StrictModel):
     slave_name: Name = "foo-db-slave"
     """The replica's node, which a failover removes."""
     typo: YesNo = False
-    """Reproduce a typo in the script of the [case study](../../talk.md) (slide 70), which registers
-    the node with a brace in its name.
+    """Reproduce a typo from the [case study](../../talk.md) (slide 70): the script registers the
+    node under a name with a stray brace.
     """
 
 
@@ -114,7 +115,7 @@ class CheckSpec(AnyCheckSpec):
     other host.
     """
     script_run_time: Duration = from_seconds(0.1)
-    """The script's run time after it has read DNS and the role; typically 0.05 to 0.2 s."""
+    """How long the script runs after its DNS lookup and role check; typically 0.05 to 0.2 s."""
 
     def timeout_ns(self, era: Era) -> int:
         """Return the timeout of a run. Before Consul 0.7, ``timeout`` is ignored for scripts."""
@@ -129,10 +130,10 @@ class CheckSpec(AnyCheckSpec):
 
 
 class HttpCheckSpec(AnyCheckSpec):
-    """An HTTP check of an application, by the Consul agent on its host.
+    """An HTTP check that the Consul agent runs against an application on the same host.
 
-    The check is `critical` while nothing is listening. It times out while the process is paused, or
-    its load exceeds its `capacity`.
+    The check is `critical` while nothing is listening. It times out while the application is paused
+    or its load exceeds `capacity`.
     """
 
     kind: ClassVar[str] = "http-check"
@@ -206,7 +207,9 @@ class ConsulServiceSpec(StrictModel):
     of: Name
     """The Redis group or the application that this service publishes."""
     tags: tuple[Name, ...] = ()
-    """Tags; the first becomes part of the name: `master.sessions.service.dc1.consul`."""
+    """The service's tags. The first becomes part of its DNS name:
+    `master.sessions.service.dc1.consul`.
+    """
     check: CheckSpec | None = None
     """The script check; required for Redis."""
     http_check: HttpCheckSpec | None = None
@@ -229,12 +232,13 @@ class ConsulSpec(StrictModel):
         "era": ("version",),
     }
     version: Annotated[str, BeforeValidator(RELEASES.read), RELEASE_SCHEMA] = RELEASES.newest
-    """The Consul version, which sets the defaults and all timers that are not options. Versions
-    before 0.7 behave like `0.5.2`, the version of the talk, and later ones like `1.19.2`."""
+    """The Consul version, which determines the defaults and all timers that are not configurable.
+    Versions before 0.7 behave like `0.5.2`, the version of the talk, and later ones like `1.19.2`.
+    """
     era: Era = Field(default="new", json_schema_extra={"deprecated": True})
     """Deprecated alias of `version`: `2015` is 0.5.2, and `new` is 1.19.2."""
     servers: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b", "c"]])
-    """The hosts whose agent is a server; the others are clients."""
+    """The hosts that run a Consul server. All other hosts run a client agent."""
     raft_multiplier: int | None = Field(default=None, ge=1, le=10)
     """Multiplier of all Raft timers. Default: `1` before 0.7, else `5`"""
     datacenter: Name = "dc1"
@@ -246,8 +250,8 @@ class ConsulSpec(StrictModel):
     commit_time: Duration = from_seconds(0.05)
     """The duration of a write to the catalogue; typically 5 to 50 ms in a LAN."""
     external_nodes: dict[Name, Name] = Field(default={})
-    """The initial host of each external node. An external node, such as the name of a database's
-    master, has no agent and no health checks.
+    """The host that each external node initially points to. An external node has no agent and no
+    health checks; it typically serves as the name of a database's master.
     """
     other_names: ClassVar[Mapping[str, str]] = {
         "allow-stale": "it belongs in dns-config",
@@ -331,16 +335,16 @@ class ConsulSpec(StrictModel):
                 choices = listed(design.hosts)
                 node_place = (*place, "external-nodes", node)
                 raise FieldError(node_place, f"unknown host '{host}'; the hosts are {choices}")
-        checked = design.groups_of(lambda system: system.has_role_check)
+        redis_groups = design.groups_of(lambda system: system.has_role_check)
         service_of: dict[str, str] = {}
         for name, service in self.services.items():
             of = (*place, "services", name, "of")
-            if service.of not in checked and service.of not in design.applications:
-                choices = listed([*checked, *design.applications])
+            if service.of not in redis_groups and service.of not in design.applications:
+                choices = listed([*redis_groups, *design.applications])
                 problem = f"'{service.of}' is neither a redis group nor an application"
                 raise FieldError(of, f"{problem}; choose from {choices}")
-            if (service.check is not None) != (service.of in checked):
-                expected = "check (its script)" if service.of in checked else "http-check"
+            if (service.check is not None) != (service.of in redis_groups):
+                expected = "check (its script)" if service.of in redis_groups else "http-check"
                 raise FieldError(of, f"a service of '{service.of}' needs {expected}")
             if service.of in service_of:
                 raise FieldError(

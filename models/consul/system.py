@@ -18,10 +18,10 @@ CONSUL: Final = System(
     evidence=Evidence(
         "Consul",
         Level.PREDICTED,
-        "Failovers, partitions and compressed years on 1.7.3 were simulated first, then measured. "
-        "Versions before 0.7, such as the talk's, were not measured.",
+        "Failovers, partitions and time-compressed years of faults were simulated first, then "
+        "measured on Consul 1.7.3. Versions before 0.7, such as the talk's, were not measured.",
     ),
-    omits="Several datacenters, ACLs, TCP and TTL checks are left out.",
+    omits="Multiple datacenters, ACLs, and TCP and TTL checks are left out.",
     process="consul",
     selector="consul-agents",
     # "General Upgrade Process" and "Backup and restore a Consul datacenter" in its documentation.

@@ -1,4 +1,4 @@
-"""The order of a service's lines in a hosts file, which determines who receives the requests.
+"""The order of a service's lines in a hosts file, which determines where requests go.
 
 consul-template sorts instances by node name (``dependency/health_service.go``, v0.10.0), so all
 hosts have the same first line. The other orders are hypothetical: they model a template that does

@@ -37,8 +37,8 @@ COMMAND_TIMEOUT_NS: Final = 30 * NS_PER_S
 # The minimum time between two fetches of a query in v0.39.1.
 _REFETCH_NS: Final = 100 * NS_PER_MS
 _REFETCH_SPREAD_NS: Final = 20 * NS_PER_MS
-# The exit code after a runner error: a command that fails or times out, or in v0.39.1 the last
-# retry (``ExitCodeRunnerError`` in ``cli.go``).
+# The exit code after a runner error: the command fails or times out or, in v0.39.1, the last retry
+# fails (``ExitCodeRunnerError`` in ``cli.go``).
 _RUNNER_ERROR: Final = {"0.10": 15, "0.39": 14}
 
 Phase = Literal["asking", "retrying"]
@@ -347,7 +347,7 @@ class ConsulTemplate(Entity):
     # Process lifecycle -----------------------------------------------------------------------
 
     def settle(self) -> None:
-        """Enter the steady state: store all results and write the file, without the command."""
+        """Enter the steady state: store all results and write the file, but skip the command."""
         self._reset()
         self.results = dict(self._current_results)
         self.write(self.current_lines())

@@ -1,4 +1,4 @@
-"""Options of consul-template, under its own names."""
+"""Options of consul-template, named as in its configuration file."""
 
 from __future__ import annotations
 
@@ -47,10 +47,10 @@ class ConsulTemplateSpec(StrictModel):
     once.
     """
     order: Order = "by-name"
-    """The order of a service's lines in the hosts file; a host sends all its requests to the first.
-    consul-template sorts by node name (`by-name`). The other values are hypothetical, and model a
-    template that does its own sorting: `as-listed` follows the application's `instances`, and
-    `shuffled` gives each host a random order that is fixed for a run.
+    """The order of a service's lines in the hosts file; a host sends all its requests to the first
+    instance. consul-template sorts by node name (`by-name`). The other values are hypothetical, and
+    model a template that does its own sorting: `as-listed` follows the application's `instances`,
+    and `shuffled` gives each host a random order that is fixed for a run.
     """
     fetch_delay: DistributionField = Uniform(0.005, 0.05)
     """Time from a change in Consul to the file on disk, drawn once for each change. The default is

@@ -15,8 +15,8 @@ CONSUL_TEMPLATE: Final = System(
     evidence=Evidence(
         "consul-template",
         Level.PREDICTED,
-        "Compared with the hosts files that 0.19.5 rendered in the Consul trials. Version 0.10 "
-        "was not measured.",
+        "The model was compared with hosts files rendered by version 0.19.5 in the Consul trials. "
+        "Version 0.10 was not measured.",
     ),
     omits="Keys in templates, splay and dedup are left out.",
     process="consul-template",

@@ -28,9 +28,10 @@ def backoff_ns(attempts: int) -> int:
 class Quiescence:
     """The timers of the ``wait`` option, which debounce rendering.
 
-    A render is due ``min`` after the last change, and after ``max`` at the latest. v0.10.0 counts
-    ``max`` from the previous render, so it renders an isolated change at once if that render is
-    older. v0.39.1 counts it from the first change. Times are in nanoseconds.
+    A render is due ``min`` after the last change, but is never delayed by more than ``max``.
+    v0.10.0 measures ``max`` from the previous render, so it renders a change at once if the
+    previous render was longer ago than that. v0.39.1 measures ``max`` from the first change. Times
+    are in nanoseconds.
     """
 
     def __init__(self, spec: WaitSpec, version: Version) -> None:

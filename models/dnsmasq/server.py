@@ -40,8 +40,8 @@ class UpstreamAnswer(Protocol):
 class Reply(NamedTuple):
     """A DNS reply from dnsmasq.
 
-    ``addresses`` is the complete set. In each answer they are ``rotated`` by dnsmasq, or
-    ``shuffled`` by the agent and cut to ``limit``.
+    ``addresses`` is the complete set. In each answer, the addresses are either ``rotated`` by
+    dnsmasq, or ``shuffled`` by the agent and truncated to ``limit``.
     """
 
     status: Status

@@ -40,13 +40,13 @@ STOP_TIMEOUT_NS: Final[dict[Init, int]] = {
 class DnsmasqSpec(StrictModel):
     """The local name server.
 
-    It reads the hosts file only at its start, so consul-template restarts it after each change.
+    dnsmasq reads the hosts file only at startup, so consul-template restarts it after each change.
     """
 
     kind: ClassVar[str] = "dnsmasq"
     init: Init
-    """The init system, which determines the outage of a restart: 11.5 ms (`bare`, without an init
-    system, and `rhel`), 2.01 s (`sysv-debian`), or 0.05 to 0.3 s (`systemd`). In 2015,
+    """The init system, which determines how long DNS is down during a restart: 11.5 ms for `bare`
+    (no init system) and `rhel`, 2.01 s for `sysv-debian`, and 0.05 to 0.3 s for `systemd`. In 2015,
     `sysv-debian` and `rhel` were both common.
     """
     restart: SupervisorDelay = None

@@ -15,8 +15,8 @@ DNSMASQ: Final = System(
     evidence=Evidence(
         "dnsmasq",
         Level.PREDICTED,
-        "Answers and forwarding were compared with 2.90 in the Consul trials. Restarts by an init "
-        "system were not measured.",
+        "Answers and forwarding were compared with dnsmasq 2.90 in the Consul trials. Restarts by "
+        "an init system were not measured.",
     ),
     omits="AAAA queries and the cloud's name servers are left out.",
     process="dnsmasq",

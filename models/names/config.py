@@ -1,9 +1,9 @@
 """Draft the part of a design in which clients find a master or a service through Consul.
 
-The path spans several files. ``client-reconfig-script`` of sentinel.conf and ``--exec-after`` of
-mysqlfailover name a script, which registers a node or writes a key in Consul. A template turns that
-into a line of the hosts file, which dnsmasq serves. A design uses an external node for a key, too:
-both are written by a call to the agent, and both need a Consul leader.
+The path spans several files. ``client-reconfig-script`` in sentinel.conf or ``--exec-after`` of
+mysqlfailover points to a script, which registers a node or writes a key in Consul. A template turns
+that into a line of the hosts file, which dnsmasq serves. The design models a key as an external
+node, because both are written by a call to the agent, and both need a Consul leader.
 """
 
 from __future__ import annotations
@@ -98,7 +98,7 @@ def _domain(draft: Draft) -> str:
 
 
 def _route_clients(draft: Draft, published: PublishedName, *, has_hosts_file: bool) -> None:
-    """Make the application resolve a published name, unless its own files connect elsewhere."""
+    """Make the application resolve a published name, unless its files give another address."""
     connections = [*draft.connections(published.block)]
     matches = [
         (connection.directive, host)
@@ -121,7 +121,10 @@ def _route_clients(draft: Draft, published: PublishedName, *, has_hosts_file: bo
 
 
 def _place_clients(draft: Draft, connections: Sequence[Directive]) -> None:
-    """Run the application on the hosts that hold these connections, if all hosts are known."""
+    """Place the application on the hosts whose files define these connections.
+
+    Nothing is changed unless all of these hosts are known.
+    """
     sources = {connection.mark.source for connection in connections}
     files = (config for config in draft.deployment.configs if config.name in sources)
     hosts = {draft.find_host_for_file(config): draft.label(config.name) for config in files}
@@ -148,7 +151,7 @@ def _find_calls(draft: Draft, line: Directive | None, kind: str) -> list[Directi
 
 
 def _hook_names(draft: Draft, keys: Mapping[str, Directive]) -> Iterator[tuple[Hook, str, str]]:
-    """Yield each hook once, with the host name that its script publishes and its origin.
+    """Yield each hook once, with the host name that its script publishes and that name's origin.
 
     If a single script is missing and a single key of the templates is unaccounted for, that script
     is assumed to write the key.
@@ -236,7 +239,10 @@ def _build_names_block(draft: Draft) -> dict[str, Any]:
 
 
 def _template_hosts(draft: Draft) -> dict[str, Sourced]:
-    """Return consul-template's hosts if they include all clients; the default is all hosts."""
+    """Return the ``hosts`` option of the ``names`` block, which defaults to all hosts.
+
+    The hosts come from ``--place``, or from consul-template's files if these cover all clients.
+    """
     if placed := draft.placed_hosts("consul-template"):
         return {"hosts": Sourced(placed, PLACED)}
     files = draft.deployment.of(CONSUL_TEMPLATE_FILES)

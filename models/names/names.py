@@ -34,7 +34,7 @@ _UDP_ANSWER_LIMIT: Final = 3
 
 
 class Names:
-    """The name resolution components by host; not all have ``templates`` and ``dnsmasqs``."""
+    """The name resolution components, by host. Some hosts lack consul-template and dnsmasq."""
 
     def __init__(self) -> None:
         self.files: dict[str, HostsFile] = {}
@@ -114,7 +114,7 @@ def build_names(
 
 
 def _make_name_server(host: Host, dnsmasq: Dnsmasq | None) -> Callable[[str], DnsAnswer]:
-    """Return the lookup function of ``host`` and ``dig``, which bypass the hosts file."""
+    """Return the lookup function of the commands ``host`` and ``dig``, which query only DNS."""
 
     def ask(name: str) -> DnsAnswer:
         if dnsmasq is None or host.resolv_conf_lost:

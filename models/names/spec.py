@@ -38,7 +38,7 @@ class NamesSpec(StrictModel):
     """The C library's resolver."""
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield each of its processes with the host that runs it."""
+        """Yield the consul-template and dnsmasq processes of each host."""
         for number, host in enumerate(hosts if self.hosts is None else self.hosts):
             place = ("hosts", number)
             yield PlacedProgram(CONSUL_TEMPLATE, place, "consul-template", host)
@@ -47,4 +47,4 @@ class NamesSpec(StrictModel):
     def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError if the design has no Consul."""
         if design.consul is None:
-            raise FieldError(place, "names needs a consul block")
+            raise FieldError(place, "the names block needs a consul block")

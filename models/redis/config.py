@@ -40,21 +40,21 @@ _MULTI_MASTER: Final = ("cluster-enabled", "active-replica", "multi-master")
 
 
 def single_master_configs(
-    inventory: Inventory, configs: Sequence[Config], *, others: bool
+    inventory: Inventory, configs: Sequence[Config], *, has_sentinels: bool
 ) -> list[Config]:
-    """Return the files of single-master servers. ``others`` is true if there are Sentinels."""
+    """Return the files of the servers that use single-master replication."""
     multi_master = {id(config): line for config in configs for line in _multi_master_lines(config)}
     for config in configs:
         if (line := multi_master.get(id(config))) and line.words[0] != "cluster-enabled":
-            if len(multi_master) == len(configs) and not others:
+            if len(multi_master) == len(configs) and not has_sentinels:
                 raise line.mark.error("KeyDB with several masters is not simulated")
             report_left_out(
                 inventory, config, line, "KeyDB with several masters, which is not simulated"
             )
     plain = [config for config in configs if id(config) not in multi_master]
     is_sharded = any(c.program.block == "redis-cluster" for c in inventory.deployment.configs)
-    replicates = others or any(master_line(config.root) for config in plain)
-    # Beside a cluster, containers without a master are its nodes or its tools.
+    replicates = has_sentinels or any(master_line(config.root) for config in plain)
+    # In a deployment with a cluster, containers without a master are the cluster's nodes or tools.
     if (is_sharded or multi_master) and not replicates:
         return [config for config in plain if not config.instance]
     return plain
@@ -74,11 +74,11 @@ def _multi_master_lines(config: Config) -> Iterator[Directive]:
 def collect_servers(
     inventory: Inventory,
     configs: Sequence[Config],
-    watched: Sequence[Iterable[Server]],
+    sentinel_lists: Sequence[Iterable[Server]],
     *,
-    alone: bool,
+    is_only_master: bool,
 ) -> Roster:
-    """Collect the servers: first those with a file, then those that other files name."""
+    """Collect the servers that have their own file, then those mentioned in other files."""
     servers_with_files, masters = [], []
     placed = [*server_configs(inventory, configs)]
     for config in configs:
@@ -99,21 +99,21 @@ def collect_servers(
             master = host_aliases(replicaof.words[1:2])
             # After a failover, the Sentinels are the authority on the master.
             masters.append(
-                Server(master, [replicaof], replicaof.words[2], None if watched else True)
+                Server(master, [replicaof], replicaof.words[2], None if sentinel_lists else True)
             )
     servers_with_files.sort(key=lambda server: server.first is False)
     result = Roster(inventory, servers_with_files)
-    for listed in (*watched, *([server] for server in masters)):
+    for listed in (*sentinel_lists, *([server] for server in masters)):
         result.add(listed)
     for listed in inventory.before("redis"):
         servers = [*listed]
-        if alone or result.contains_any(servers):
+        if is_only_master or result.contains_any(servers):
             result.add(servers)
     return result
 
 
 def locate_servers(inventory: Inventory, name: str, servers: Roster) -> Group:
-    """Add a master and its replicas, padded with assumed ones if the files name too few."""
+    """Add a master and its replicas. More replicas are assumed if the files mention too few."""
     members = [*servers.members("redis")] or inventory.members(["redis1"])
     roots = (config.root for config in inventory.deployment.of(REDIS_FILES))
     line = next(filter(None, map(min_replicas_line, roots)), None)
@@ -158,7 +158,7 @@ def build_block(draft: Draft, group: Group) -> dict[str, Any]:
 def server_options(
     draft: Draft, configs: Sequence[Config], table: Options = SERVER
 ) -> dict[str, Sourced]:
-    """Return the options that the files set. If they differ, the first file wins."""
+    """Return the options that the files set. If the files disagree, the first one wins."""
     values: dict[str, Sourced] = {}
     for config in configs:
         lines = [*_strip_comments(config.root.inside)]

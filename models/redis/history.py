@@ -33,7 +33,7 @@ class History(Branches):
         return super().fork(head)
 
     def replication_offset(self, head: Head) -> float:
-        """Return ``master_repl_offset`` at ``head``, in writes."""
+        """Return ``master_repl_offset`` at ``head``, counted in writes."""
         return head.offset - self._origin[head.branch]
 
     def allows_partial_resync(self, master: Head, replica: Head) -> bool:

@@ -249,8 +249,9 @@ class Replication(Entity):
         replicas that connect while it is being written.
 
         A diskless resync starts at the first cron run at which the clock's whole seconds have
-        advanced by ``repl-diskless-sync-delay`` (``shouldStartChildReplication``). For a delay of 5
-        s, 4.1 to 5.8 s were measured (``tests/fidelity/data/redis-real``).
+        advanced by ``repl-diskless-sync-delay`` (``shouldStartChildReplication``). With a
+        configured delay of 5 s, the measured wait was 4.1 to 5.8 s
+        (``tests/fidelity/data/redis-real``).
         """
         now, transfer_ns = self.kernel.now, master.spec.dataset.transfer_time
         if not master.spec.diskless:
@@ -353,7 +354,7 @@ class Replication(Entity):
     def _on_ready(self, is_ready: bool) -> None:
         """Restart the cron schedule after a process restart, and connect at once.
 
-        The first start is skipped, because it lies long before the run.
+        The first start is ignored, because it is assumed to have happened long before the run.
         """
         if not is_ready or self.server.process.incarnation == 1:
             return

@@ -4,9 +4,10 @@ Source: Redis 7.0.15, ``src/replication.c``. A partial resync sends the missing 
 (``masterTryPartialResynchronization``).
 
 For a diskless full resync, ``shouldStartChildReplication`` counts ``repl-diskless-sync-delay`` from
-the first waiting replica, then forks a child that streams to all of them. A replica that arrives
-during the transfer waits for the next one (``syncCommand``, case 2), which ``checkChildrenDone`` in
-``server.c`` starts when this one ends. A child without readers is killed (``rdbPipeReadHandler``).
+the first waiting replica, then forks a child that streams to all waiting replicas. A replica that
+arrives during the transfer waits for the next one (``syncCommand``, case 2), which
+``checkChildrenDone`` in ``server.c`` starts when this one ends. A child without readers is killed
+(``rdbPipeReadHandler``).
 """
 
 from __future__ import annotations
@@ -27,7 +28,7 @@ def bytes_since(writes: float, write_bytes: int, elapsed_s: float, hellos_per_s:
     """Return the bytes that ``writes`` and the background traffic add to the backlog.
 
     Every Sentinel is assumed to publish hellos, even while it is down, so the backlog fills
-    slightly too fast. It is never freed (``repl-backlog-ttl``).
+    slightly too fast. The backlog is never freed (``repl-backlog-ttl``).
     """
     other_per_s = PINGS_PER_S * _PING_BYTES + hellos_per_s * _HELLO_BYTES
     return writes * write_bytes + elapsed_s * other_per_s

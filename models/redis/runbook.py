@@ -1,4 +1,4 @@
-"""The runbook of a Redis group: through its manager if possible, otherwise with ``redis-cli``."""
+"""The runbook of a Redis group, which uses its manager if possible and ``redis-cli`` otherwise."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from sengu.sim.state import state
 from sengu.sim.watch import Watch
 
 _ADDRESS: Final = "$(getent ahostsv4 {} | awk '{{print $1; exit}}')"
-"""Shell code that resolves a host, because a master knows replicas by IP (``findReplica``)."""
+"""Shell code that resolves a host name; a master knows its replicas by IP (``findReplica``)."""
 
 
 class RedisRunbook(RunbookOf[RedisStore]):
@@ -142,7 +142,7 @@ class RedisRunbook(RunbookOf[RedisStore]):
                 self._repoint(other, master)
 
     def demote_now(self, old: Server, new: Server) -> None:
-        """Send SLAVEOF and CLIENT KILL, which Sentinel would do only 10 s after its failover."""
+        """Send SLAVEOF and CLIENT KILL now; Sentinel would wait for 10 s after its failover."""
         old_master, master = self.store.servers[old.address], self.store.servers[new.address]
         if old_master.process.running and old_master.role == "master":
             self._repoint(old_master, master)
@@ -174,7 +174,7 @@ class RedisRunbook(RunbookOf[RedisStore]):
         server.replicaof_no_one()
 
     def is_name_stale(self) -> bool:
-        """Return whether the published name points to a host other than the only master's.
+        """Return whether there is exactly one master, and the published name points elsewhere.
 
         Each Sentinel runs its script once, and the script fails if Consul has no leader.
         """
@@ -193,7 +193,8 @@ class RedisRunbook(RunbookOf[RedisStore]):
     def misconfigured_servers(self) -> tuple[str, ...]:
         """Return the other running masters, unless a manager demotes them.
 
-        While the chosen master is not running, another master is the only one and is left alone.
+        Nothing is returned while the chosen master is not running, because another master may then
+        be the only one.
         """
         if (
             self.manager.demotes_second_master

@@ -25,8 +25,8 @@ from sengu.sim.timer import Timer
 Role = Literal["master", "slave"]
 
 # The maximum age, in seconds, of unsynced data in the append-only file, by ``appendfsync``.
-# According to redis.conf, everysec loses up to a second, and no leaves it to the operating system.
-# Linux writes back after 30 s (vm.dirty_expire_centisecs, 3000).
+# According to redis.conf, everysec loses up to a second, and ``no`` leaves syncing to the operating
+# system. Linux writes back after 30 s (vm.dirty_expire_centisecs, 3000).
 _UNSYNCED_S: Final = {"always": 0.0, "everysec": 1.0, "no": 30.0}
 
 
@@ -226,7 +226,7 @@ class RedisServer(ReplicatedData):
                     other.head = own_head
 
     def backlog_covers(self, own_head: Head, since_ns: int) -> bool:
-        """Return whether its backlog still covers everything after a replica's position."""
+        """Return whether this server's backlog still has everything after a replica's position."""
         writes = self.current_head().offset - own_head.offset
         elapsed_s = to_seconds(self.kernel.now - since_ns)
         size = self.spec.dataset.write_size
@@ -278,7 +278,10 @@ class RedisServer(ReplicatedData):
         return self._snapshot_interval_s(rate_per_s) * self._draw_uniform("rdb")
 
     def _snapshot_interval_s(self, rate_per_s: float) -> float:
-        """Return the time between dumps. A rule needs both its seconds and its changes."""
+        """Return the time between dumps.
+
+        A ``save`` rule triggers once both its time and its number of changes are reached.
+        """
         rate_per_s = max(rate_per_s, 1e-9)
         return min(max(seconds, changes / rate_per_s) for seconds, changes in self.spec.save_rules)
 

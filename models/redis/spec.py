@@ -149,12 +149,13 @@ class RedisGroupSpec(RedisSpec):
     replicas: tuple[Name, ...] = ()
     """The hosts of the replicas."""
     replica_priorities: dict[Name, Annotated[int, Field(ge=0)]] = Field(default={})
-    """The `replica-priority` of individual hosts, such as `{a02: 10}`. The lowest is promoted
-    first; 0 is never promoted.
+    """The `replica-priority` of individual hosts, such as `{a02: 10}`. The replica with the lowest
+    value is promoted first, except that a replica with 0 is never promoted.
     """
     published: Name | None = None
-    """The master's name in Consul, one of its `external-nodes`. After a failover the Sentinels
-    point it to the new master, as with `client-reconfig-script` in sentinel.conf.
+    """The master's name in Consul, which must be listed in `consul.external-nodes`. After a
+    failover, the Sentinels point this name to the new master, as with `client-reconfig-script` in
+    sentinel.conf.
     """
     restart: SupervisorDelay = None
 
@@ -177,7 +178,7 @@ class RedisGroupSpec(RedisSpec):
             yield PlacedProgram(REDIS, place, "redis", host, f"{text}, replica", copies=self.master)
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError if its hosts, replica count or published name are inconsistent."""
+        """Raise FieldError if the hosts, replica count or published name are inconsistent."""
         if self.master in self.replicas:
             raise FieldError((*place, "replicas"), f"'{self.master}' is both master and replica")
         if self.min_replicas_to_write > len(self.replicas):

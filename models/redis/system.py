@@ -53,7 +53,7 @@ REDIS: Final = System(
     evidence=Evidence(
         "Redis",
         Level.PREDICTED,
-        "Lost writes in chains of faults on 7.0.15 were simulated first, then measured.",
+        "Writes lost in fault sequences were simulated first, then measured on Redis 7.0.15.",
     ),
     omits="Cluster mode, WAIT, memory limits, eviction and scripts are left out.",
     process="redis",

@@ -95,7 +95,7 @@ SYNCS_DIRECTORY: Final = REDIS_RELEASES.since("7.0.3")
 """Each write of ``sentinel.conf`` costs three fsyncs instead of one (``config.c``)."""
 
 SYNCS_FILE_ONCE: Final = REDIS_RELEASES.since("7.2.0")
-"""One of the three fsyncs is removed (``sentinelFlushConfig``)."""
+"""Each write of ``sentinel.conf`` costs two fsyncs instead of three (``sentinelFlushConfig``)."""
 
 # The cluster: ``cluster.c``, and ``cluster_legacy.c`` of Valkey -----------------------------------
 

@@ -60,6 +60,6 @@ class Nscd(Entity):
 
 
 def enable_nscd(resolver: SystemResolver, name: str) -> None:
-    """Put nscd in front of the lookups of ``name`` on a host, once, if it is enabled."""
+    """Cache lookups of ``name`` in nscd, if nscd is enabled. Repeated calls have no effect."""
     if resolver.spec.nscd and name not in resolver.nscd:
         resolver.nscd[name] = Nscd(resolver, name)

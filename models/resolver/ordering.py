@@ -1,9 +1,9 @@
 """Address ordering in lookups, and the probability that each address is returned first.
 
-glibc's getaddrinfo sorts by rule 9 of RFC 3484: an address comes earlier the longer its common
-prefix with the client's address is. For IPv4, the prefix counts only within the client's subnet,
-and is 0 elsewhere. The sort is stable. Source: glibc 2.17 and 2.36,
-``sysdeps/posix/getaddrinfo.c``; measured with 2.36.
+glibc's getaddrinfo sorts by rule 9 of RFC 3484: addresses that share a longer prefix with the
+client's address come first. For IPv4, the prefix counts only within the client's subnet, and is 0
+elsewhere. The sort is stable. Source: glibc 2.17 and 2.36, ``sysdeps/posix/getaddrinfo.c``;
+measured with 2.36.
 """
 
 from __future__ import annotations

@@ -161,7 +161,7 @@ def cached_name(
 def _create_expiry_ticker(
     entity: CachedName, period_ns: int, guard: Callable[[], bool], action: Callable[[], None]
 ) -> Ticker:
-    """Return a ticker with a random phase, as the program started before the simulation."""
+    """Return a ticker with a random phase, because the program started before the simulation."""
     kernel = entity.kernel
     phase_ns = kernel.now + kernel.stream(entity.path, "phase").between(0, period_ns)
     return Ticker(kernel, f"{entity.path}/expiry", Regular(phase_ns, period_ns), guard, action)

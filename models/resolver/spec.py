@@ -46,10 +46,10 @@ class ResolverSpec(StrictModel):
 class HostsFileSpec(StrictModel):
     """Hand-written lines of `/etc/hosts`, the same on every host.
 
-    Clients read them with `resolver: system`. No health check removes a line, so the first host of
-    a name gets all requests even while it is down. The line of a data store changes only when the
-    on-call operator or a script corrects it. With `names`, these lines come before the generated
-    ones.
+    Clients read them with `resolver: system`. No health check removes a line, so the first host
+    listed for a name gets all requests, even while that host is down. The line of a data store
+    changes only when the on-call operator or a script corrects it. If the design has a `names`
+    block, these lines come before the generated ones.
     """
 
     kind: ClassVar[str] = "hosts-file"
@@ -61,7 +61,8 @@ class HostsFileSpec(StrictModel):
     """
     multi: YesNo = False
     """The `multi` option of host.conf: return all addresses of a name, so that a caller with
-    `tries-next-address` can fail over. With `names`, set `names.resolver.multi` instead.
+    `tries-next-address` can fail over. If the design has a `names` block, set
+    `names.resolver.multi` instead.
     """
 
     def check_references(self, design: DesignSpec, place: Place) -> None:

@@ -32,8 +32,8 @@ if TYPE_CHECKING:
 class NameAnswer(NamedTuple):
     """The result of a lookup; ``try-again`` is EAI_AGAIN and ``not-found`` is EAI_NONAME.
 
-    ``addresses`` lists all hosts by name, and ``shares`` the probability that each comes first.
-    ``wait_ns`` is the duration of a failed lookup.
+    ``addresses`` holds the names of all hosts in the answer, and ``shares`` the probability that
+    each comes first. ``wait_ns`` is the duration of a failed lookup.
     """
 
     status: Literal["found", "not-found", "try-again"]
@@ -150,7 +150,7 @@ class SystemResolver(Entity):
         return self.spec.call == "getaddrinfo"
 
     def addresses_on_all_lines(self, name: str) -> tuple[str, ...]:
-        """Return the addresses on all lines of the hosts file; none if nsswitch.conf skips it."""
+        """Return all addresses of ``name`` in the hosts file, unless nsswitch.conf skips it."""
         return () if self.spec.hosts == "dns" else self.hosts.addresses(name)
 
     def _addresses_in_file(self, name: str) -> tuple[str, ...]:

@@ -146,7 +146,7 @@ def same_sentinel_id(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "error",
-    "Sentinel does not start with a host name for the master",
+    "Sentinel does not start if the master is given as a host name",
     happens="From Redis 6.2 on, Sentinel accepts only IP addresses unless resolve-hostnames is on.",
     source="https://github.com/redis/redis/blob/6.2.0/src/sentinel.c",
 )
@@ -180,7 +180,7 @@ def command_renamed(deployment: Deployment) -> Iterator[Breach]:
     source=f"{_DOCS}/sentinel.md#sentinels-and-replicas-auto-discovery",
 )
 def sentinels_disagree(deployment: Deployment) -> Iterator[Breach]:
-    """Find Sentinels that have not discovered each other and name different masters."""
+    """Find Sentinels that have not discovered each other and monitor different masters."""
     monitors: dict[str, Directive] = {}
     machines = deployment.machines
     for config in deployment.of(SENTINEL_FILES):

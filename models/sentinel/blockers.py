@@ -1,7 +1,7 @@
 """Settings that prevent every failover, even if there are enough Sentinels for the quorum.
 
-The lint rules report them, and a draft does not simulate a failover that they rule out. Source:
-redis/redis, with the tag and the function named at each check.
+The lint rules report these settings, and a drafted design has no automatic failover if they rule it
+out. Source: redis/redis; each check cites the release and the function.
 """
 
 from __future__ import annotations
@@ -49,7 +49,8 @@ def has_password(config: Config) -> bool:
 def is_protected(deployment: Deployment, config: Config) -> bool:
     """Return whether protected mode is on, explicitly or by default, and there is no password.
 
-    It was added in 3.2.0, and is off by default in Sentinel since 5.0.1 (``initSentinelConfig``).
+    Protected mode was added in 3.2.0, and is off by default in Sentinel since 5.0.1
+    (``initSentinelConfig``).
     """
     if has_password(config) or deployment.older("redis", "3.2"):
         return False
@@ -82,7 +83,7 @@ def local_binds(configs: Sequence[Config], masters: Sequence[str]) -> Iterator[B
 
 
 def shared_ids(deployment: Deployment, sentinels: Sequence[Config]) -> Iterator[Blocker]:
-    """Yield the Sentinels that have the same ID as one on another host.
+    """Yield the Sentinels that share their ID with a Sentinel on another host.
 
     A Sentinel ignores hello messages that carry its own ID (7.0.15,
     ``sentinelReceiveHelloMessages``), so these never discover each other.
@@ -113,7 +114,7 @@ def unresolved_masters(sentinels: Sequence[Config]) -> Iterator[Blocker]:
 
 
 def refused_hostnames(deployment: Deployment, sentinels: Sequence[Config]) -> Iterator[Blocker]:
-    """Yield the Sentinels that do not start because their master has a host name.
+    """Yield the Sentinels that do not start because their master is given as a host name.
 
     Since 6.2.0, ``createSentinelAddr`` accepts only addresses by default; older releases resolve
     the name once. A file that has the option is from 6.2 or later.

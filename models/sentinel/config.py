@@ -1,7 +1,7 @@
-"""Read the Sentinels of each master from the files of one or more of them.
+"""Read each monitored master and its Sentinels from one or more ``sentinel.conf`` files.
 
-A Sentinel records its peers but not its own address. That appears in the peers' files, next to its
-ID.
+A Sentinel records its peers but not its own address. That address appears in the peers' files, next
+to the Sentinel's ID.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ from sengu.models.sentinel.blockers import (
     unresolved_masters,
 )
 from sengu.models.sentinel.container_settings import read_cli_settings, read_container_settings
-from sengu.models.sentinel.tuning import TUNED, commands, edits
+from sengu.models.sentinel.tuning import TUNED, iter_commands, iter_edits
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -107,10 +107,10 @@ def monitored_masters(inventory: Inventory) -> list[MonitoredMaster]:
                 continue
             word = monitor.words[2]
             name = "redis" if is_placeholder(word) else as_name(word)
-            watch = masters.setdefault(name, MonitoredMaster(name, monitor))
-            watch.monitor = monitor
-            watch.lines += lines_by_master[word]
-            watch.files.append(config)
+            monitored = masters.setdefault(name, MonitoredMaster(name, monitor))
+            monitored.monitor = monitor
+            monitored.lines += lines_by_master[word]
+            monitored.files.append(config)
             if len(masters) > MAX_HOSTS:
                 raise monitor.mark.error(f"more than {MAX_HOSTS} masters are too many for a design")
     return [*masters.values()] or [*_assumed_master(inventory)]
@@ -142,43 +142,52 @@ def _recency(config: Config) -> tuple[int, int]:
 
 def _locate(inventory: Inventory) -> None:
     """Add a group for each monitored master, or a single group if there are no Sentinels."""
-    watched = monitored_masters(inventory)
+    masters = monitored_masters(inventory)
     configs = [
         *single_master_configs(
-            inventory, inventory.deployment.of(REDIS_FILES), others=bool(watched)
+            inventory, inventory.deployment.of(REDIS_FILES), has_sentinels=bool(masters)
         )
     ]
-    if not watched and (configs or inventory.assumes("redis")):
-        locate_servers(inventory, "redis", collect_servers(inventory, configs, (), alone=True))
-    for watch in watched:
-        is_only_master = len(watched) == 1
-        server_files = configs if is_only_master else [*_server_files(inventory, watch, configs)]
-        servers = collect_servers(inventory, server_files, [*watch.servers], alone=is_only_master)
-        _locate_sentinels(inventory, watch, locate_servers(inventory, watch.name, servers).hosts)
+    if not masters and (configs or inventory.assumes("redis")):
+        locate_servers(
+            inventory, "redis", collect_servers(inventory, configs, (), is_only_master=True)
+        )
+    for monitored in masters:
+        is_only_master = len(masters) == 1
+        server_files = (
+            configs if is_only_master else [*_server_files(inventory, monitored, configs)]
+        )
+        servers = collect_servers(
+            inventory, server_files, [*monitored.servers], is_only_master=is_only_master
+        )
+        _locate_sentinels(
+            inventory, monitored, locate_servers(inventory, monitored.name, servers).hosts
+        )
 
 
-def _locate_sentinels(inventory: Inventory, watch: MonitoredMaster, servers: list[str]) -> None:
+def _locate_sentinels(inventory: Inventory, monitored: MonitoredMaster, servers: list[str]) -> None:
     """Add the Sentinels of a master.
 
-    Their number is certain only with Compose, Ansible, a chart or ``--place``. Otherwise, if the
-    files show fewer than the quorum, enough are assumed to make the quorum a majority. The rules
-    check only the known ones.
+    The number of Sentinels is certain only with Compose, Ansible, a chart or ``--place``.
+    Otherwise, if the files show fewer Sentinels than the quorum, more are assumed until the quorum
+    is a bare majority. The lint rules check only the known Sentinels.
     """
     placed, files = inventory.placed_hosts("sentinel"), inventory.deployment.of(SENTINEL_FILES)
-    machines, quorum = placed or _sentinel_machines(inventory, watch), watch.quorum or 2
+    machines, quorum = placed or _sentinel_machines(inventory, monitored), monitored.quorum or 2
     is_declared = bool(placed) or any(file.instance or file.pod_set for file in files)
-    has_peers = len(machines) > 1 and not is_placeholder(watch.monitor.words[3])  # not templates
-    has_run = has_peers or bool(watch.replicas) or any(map(_has_run, watch.files))
+    is_template = is_placeholder(monitored.monitor.words[3])
+    has_peers = len(machines) > 1 and not is_template
+    has_run = has_peers or bool(monitored.replicas) or any(map(_has_run, monitored.files))
     missing = 2 * quorum - 1 - len(machines) if len(machines) < quorum and not is_declared else 0
     if missing and has_run:
         inventory.uncertain.append(
             f"{missing} more Sentinels than the {len(machines)} in the files (without them, the "
             f"quorum of {quorum} cannot be reached)"
         )
-    peers = watch.find_all("known-sentinel")
-    evidence = inventory.origin(*peers[:1]) or inventory.label(watch.files[0].name)
+    peers = monitored.find_all("known-sentinel")
+    evidence = inventory.origin(*peers[:1]) or inventory.label(monitored.files[0].name)
     named = [inventory.host(host, evidence) for host in machines if host]
-    # Assume that a Sentinel without an address runs beside Redis, unless all others run apart.
+    # Assume that a Sentinel without an address runs on a Redis host, unless no known one does.
     shared_hosts = [] if named and not {*named} & {*servers} else servers
     free = iter([host for host in shared_hosts if host not in named])
     slots = [host or next(free, "") for host in (*machines, *[""] * missing)]
@@ -187,66 +196,70 @@ def _locate_sentinels(inventory: Inventory, watch: MonitoredMaster, servers: lis
     hosts = [inventory.host(host or next(assumed_hosts)) for host in slots]
     if "" in machines:
         inventory.guesses.append("which hosts the Sentinels run on")
-    present = sum(map(_has_run, watch.files))
+    present = sum(map(_has_run, monitored.files))
     if 1 < present < len(machines) // 2 + 1:
         inventory.uncertain.append(
             f"that all {len(machines)} known Sentinels still run ({len(machines) - present} have "
             "no file here; if they are gone, there is no failover until SENTINEL RESET)"
         )
     members = [*map(Member, hosts, [evidence] * len(machines) + [ASSUMED] * missing)]
-    line = watch.monitor if is_declared or has_run else None
+    line = monitored.monitor if is_declared or has_run else None
     origin = evidence if is_declared and all(machines) else ASSUMED
     origin = inventory.origin(*peers) if peers and not missing else origin
-    title = f"Sentinels of {watch.monitor.words[2]}"
+    title = f"Sentinels of {monitored.monitor.words[2]}"
     voters = hosts[: len(machines)]
-    inventory.add(Group("sentinel", members, watch.name, line, voters, title, origin))
+    inventory.add(Group("sentinel", members, monitored.name, line, voters, title, origin))
 
 
 def _add(draft: Draft) -> None:
-    """Add each master with its Sentinels; if these cannot fail over, an operator does."""
-    watched = {watch.name: watch for watch in monitored_masters(draft)}
+    """Add each master with its Sentinels, or with an operator if they cannot fail it over."""
+    masters = {monitored.name: monitored for monitored in monitored_masters(draft)}
     used: set[str] = set()
     for config in (*draft.deployment.of(SENTINEL_FILES), *draft.deployment.of(REDIS_FILES)):
         draft.origin(*harmless_access_lines(draft.deployment, config))
     for group in draft.groups_of("redis"):
-        watch = watched.get(group.name)
-        if watch and used & {*group.hosts}:  # the model has one Redis per host
-            draft.origin(*watch.lines)
-            note = f"master {watch.name}, a second Redis on the same hosts"
-            draft.left_out.setdefault(watch.monitor.mark.source, []).append(note)
+        monitored = masters.get(group.name)
+        if monitored and used & {*group.hosts}:  # the model has one Redis per host
+            draft.origin(*monitored.lines)
+            note = f"master {monitored.name}, a second Redis on the same hosts"
+            draft.left_out.setdefault(monitored.monitor.mark.source, []).append(note)
             continue
         used |= {*group.hosts}
         draft.blocks.setdefault("redis", {})[group.name] = build_block(draft, group)
-        if watch and _add_sentinels(draft, watch):
+        if monitored and _add_sentinels(draft, monitored):
             draft.stores[group.name] = {"resolver": "sentinel"}
         else:
             draft.stores[group.name] = {"resolver": "hosts"}
-            draft.add_operator(group.name, "enough working Sentinels" if watch else "sentinel")
+            draft.add_operator(group.name, "enough working Sentinels" if monitored else "sentinel")
 
 
-def _add_sentinels(draft: Draft, watch: MonitoredMaster) -> bool:
+def _add_sentinels(draft: Draft, monitored: MonitoredMaster) -> bool:
     """Add the Sentinels of a master, and return whether they can fail over."""
-    group = draft.groups["sentinel", watch.name]
-    quorum = Sourced(watch.quorum, draft.origin(watch.monitor))
-    if not watch.quorum:
-        reason = f", placeholder in {draft.place(watch.monitor)}" if watch.monitor.value else ""
+    group = draft.groups["sentinel", monitored.name]
+    quorum = Sourced(monitored.quorum, draft.origin(monitored.monitor))
+    if not monitored.quorum:
+        reason = (
+            f", placeholder in {draft.place(monitored.monitor)}" if monitored.monitor.value else ""
+        )
         quorum = Sourced(min(2, len(group.hosts)), f"{ASSUMED}{reason}")
-        if watch.monitor.value:
-            draft.report_placeholder(watch.monitor, "quorum")
-    options = draft.options(MASTER, (Directive(line.words[1:], line.mark) for line in watch.lines))
+        if monitored.monitor.value:
+            draft.report_placeholder(monitored.monitor, "quorum")
+    options = draft.options(
+        MASTER, (Directive(line.words[1:], line.mark) for line in monitored.lines)
+    )
     if quorum.value > len(group.hosts):
         # A single Compose service is often started with --scale.
         guesses = draft.guesses if len(group.hosts) > 1 else draft.uncertain
         reason = f"quorum {quorum.value} is above the number of Sentinels"
         guesses.append(f"that an operator promotes a replica ({reason}, {quorum.origin})")
         return False
-    if _is_blocked(draft, watch):
+    if _is_blocked(draft, monitored):
         return False
     blocks = draft.blocks.setdefault("sentinel", {})
     # The model has a separate process, with a unique name, for each master of a Sentinel.
     existing = sum(len(block["processes"].value) for block in blocks.values())
     processes = {f"s{number}": host for number, host in enumerate(group.hosts, existing + 1)}
-    blocks[watch.name] = {
+    blocks[monitored.name] = {
         **draft.version_option("redis"),
         "quorum": quorum,
         **options,
@@ -256,15 +269,15 @@ def _add_sentinels(draft: Draft, watch: MonitoredMaster) -> bool:
     return True
 
 
-def _is_blocked(draft: Draft, watch: MonitoredMaster) -> bool:
+def _is_blocked(draft: Draft, monitored: MonitoredMaster) -> bool:
     """Return whether a setting prevents failovers; report uncertain cases as assumptions."""
     deployment, servers = draft.deployment, draft.deployment.of(REDIS_FILES)
-    blockers = find_blockers(deployment, servers, watch.files)
+    blockers = find_blockers(deployment, servers, monitored.files)
     if not blockers:
         if deployment.older("redis", "6.2") is None:
-            for blocker in [*unresolved_masters(watch.files)][:1]:
+            for blocker in [*unresolved_masters(monitored.files)][:1]:
                 draft.doubts.append(
-                    f"{draft.place(blocker.line)} names the master by a host name. From Redis 6.2 "
+                    f"{draft.place(blocker.line)} gives the master as a host name. From Redis 6.2 "
                     "on, Sentinel needs 'sentinel resolve-hostnames yes' to start"
                 )
         return False
@@ -275,7 +288,9 @@ def _is_blocked(draft: Draft, watch: MonitoredMaster) -> bool:
         # The entrypoint of a container often replaces the host name before Sentinel starts.
         draft.guesses.append(f"that the Sentinels start ({reason})")
         return False
-    if any(files and all(file in affected for file in files) for files in (watch.files, servers)):
+    if any(
+        files and all(file in affected for file in files) for files in (monitored.files, servers)
+    ):
         draft.guesses.append(f"that an operator promotes a replica ({reason})")
         return True
     draft.uncertain.append(f"that the Sentinels can fail over ({reason})")
@@ -287,7 +302,7 @@ def _has_run(config: Config) -> bool:
     return config.root.last("sentinel", "myid") is not None or _recency(config) > (0, 0)
 
 
-def _sentinel_machines(inventory: Inventory, watch: MonitoredMaster) -> list[str]:
+def _sentinel_machines(inventory: Inventory, monitored: MonitoredMaster) -> list[str]:
     """Return the machine of each Sentinel in the files; empty where it is unknown."""
     by_id: dict[str, str] = {}
     # Containers are counted by their declaration, as they may all read one file.
@@ -296,14 +311,14 @@ def _sentinel_machines(inventory: Inventory, watch: MonitoredMaster) -> list[str
         for config in inventory.deployment.of(SENTINEL_FILES)
         if config.hosts and (config.instance or not config.root.inside)
     ]
-    copies = [blocker.config for blocker in shared_ids(inventory.deployment, watch.files)]
-    for config in containers or watch.files:
+    copies = [blocker.config for blocker in shared_ids(inventory.deployment, monitored.files)]
+    for config in containers or monitored.files:
         myid = None if config in copies else config.root.last("sentinel", "myid")
         key = myid.value if myid else "".join((config.name, *config.hosts))
         # Containers may all announce the address of the Docker host.
         aliases = host_aliases(config.hosts[:1]) if config.instance else next(own_aliases(config))
         by_id[key] = inventory.machine(aliases)
-    for line in watch.find_all("known-sentinel"):
+    for line in monitored.find_all("known-sentinel"):
         host, port, peer_id = [*line.words[3:], "", "", ""][:3]
         address = "" if is_generic_host(host) else inventory.machines.name(host)
         by_id[peer_id or f"{host}:{port}"] = address
@@ -311,12 +326,12 @@ def _sentinel_machines(inventory: Inventory, watch: MonitoredMaster) -> list[str
 
 
 def _server_files(
-    inventory: Inventory, watch: MonitoredMaster, configs: Sequence[Config]
+    inventory: Inventory, monitored: MonitoredMaster, configs: Sequence[Config]
 ) -> Iterator[Config]:
     """Yield the files of the servers that this master's Sentinels have discovered."""
     machines = {
         inventory.machines.find(host_aliases(line.words[3:4]))
-        for line in (watch.monitor, *watch.replicas)
+        for line in (monitored.monitor, *monitored.replicas)
     }
     yield from (
         config
@@ -351,13 +366,13 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the file of one Sentinel, which lists its peers."""
     if store not in writer.design.sentinel:
         return
-    spec, watch = writer.design.redis[store], writer.design.sentinel[store]
+    spec, sentinel_spec = writer.design.redis[store], writer.design.sentinel[store]
     path, sentinel_path = ("redis", store), ("sentinel", store)
-    first_host, *others = watch.processes.values()
+    first_host, *others = sentinel_spec.processes.values()
     master = (spec.master, "6379")
     lines = [
         writer.line(
-            [*sentinel_path, "quorum"], "sentinel", "monitor", store, *master, watch.quorum
+            [*sentinel_path, "quorum"], "sentinel", "monitor", store, *master, sentinel_spec.quorum
         ),
         writer.line(sentinel_path, "sentinel", "myid", "1"),
         writer.line(sentinel_path, "sentinel", "announce-ip", first_host),
@@ -373,7 +388,7 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
         words = ("known-replica", store, host, "6379")
         lines.append(writer.line([*path, "replicas"], "sentinel", *words))
     yield writer.config(SENTINEL_FILES, sentinel_path, lines)
-    yield writer.unit("redis-sentinel", watch, sentinel_path)
+    yield writer.unit("redis-sentinel", sentinel_spec, sentinel_path)
 
 
 SENTINEL_FILES: Final = ConfiguredProgram(
@@ -397,8 +412,8 @@ SENTINEL_FILES: Final = ConfiguredProgram(
     listens=_listen_addresses,
     groups=_iter_groups,
     tuned=TUNED,
-    edits=edits,
+    edits=iter_edits,
     written=_to_configs,
-    commands=commands,
+    commands=iter_commands,
     from_command=lambda container: command_line_options(container, sentinel=True),
 )

@@ -15,7 +15,7 @@ from sengu.sim.state import Entity, hidden
 
 
 class EventLoop(Entity):
-    """The thread that sends and receives messages, which wait while it is busy.
+    """The thread that sends and receives messages. Messages are delayed while it is busy.
 
     ``on_blocked(until_ns)`` is called at each configuration write.
     """

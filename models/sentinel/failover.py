@@ -1,4 +1,4 @@
-"""A Sentinel's failover state machine, which advances one step per tick, and its election.
+"""A Sentinel's leader election and its failover state machine, which steps once per tick.
 
 Source: Redis 7.0.15, ``src/sentinel.c``: ``sentinelStartFailoverIfNeeded`` (attempts are at least 2
 x ``failover-timeout`` apart), ``sentinelFailoverStateMachine`` and its callees, and
@@ -43,7 +43,7 @@ Stage = Literal[
 class Failover(Entity):
     """The failover state machine of one Sentinel.
 
-    ``stage``: the state of the attempt in progress. ``chosen``: the replica being promoted.
+    ``stage`` is the state of the attempt in progress, and ``chosen`` is the replica being promoted.
 
     ``next_attempt`` is an alarm that is due when a new attempt is allowed: 2 x ``failover-timeout``
     after the last attempt began, or after a vote for another Sentinel.
@@ -320,10 +320,10 @@ class Failover(Entity):
         """Return the replication offset by which replicas are ranked.
 
         For a replica this is the current offset; the real program uses that of the last INFO, up to
-        1 s old. A master's INFO has no such offset, so the last one that it reported as a replica
-        is used, or 0. That value can be too old, because only INFO replies with changes are
-        simulated. As a result, a replica from an aborted failover is promoted again in 81 of 100
-        trials (measured: 49 of 60; ``tests/fidelity/data/own``, M4b).
+        1 s old. A master's INFO has no such offset, so the model uses the last offset that the
+        server reported as a replica, or 0. That value can be too old, because only INFO replies
+        with changes are simulated. As a result, a replica from an aborted failover is promoted
+        again in 81 of 100 trials (measured: 49 of 60; ``tests/fidelity/data/own``, M4b).
         """
         assert view.seen is not None
         return view.instance.offset() if view.seen.role == "slave" else view.slave_offset
@@ -424,7 +424,7 @@ class Election(Entity):
         return front_runner if count >= voters // 2 + 1 and count >= sentinel.spec.quorum else ""
 
     def cast_own_vote(self, epoch: int) -> None:
-        """Vote for the Sentinel with the most votes so far, or for itself if there are none."""
+        """Vote for the Sentinel with the most votes so far, or for this one if nobody has voted."""
         if not self.may_vote(epoch):
             return
         votes = self._votes_of_others()

@@ -21,7 +21,7 @@ class SentinelGroup(Entity):
 
     Attributes:
         members: the Sentinels in service.
-        ever: all Sentinels that were ever added, including removed ones.
+        all_members: all Sentinels that were ever added, including removed ones.
         instances: the Redis servers, by address.
         reconfig_script: the ``client-reconfig-script``, called with a host and the new master.
     """

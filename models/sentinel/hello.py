@@ -1,4 +1,4 @@
-"""Hello messages, by which Sentinels discover each other and spread epochs and the master.
+"""Hello messages, by which Sentinels discover each other and share epochs and master addresses.
 
 Every 2 s, each Sentinel publishes a hello on the master, on every replica and directly to every
 peer (Redis 7.0.15, ``sentinelSendHello`` in ``src/sentinel.c``). Only hellos that give a receiver
@@ -87,7 +87,7 @@ class HelloChannel(Entity):
         """Return the arrival time of the last hello, in ns. A silent link delivers no hellos."""
         return (
             self._last_publish_ns(self.kernel.now)
-            if self.link.answered
+            if self.link.was_answering
             else self._last_publish_before_silence()
         )
 

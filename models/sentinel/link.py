@@ -66,12 +66,12 @@ class Link(Entity):
         pending_ns: the send time of the oldest unanswered PING, or -1.
         info_first: returns whether an INFO is due that takes precedence over the PING.
         info_since_ns: the first send time of an INFO that is blocking PINGs, or -1.
-        silenced: the PING schedule before the last silence, and when that silence began.
+        last_silence: the PING schedule before the last silence, and when that silence began.
         on_up: called when the peer starts answering.
         on_silent: called when the peer stops answering.
     """
 
-    own: Final[Process]
+    own_process: Final[Process]
     peer: Final[Process]
     tcp: Final[TcpConnection]
     late_answers: Final[LateAnswers]
@@ -91,7 +91,7 @@ class Link(Entity):
     reconnect_phase_ns: int = hidden(0)
     reconnect_drift_ns: int = hidden(0)
     last_silence: tuple[Grid, int] | None = hidden(None)
-    answered: bool = hidden(False)
+    was_answering: bool = hidden(False)
     ticks: Ticks | None = hidden(None)
     tcp_timeout: Final[Timer]
     info_first: Callable[[], bool] = hidden(lambda: False)
@@ -109,10 +109,10 @@ class Link(Entity):
         every_tick: bool,
     ) -> None:
         super().__init__(kernel, path)
-        self.own, self.peer, route = ends
+        self.own_process, self.peer, route = ends
         self.tcp = TcpConnection(kernel, f"{path}/carrier", route, self.peer, self._current_ticks)
         self.tcp.waiting_since = self._oldest_unanswered_ns
-        self.tcp.opened = self._first_attempt_ns
+        self.tcp.first_reopening = self._first_attempt_ns
         self.tcp.on_resumed = self._on_tcp_resumed
         self.down_after_ns = down_after_ns
         self.ping_period_ns = ping_period_ns(down_after_ns)
@@ -148,7 +148,7 @@ class Link(Entity):
         """The outcome of sending a message now. It is cached because several loops read it."""
         if not self.connected:
             return "closed"
-        if not (self.own.running and self.tcp.carries) or self.late_answers.stalled:
+        if not (self.own_process.running and self.tcp.is_delivering) or self.late_answers.stalled:
             return "silent"
         if self.peer.alive and self.peer.incarnation == self.incarnation:
             return "answering" if self.peer.running else "silent"
@@ -185,7 +185,7 @@ class Link(Entity):
         A PING counts as pending from the start (``createInstanceLink`` and
         ``sentinelResetMaster``), in case the connection never succeeds.
         """
-        self.connected = self.answered = False
+        self.connected = self.was_answering = False
         self.last_silence = None
         self._stop_repeating_info()
         self._mark_ping_pending()
@@ -196,7 +196,7 @@ class Link(Entity):
         self.connected, self.incarnation = True, self.peer.incarnation
         self._clear_pending_ping()
         self.changes.last = "answering"
-        self.answered = True
+        self.was_answering = True
 
     def retire(self) -> None:
         """Close the link permanently, because its record was dropped."""
@@ -249,7 +249,12 @@ class Link(Entity):
     def _ping_would_hang(self) -> bool:
         # Test the rare condition first: links seldom break.
         is_broken = self.condition in ("silent", "reset")
-        return is_broken and self.pending_ns < 0 and self.info_since_ns < 0 and self.own.running
+        return (
+            is_broken
+            and self.pending_ns < 0
+            and self.info_since_ns < 0
+            and self.own_process.running
+        )
 
     def _ping(self) -> None:
         if self.info_first():
@@ -260,7 +265,7 @@ class Link(Entity):
 
     def _on_tcp_timeout(self) -> None:
         """Close the connection, unless the peer merely hangs and its host still sends ACKs."""
-        if not self.tcp.carries:
+        if not self.tcp.is_delivering:
             self._stop_repeating_info()
             self.connected = False
             self._restart_reconnect_timer()
@@ -272,14 +277,14 @@ class Link(Entity):
     def _should_reconnect(self) -> bool:
         return (
             not self.connected
-            and self.own.running
-            and (self.pending_ns < 0 or (self.tcp.carries and self.peer.listening))
+            and self.own_process.running
+            and (self.pending_ns < 0 or (self.tcp.is_delivering and self.peer.listening))
         )
 
     def _reconnect(self) -> None:
         if self.pending_ns < 0:
             self._mark_ping_pending()
-        if self.tcp.carries and self.peer.listening:
+        if self.tcp.is_delivering and self.peer.listening:
             self._connect()
 
     def _connect(self) -> None:
@@ -287,7 +292,7 @@ class Link(Entity):
 
     def _on_tcp_resumed(self) -> None:
         """Complete a connection attempt that began during the outage, or retry if it is refused."""
-        if not self.connected and self.own.running:
+        if not self.connected and self.own_process.running:
             if self.peer.listening:
                 self._connect()
             else:
@@ -305,20 +310,20 @@ class Link(Entity):
 
     def _on_change(self, condition: Condition) -> None:
         if condition == "answering":
-            self.answered = True
+            self.was_answering = True
             if self.pending_ns >= 0 or self.info_since_ns >= 0:
                 self._schedule_next_ping()
             self._stop_repeating_info()
             self._clear_pending_ping()
             self.on_up()
-        elif self.answered:
-            self.answered = False
+        elif self.was_answering:
+            self.was_answering = False
             self.last_silence = self.ping.grid, self.kernel.now
             self.on_silent()
         if condition == "reset":
             self._stop_repeating_info()
-            # Reconnect at the next tick. In reality, one Sentinel in a few dozen made an attempt
-            # less than a second ago, and waits for the rest of that second.
+            # Reconnect at the next tick. In reality, one Sentinel in a few dozen has made an
+            # attempt within the last second, and waits until that second is over.
             self.connected = False
             self._restart_reconnect_timer()
 
@@ -358,26 +363,26 @@ class TcpConnection(Entity):
     """The TCP connection under a link.
 
     Attributes:
-        carries: whether it carries data; false from the start of a partition until the first
+        is_delivering: whether it carries data; false from the start of a partition until the first
             successful retry after it.
-        fresh: whether the resumed connection is so new that no hello is queued in it.
+        is_fresh: whether the resumed connection is so new that no hello is queued in it.
         waiting_since: returns the send time of the oldest unanswered data, or None.
-        opened: returns when the program opens its first new connection, or None for never.
+        first_reopening: returns when the program opens its first new connection, or None for never.
         on_resumed: called when it carries data again.
 
-    ``waiting_since`` and ``opened`` take the start time of the partition.
+    ``waiting_since`` and ``first_reopening`` take the start time of the partition.
     """
 
     route: Final[Route]
     peer: Final[Process]
     silence: Final[Watch[bool]]
-    carries: bool = state(True)
-    fresh: bool = hidden(False)
+    is_delivering: bool = state(True)
+    is_fresh: bool = hidden(False)
     cut_ns: int = hidden(0)
     resume_timer: Final[Timer]
     ticks: Callable[[], Ticks] = hidden(do_nothing)
     waiting_since: Callable[[int], int | None] = hidden(lambda cut_ns: None)
-    opened: Callable[[int], int | None] = hidden(lambda cut_ns: None)
+    first_reopening: Callable[[int], int | None] = hidden(lambda cut_ns: None)
     on_resumed: Callable[[], object] = hidden(lambda: None)
 
     def __init__(
@@ -396,7 +401,7 @@ class TcpConnection(Entity):
         """Close the connection permanently."""
         self.silence.retire()
         self.resume_timer.clear()
-        self.ticks = self.waiting_since = self.opened = self.on_resumed = do_nothing
+        self.ticks = self.waiting_since = self.first_reopening = self.on_resumed = do_nothing
 
     @property
     def _is_silent(self) -> bool:
@@ -405,9 +410,9 @@ class TcpConnection(Entity):
     def _on_change(self, silence: bool) -> None:
         self.resume_timer.clear()
         if silence:
-            if self.carries:
+            if self.is_delivering:
                 self.cut_ns = self.kernel.now
-            self.carries = False
+            self.is_delivering = False
             return
         next_ns = self._next_try_ns()
         if next_ns == self.kernel.now:
@@ -417,9 +422,9 @@ class TcpConnection(Entity):
 
     def _next_try_ns(self) -> int:
         now = self.kernel.now
-        opened_ns = self.opened(self.cut_ns)
+        opened_ns = self.first_reopening(self.cut_ns)
         if opened_ns is None or opened_ns > now:
-            self.fresh = False
+            self.is_fresh = False
             return compute_resume_time(now, self.waiting_since(self.cut_ns), opened_ns)
         # A long outage spans many attempts. Skip all but the last few.
         skipped = (now - opened_ns) // REOPENED_EVERY_NS - 3
@@ -428,16 +433,16 @@ class TcpConnection(Entity):
             now, opened_ns, self._next_attempt_ns, self.route.syns_ns
         )
         # If no hello has become due since it was opened, none is queued.
-        self.fresh = try_ns - begun_ns < HELLO_NS
+        self.is_fresh = try_ns - begun_ns < HELLO_NS
         return try_ns
 
     def _next_attempt_ns(self, opened_ns: int) -> int:
-        """Return the start of the next attempt: one tick after the first tick past 15 s."""
+        """Return the start of the next attempt: the second tick after ``opened_ns`` + 15 s."""
         ticks = self.ticks()
         return ticks.first_tick_after(ticks.first_tick_after(opened_ns + MIN_RECONNECT_NS))
 
     def _resume(self) -> None:
-        self.carries = True
+        self.is_delivering = True
         self.on_resumed()
 
 
@@ -447,7 +452,7 @@ class TcpConnection(Entity):
 # down at the same time, so packet loss rarely causes one. After half of
 # ``down-after-milliseconds``, Sentinel opens a new connection (Redis 7.0.15,
 # ``sentinelCheckSubjectivelyDown`` in ``src/sentinel.c``), whose SYNs and first PING can be lost
-# too. INFOs, votes and hellos are delayed only while a PING is.
+# too. In the model, INFOs, votes and hellos are delayed only while a PING is delayed.
 
 
 # A connection is closed at one tick and reopened at the next.

@@ -24,9 +24,9 @@ from sengu.sim.watch import Watch
 class SentinelMover(Entity):
     """An operator who moves a Sentinel off the new master's host, as on slide 39 of the talk.
 
-    The goal is one Sentinel on the master's host and two on the replica's. After a failover, the
-    operator stops one on the new master's host, and starts one with a new run ID on the old
-    master's host. Without SENTINEL RESET, the others keep counting the stopped one.
+    The goal is one Sentinel on the master's host and two on the replica's host. After a failover,
+    the operator stops a Sentinel on the new master's host, and starts one with a new run ID on the
+    old master's host. Without SENTINEL RESET, the others keep counting the stopped one.
 
     RESET also forgets any Redis server that is detached at that moment, which would return as an
     unmonitored second master. The operator therefore waits until all replicas follow the master.
@@ -66,7 +66,7 @@ class SentinelMover(Entity):
         return [sentinel for sentinel in self.group.members if sentinel.process.running]
 
     def _overloaded_host(self) -> str:
-        """Return the master's host if the Sentinels agree on it and most of them run there.
+        """Return the master's host if the Sentinels agree on the master and most run on that host.
 
         A Sentinel that is down still counts, since it returns with its host.
         """

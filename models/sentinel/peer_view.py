@@ -97,7 +97,7 @@ class PeerView(Entity):
 
     def _on_link_up(self) -> None:
         """Deliver the hellos that were queued while the link was silent."""
-        if not self.link.tcp.fresh:
+        if not self.link.tcp.is_fresh:
             self.sentinel.get_channel(self).catch_up()
 
     # Polling ---------------------------------------------------------------------------------
@@ -132,7 +132,7 @@ class PeerView(Entity):
         """Query the peer at this tick, and then one second after each reply."""
         self._restart_request_period()
         # A silent connection has been closed by now, and the new one is not established.
-        if self.link.connected and self.link.tcp.carries:
+        if self.link.connected and self.link.tcp.is_delivering:
             self.send_down_query()
 
     def send_down_query(self) -> None:
@@ -193,7 +193,10 @@ class PeerView(Entity):
         return periodic_ticks(ASK_NS + self._answer_lag_ns(), self.ask_phase_ns, ticks)
 
     def _answer_lag_ns(self) -> int:
-        """Return the time from the first request, repeated each tick, to the last reply, in ns."""
+        """Return the time from the first request to the last reply, in ns.
+
+        The request is repeated at each tick until the first reply arrives.
+        """
         route = self.link.tcp.route
         round_trip_ns = route.forward.delay_ns + route.back.delay_ns
         return round_trip_ns + max(0, round_trip_ns - MEAN_WAIT_NS)

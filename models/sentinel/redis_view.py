@@ -48,7 +48,7 @@ class RedisView(Entity):
         slave_offset: the offset in the last simulated INFO that reported the role slave.
         link_down_ns: when its replication link went down according to that INFO; None if up.
         down_since_ns: the start of the last SDOWN. As in Redis, it remains after the SDOWN ends.
-        silenced: the INFO schedule before the last silence, and when that silence began.
+        last_silence: the INFO schedule before the last silence, and when that silence began.
     """
 
     sentinel: Final[Sentinel]
@@ -88,7 +88,7 @@ class RedisView(Entity):
             kernel, f"{path}/subscription", route, link.peer, lambda: sentinel.ticks
         )
         self.subscription.waiting_since = lambda cut_ns: cut_ns
-        self.subscription.opened = self._resubscribes_at_ns
+        self.subscription.first_reopening = self._resubscribes_at_ns
         self.info_rank = kernel.claim_rank(f"{path}/info-message")
         self.info_phase_ns = sentinel.phases.info_ns
         self.wrong_role = Alarm(kernel, f"{path}/wrong-role")
@@ -127,7 +127,11 @@ class RedisView(Entity):
 
     @property
     def meets_sdown_condition(self) -> bool:
-        """Whether PONG is overdue, or a master has the wrong role or loads for too long."""
+        """Whether the server meets a condition for SDOWN.
+
+        Either a PONG is overdue, or a master has reported the wrong role or been loading its data
+        for too long.
+        """
         return self.link.is_ping_overdue or (
             self.is_master and (self.wrong_role.due or self.reboot.is_loading_overdue)
         )
@@ -168,10 +172,14 @@ class RedisView(Entity):
     @property
     def is_subscribed(self) -> bool:
         """Whether the Sentinel receives the messages published on this server."""
-        return self.link.connected and self.link.own.running and self.subscription.carries
+        return (
+            self.link.connected
+            and self.link.own_process.running
+            and self.subscription.is_delivering
+        )
 
     def _resubscribes_at_ns(self, cut_ns: int) -> int | None:
-        """Return when the subscription reopens: with a new record, or after 6 s of silence."""
+        """Return when the subscription reopens: on reconnection, or after 6 s of silence."""
         if not self.link.connected:
             return self.link.reconnect.grid.first_tick_after(
                 max(cut_ns, self.link.reconnect_phase_ns) - 1
@@ -235,15 +243,15 @@ class RedisView(Entity):
         return self.instance.offset(), self.kernel.now - down_ns if down_ns else None
 
     def _last_info_ns(self) -> int:
-        answered = (
+        answered_polls = (
             (self.info.grid, self.kernel.now) if self.link.is_responsive else self.last_silence
         )
-        return self._last_poll_ns(answered)
+        return self._last_poll_ns(answered_polls)
 
-    def _last_poll_ns(self, answered: tuple[Grid, int] | None) -> int:
-        if answered is None:
+    def _last_poll_ns(self, answered_polls: tuple[Grid, int] | None) -> int:
+        if answered_polls is None:
             return self.info_ns
-        grid, until_ns = answered
+        grid, until_ns = answered_polls
         tick = grid.last_tick_at_or_before(until_ns)
         return self.info_ns if tick is None else max(tick, self.info_ns)
 
@@ -266,7 +274,7 @@ class RedisView(Entity):
             self.reschedule_info(info_ns + INFO_NS + TURNAROUND_NS)
 
     def _on_period_changed(self, fast: bool) -> None:
-        """Switch the INFO period, counting from the last INFO. Send an overdue one now."""
+        """Switch the INFO period, counting from the last INFO, and send any overdue INFO."""
         period_ns = FAST_INFO_NS if fast else INFO_NS
         self.info_ns = self._last_info_ns()
         if self.link.is_responsive and self.kernel.now - self.info_ns > period_ns:
@@ -286,7 +294,7 @@ class RedisView(Entity):
             self.info_ns = self.kernel.now
             period_ns = FAST_INFO_NS if self.is_fast_polling else INFO_NS
             self.reschedule_info(self.kernel.now + period_ns + TURNAROUND_NS)
-        if not self.link.tcp.fresh:
+        if not self.link.tcp.is_fresh:
             self.sentinel.get_channel(self).catch_up()
 
     @property
@@ -316,17 +324,17 @@ class RedisView(Entity):
     # Handling of INFO replies ------------------------------------------------------------------
 
     def _on_info_reply(self, info_reply: Info, offset: float, link_down_ns: int | None) -> None:
-        before = self.seen
+        previous = self.seen
         self._store_info(info_reply, offset, link_down_ns)
         now = self.kernel.now
-        if before is not None and before.incarnation != info_reply.incarnation:
+        if previous is not None and previous.incarnation != info_reply.incarnation:
             self.sentinel.record("+reboot", self)
             self.reboot.start(info_reply.incarnation)
-        if info_reply.role != (self.role if before is None else before.role):
+        if info_reply.role != (self.role if previous is None else previous.role):
             self.role_ns = now
             as_configured = info_reply.role == self.role
             self.sentinel.record("+role-change" if as_configured else "-role-change", self)
-        if before is None or before.master != info_reply.master:
+        if previous is None or previous.master != info_reply.master:
             self.master_ns = now
         self._check_master_role(info_reply)
         if self.is_master and info_reply.role == "master":
@@ -348,7 +356,7 @@ class RedisView(Entity):
             self.wrong_role.arm(self.role_ns + grace_ns)
 
     def may_convert(self) -> bool:
-        """Return whether a returned old master may be demoted, which takes at least 8 s."""
+        """Return whether an old master that is back may be demoted. Sentinel first waits 8 s."""
         long_enough = self.kernel.now - self.role_ns > CONVERT_WAIT_NS
         sane = self.sentinel.master_view.looks_sane
         return sane and long_enough and self.has_no_sdown_within(CONVERT_WAIT_NS)

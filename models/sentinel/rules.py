@@ -31,7 +31,7 @@ _DOCS: Final = "https://github.com/redis/redis-doc/blob/master/docs/management"
     source=f"{_DOCS}/sentinel.md#fundamental-things-to-know-about-sentinel-before-deploying",
 )
 def too_few_sentinels_left(deployment: Deployment) -> Iterator[Breach]:
-    """Find groups that lose their quorum or majority with the host that has the most Sentinels."""
+    """Find groups that lose their quorum or majority if the host with the most Sentinels fails."""
     for group, mark in deployment.inventory.quorums("sentinel"):
         count, quorum = len(group.voters), read_int(group.line, 1)
         host, on_host = Counter(group.voters).most_common(1)[0]
@@ -76,7 +76,7 @@ def master_at_localhost(deployment: Deployment) -> Iterator[Breach]:
     source=f"{_DOCS}/sentinel.md#example-2-basic-setup-with-three-boxes",
 )
 def cut_off_master_takes_writes(deployment: Deployment) -> Iterator[Breach]:
-    """Find masters that would keep accepting writes while partitioned with some replicas."""
+    """Find masters that would keep accepting writes when isolated, alone or with some replicas."""
     for config in deployment.of(REDIS_FILES) if deployment.of(SENTINEL_FILES) else ():
         topology = smallest_topology(deployment.inventory)
         term = "slaves" if _uses_old_names(deployment, config) else "replicas"
@@ -214,7 +214,10 @@ def save_lines_without_persistence(deployment: Deployment) -> list[Directive]:
     source="https://github.com/redis/redis/issues/2819",
 )
 def sentinel_forgets_to_ping(deployment: Deployment) -> Iterator[Breach]:
-    """Find an old version, by ``--version`` or by option names that Redis 5 no longer writes."""
+    """Find Sentinels older than 4.0.10.
+
+    The version comes from ``--version``, or from option names that Redis 5 no longer writes.
+    """
     older = deployment.older("redis", "4.0.10")
     for config in deployment.of(SENTINEL_FILES):
         known_slave = config.root.last("sentinel", "known-slave")

@@ -132,7 +132,7 @@ class Sentinel(Entity):
 
     @property
     def current_master(self) -> str:
-        """The master that the Sentinel announces, which changes as early as +promoted-slave."""
+        """The master that the Sentinel announces. In a failover, it changes at +promoted-slave."""
         chosen = self.failover.chosen
         if chosen is not None and self.failover.stage in ("reconf-slaves", "update-config"):
             return chosen.address
@@ -259,7 +259,7 @@ class Sentinel(Entity):
         return frozenset(peer.address for peer in self.peers)
 
     def is_subscribed_to(self, address: str) -> bool:
-        """Return whether it is subscribed to the hello channel of the server at ``address``."""
+        """Return whether this Sentinel is subscribed to the hellos on the server at ``address``."""
         for view in self.views:
             if view.address == address:
                 return view.is_subscribed
@@ -329,10 +329,10 @@ class Sentinel(Entity):
             self._restart_timer(until_ns, until_ns - self.kernel.now)
 
     def _restart_timer(self, phase_ns: int, gap_ns: int) -> None:
-        """Restart the timer at ``phase_ns`` after a gap, and enter TILT if that exceeds 2 s.
+        """Restart the timer at ``phase_ns``, and enter TILT if ``gap_ns`` exceeds 2 s.
 
-        The gap is the length of the pause. The real one runs from the last tick, up to 0.1 s
-        earlier.
+        ``gap_ns`` is the length of the pause. The real program measures the gap from the last tick,
+        which is up to 0.1 s earlier.
         """
         self.ticks = self._new_ticks(phase_ns)
         self.timer.regrid(self.ticks)

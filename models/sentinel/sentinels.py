@@ -73,7 +73,7 @@ class Sentinels(ManagerOf[RedisStore]):
 
     @property
     def stage(self) -> Stage:
-        """The stage of the most advanced Sentinel.
+        """The failover stage of the Sentinel that has progressed furthest.
 
         A hung Sentinel counts because it will resume; a dead one counts only after its restart. A
         running master that rejects writes still answers PINGs, so no failover starts.
@@ -177,20 +177,27 @@ class Sentinels(ManagerOf[RedisStore]):
     def reports_all_healthy(self) -> bool:
         """Whether no Sentinel considers any server down.
 
-        A failover would leave such a replica attached to the old master for ``failover-timeout``.
+        A failover would leave a replica that is down attached to the old master for
+        ``failover-timeout``.
         """
         running = (sentinel for sentinel in self.group.members if sentinel.process.running)
         return not any(view.sdown for sentinel in running for view in sentinel.views)
 
     def reports_as_master(self, master: Server) -> bool:
-        """Return whether any Sentinel reports this server as master, from 1 s after promotion."""
+        """Return whether any Sentinel reports this server as the master.
+
+        The first does so about 1 s after the promotion.
+        """
         answers = (
             sentinel.reported_master for sentinel in self.group.members if sentinel.process.running
         )
         return master.address in answers
 
     def request_switchover(self, replica: Server) -> bool:
-        """Send SENTINEL FAILOVER, which picks the replica; Sentinel undoes manual promotions."""
+        """Send SENTINEL FAILOVER. Sentinel chooses the replica itself.
+
+        The result is always True, because Sentinel would undo a manual promotion.
+        """
         for sentinel in self.group.members:
             if sentinel.process.running and sentinel.failover.force():
                 break

@@ -42,8 +42,9 @@ class SentinelSpec(StrictModel):
         "failover_timeout": ("10s", "3min"),
     }
     version: RedisVersion = "7.0"
-    """The Redis version, such as `6.2.14`. `7.0` means 7.0.15, and `2015` means 2.8 and 3.0. Up to
-    4.0.9, Sentinel takes about 15 minutes to notice an unresponsive server in 1 case out of 20.
+    """The Redis version, such as `6.2.14`. `7.0` means 7.0.15, and `2015` means 2.8 and 3.0. In
+    versions up to 4.0.9, there is a 1 in 20 chance that Sentinel takes about 15 minutes to notice
+    an unresponsive server.
     """
     quorum: int = Field(ge=1)
     """The number of Sentinels that must agree that the master is down. A failover also needs the
@@ -62,8 +63,8 @@ class SentinelSpec(StrictModel):
     processes: dict[Name, Name] = Field(examples=[["a", "b", "c"]])
     """The host of each Sentinel, by process name. Names must be unique on a host."""
     started_apart: Duration | None = None
-    """The interval between Sentinel startups, to model a freshly started cluster, as in a lab.
-    Default: they started long ago, so their PINGs are independent
+    """The interval between Sentinel startups. Use it to model a freshly started cluster, as in a
+    lab. Default: they started long ago, so their PINGs are independent
     """
     started_ago: Duration = 0
     """With `started-apart`: how long ago the Sentinels were started."""

@@ -19,7 +19,7 @@ def _label_master_event(event: str, fields: Fields) -> str:
 
 
 def propose_majority_quorum(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose lowering a quorum that exceeds the majority, which a failover needs anyway."""
+    """Propose lowering the quorum to a majority, the minimum that a failover needs anyway."""
     for name, group in design.sentinel.items():
         if group.quorum > (majority := len(group.processes) // 2 + 1):
             text = f"Set the quorum of the Sentinels of {name} to {majority}"
@@ -27,7 +27,7 @@ def propose_majority_quorum(design: DesignSpec, system: System) -> Iterator[Prop
 
 
 def propose_third_sentinel(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose three Sentinels with a quorum of two, so that no single one starts a failover."""
+    """Propose three Sentinels with a quorum of two, so that one alone cannot start a failover."""
     for change in propose_more_voters(design, system):
         path = ".".join(change.settings[-1].split(".")[:2])
         if design.sentinel[path.partition(".")[2]].quorum == 1:
@@ -46,8 +46,8 @@ SENTINEL: Final = System(
     evidence=Evidence(
         "Sentinel",
         Level.PREDICTED,
-        "Chains of faults on 7.0.15 were simulated first, then measured. Two millisecond-scale "
-        "delays are fitted to failovers of 7.0.15 and 2.8.19.",
+        "Fault sequences were simulated first, then measured on Redis 7.0.15. Two "
+        "millisecond-scale delays are fitted to failovers measured on 7.0.15 and 2.8.19.",
     ),
     omits="Notification scripts, NAT, passwords and CPU load are left out.",
     selector="sentinels",
@@ -60,8 +60,8 @@ SENTINEL: Final = System(
     # sentinelGetLeader counts every Sentinel that was ever seen. See "Adding or removing Sentinels"
     # in the manual.
     removal_note=(
-        "then run SENTINEL RESET on each other Sentinel, 30 s apart, so that they forget the old "
-        "Sentinel"
+        "then run SENTINEL RESET on each of the other Sentinels, 30 s apart, so that they forget "
+        "the old Sentinel"
     ),
     # Debian 12: redis-server and redis-sentinel both need the same version of redis-tools.
     upgraded_with="redis",

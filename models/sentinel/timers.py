@@ -78,7 +78,7 @@ INFO_CYCLE_NS: Final = INFO_NS + TURNAROUND_NS + MEAN_WAIT_NS
 
 
 def periodic_ticks(period_ns: int, phase_ns: int, ticks: Ticks) -> Grid:
-    """Return the ticks of a task with this period, first due at ``phase_ns``.
+    """Return the ticks at which a periodic task runs; it is first due at ``phase_ns``.
 
     The real program counts each period from the tick that last ran the task. Cycles of the mean
     length from a fixed phase have the same rate, and allow any tick to be computed directly.

@@ -29,30 +29,32 @@ def _files(deployment: Deployment | None) -> list[Config]:
     return [config for config in configs if config.program.block == "sentinel"]
 
 
-def edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+def iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     """Yield the edits of Sentinel files that set a path of the design to this value."""
-    key, written = path[-1], format_like(value, "", "ms")
+    key, file_value = path[-1], format_like(value, "", "ms")
     for config in _files(deployment):
         monitors = [*config.root.each("sentinel", "monitor")]
         for monitor in monitors:
             name = monitor.words[2]
             if as_name(name) != path[1] and len(monitors) > 1:
                 continue
-            wanted = f"sentinel {key} {name} {written}"
+            wanted = f"sentinel {key} {name} {file_value}"
             line = config.root.last("sentinel", key, name)
             if key == "quorum":
-                wanted = " ".join(("sentinel", *monitor.words[1:5], written))
-                yield Edit(monitor.mark, replace_value(monitor.words[4:], written), wanted)
+                wanted = " ".join(("sentinel", *monitor.words[1:5], file_value))
+                yield Edit(monitor.mark, replace_value(monitor.words[4:], file_value), wanted)
             elif line is None:
                 yield Edit(monitor.mark, insert_line_after(wanted), wanted)
             else:  # Sentinel does not start with a trailing comment.
                 has_no_comment = len(line.words) == 4
-                change = replace_value(line.words[1:], written) if has_no_comment else manual_edit
+                change = (
+                    replace_value(line.words[1:], file_value) if has_no_comment else manual_edit
+                )
                 yield Edit(line.mark, change, wanted)
 
 
-def commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """Yield ``SENTINEL SET`` for each Sentinel, because timers are not propagated.
+def iter_commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
+    """Yield a ``SENTINEL SET`` command for each Sentinel; Sentinels do not share their settings.
 
     Each Sentinel then rewrites its file (``sentinelSetCommand`` and ``sentinelFlushConfig`` in
     ``src/sentinel.c``; "Reconfiguring Sentinel at Runtime").

@@ -83,7 +83,10 @@ def refused_line(deployment: Deployment) -> Iterator[Breach]:
     source=f"{_SOURCE}/sentinel.c",
 )
 def number_cut_off(deployment: Deployment) -> Iterator[Breach]:
-    """Find numbers with non-digits, which ``sentinelHandleConfiguration`` parses with ``atoi``."""
+    """Find numeric values that contain characters other than digits.
+
+    ``sentinelHandleConfiguration`` parses them with ``atoi``.
+    """
     for line in _lines(deployment):
         if line.words[0] != "sentinel" or len(line.words) < 4 or line.words[1] not in _TIMES:
             continue

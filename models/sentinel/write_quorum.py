@@ -45,7 +45,10 @@ class Topology(NamedTuple):
         return has_votes and self.servers.count(site) < len(self.servers)
 
     def fatal_sites(self, value: int) -> list[str]:
-        """Return the sites whose loss stops all writes with this value, but not with 0."""
+        """Return the sites whose loss stops all writes if ``min-replicas-to-write`` is ``value``.
+
+        Sites whose loss stops writes regardless of that option are not included.
+        """
         return [
             site
             for site, count in Counter(filter(None, self.servers)).items()
@@ -60,7 +63,10 @@ class Topology(NamedTuple):
 
 
 def smallest_topology(inventory: Inventory) -> Topology:
-    """Return the topology of the master with the fewest replicas, since all share their files."""
+    """Return the topology of the master with the fewest replicas.
+
+    All masters share the same configuration files, so advice must suit the smallest group.
+    """
     topologies = [Topology([], [], 0)] * (not inventory.groups_of("redis"))
     for group in inventory.groups_of("redis"):
         sentinels = inventory.groups.get(("sentinel", group.name))

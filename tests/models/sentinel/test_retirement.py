@@ -26,7 +26,7 @@ def _no_collection() -> Iterator[None]:
 def _links(sentinel: Sentinel) -> set[str]:
     """Return the peers of the Sentinel's links that are still in memory."""
     links = (obj for obj in gc.get_objects() if type(obj) is Link)
-    return {obj.peer.path for obj in links if obj.own is sentinel.process}
+    return {obj.peer.path for obj in links if obj.own_process is sentinel.process}
 
 
 @pytest.mark.usefixtures("_no_collection")

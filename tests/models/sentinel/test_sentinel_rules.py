@@ -231,7 +231,7 @@ def test_a_connection_attempt_succeeds_with_the_first_syn_after_a_partition() ->
     assert not link.connected
     cluster.cut("a", "b", -1)
     cluster.kernel.settle()
-    while not link.tcp.carries:
+    while not link.tcp.is_delivering:
         cluster.kernel.step()
     assert link.connected
 
