@@ -1,8 +1,9 @@
 """Accounting of lost writes: an acknowledged write survives if the last promoted server has it.
 
-That server is the *authoritative* one. Whatever it has not received at its promotion is lost, as is
-every write that an old master acknowledges afterwards. A lost write is counted once. It stays lost
-even if a server that has it is promoted later, because clients have missed it meanwhile.
+That server is the *authoritative* one. Any write that it has not received by the time it is
+promoted is lost, as is every write that an old master acknowledges afterwards. A lost write is
+counted once. The write stays lost even if a server that has it is promoted later, because clients
+could not see it in the meantime.
 """
 
 from __future__ import annotations
@@ -166,7 +167,7 @@ class AckedWrites:
         )
 
     def balance(self, others: tuple[Transactions, ...]) -> Balance:
-        """Return the acknowledged writes by outcome; ``others`` are all the other servers."""
+        """Return the acknowledged writes by outcome. ``others`` are the servers of the group."""
         gtids = self._authoritative_set() or GtidSet()
         sets = [other.received_gtids() for other in others if other is not self.authoritative]
         safe = at_risk = 0.0

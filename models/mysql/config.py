@@ -54,7 +54,7 @@ _PER_SERVER: Final = (
     *("server-id", "report-host", "read-only", "super-read-only"),
     *("group-replication-local-address", "group-replication-bootstrap-group"),
 )
-"""Options that a script sets on one server; they are ignored if its host is unknown."""
+"""Server-specific options. They are ignored if a script sets them on an unknown host."""
 
 
 def mysql_servers(deployment: Deployment) -> Iterator[Directive]:
@@ -71,7 +71,7 @@ def servers_with_aliases(deployment: Deployment) -> Iterator[tuple[Config, Direc
 
 
 def server_files(deployment: Deployment) -> list[Config]:
-    """Return the option files, each followed by the nearest ``mysqld-auto.cnf``."""
+    """Return the option files, with each ``mysqld-auto.cnf`` appended to the nearest one."""
     settings, files = topology_lines(deployment, "set"), deployment.of(MYSQL_FILES)
     hosts = {ALL, *(host for config in files for host in config.hosts)} if settings else set()
     configs = [_add_script_options(config, settings, hosts) for config in files]
@@ -92,7 +92,10 @@ def server_files(deployment: Deployment) -> list[Config]:
 
 
 def _add_script_options(config: Config, settings: Sequence[Directive], hosts: set[str]) -> Config:
-    """Add the options that scripts set. A declared instance counts as a server without any."""
+    """Add the options that scripts set.
+
+    A declared instance counts as a server even if its file has no server section.
+    """
     options = tuple(
         option
         for line in settings
@@ -113,17 +116,17 @@ def _is_persisted(file: str) -> bool:
     return "mysqld-auto" in PurePath(file).name
 
 
-def timeout_edit(line: Directive | None, above: Directive, name: str, written: str) -> Edit:
-    """Return an edit that changes a timeout, or adds it below the line ``above``.
+def timeout_edit(line: Directive | None, anchor: Directive, name: str, value: str) -> Edit:
+    """Return an edit that changes a timeout, or adds it below the line ``anchor``.
 
     Placeholders are left to the user, and so is ``mysqld-auto.cnf``, which only MySQL may write.
     """
-    wanted, mark = f"{name} = {written}", (line or above).mark
+    wanted, mark = f"{name} = {value}", (line or anchor).mark
     if _is_persisted(mark.source):
         return Edit(mark, manual_edit, f"SET PERSIST {wanted}")
 
     def edit_line(text: str) -> str | None:
-        changed, count = re.subn(r"""(?<=timeout)(\s*=\s*["']?)\d+""", rf"\g<1>{written}", text)
+        changed, count = re.subn(r"""(?<=timeout)(\s*=\s*["']?)\d+""", rf"\g<1>{value}", text)
         return changed if count else None
 
     return Edit(mark, edit_line if line else insert_line_after(wanted), wanted)
@@ -179,7 +182,7 @@ def _read(text: str, name: str) -> Directive:
 
 
 def group_servers(deployment: Deployment) -> list[Directive]:
-    """Return the servers configured as group members, or all if a group is implied."""
+    """Return the configured group members, or all servers if other files imply a group."""
     members = group_members(deployment)
     return (
         [*mysql_servers(deployment)] if len(members) < 2 and implies_group(deployment) else members
@@ -204,7 +207,10 @@ def routed_groups(deployment: Deployment) -> list[Directive]:
 
 
 def is_managed(deployment: Deployment) -> bool:
-    """Return whether mysqlfailover or Orchestrator is present, with its settings or a my.cnf."""
+    """Return whether mysqlfailover or Orchestrator manages the servers.
+
+    The program counts only if its own settings or a my.cnf were provided.
+    """
     managers = [
         c for c in deployment.configs if c.program.block in ("mysqlfailover", "orchestrator")
     ]
@@ -214,8 +220,9 @@ def is_managed(deployment: Deployment) -> bool:
 def group_members(deployment: Deployment) -> list[Directive]:
     """Return the servers whose options put them in a Group Replication cluster.
 
-    Beside a failover manager or ``CHANGE MASTER``, a server must name its group. If a script sets a
-    source and none starts the group, the server must also start it at boot.
+    Unless a script starts the group, two conditions apply. If there is a failover manager or a
+    ``CHANGE MASTER`` statement, a server counts only if it sets the group's name, seeds or local
+    address. With ``CHANGE MASTER``, at least one server must also start the group at boot.
     """
     has_source = bool(topology_lines(deployment, "creates", "replica"))
     is_started = bool(topology_lines(deployment, "creates", "cluster"))
@@ -252,9 +259,10 @@ SYNONYM: Final = {"master": "source", "source": "master", "slave": "replica", "r
 
 
 def lacks_plugin(server: Directive, side: str) -> bool:
-    """Return whether a server loads this side's semi-sync plugin only under its other name.
+    """Return whether a server loads the semi-sync plugin for ``side`` only under its synonym.
 
-    Since 8.0.26 each side has two plugins, and each knows only its own option names.
+    Since 8.0.26 each side has two plugins, such as ``semisync_master`` and ``semisync_source``.
+    Each plugin accepts only its own option names.
     """
     loaded = " ".join(line.value for line in server.inside if "plugin-load" in line.words[0])
     return f"semisync_{SYNONYM[side]}." in loaded and f"semisync_{side}." not in loaded
@@ -290,8 +298,8 @@ GTID_OPTIONS: Final = (
 )
 """The options that GTIDs and mysqlfailover need.
 
-MySQL does not start with the first option unless the next two are set ("Setting Up Replication
-Using GTIDs"). Only mysqlfailover requires the last.
+MySQL does not start with ``gtid-mode`` unless the next two are also set ("Setting Up Replication
+Using GTIDs"). Only mysqlfailover requires ``master-info-repository``.
 """
 
 

@@ -2,8 +2,8 @@
 
 Source: the MySQL manual on ``sync_binlog`` and ``innodb_flush_log_at_trx_commit``. A clean shutdown
 loses nothing. If only mysqld dies, the page cache survives and both logs are complete, except that
-``innodb_flush_log_at_trx_commit`` 0 loses up to a second. A power loss also takes the unsynced
-tails of the binary log and, unless it is flushed at each commit, of InnoDB's log.
+``innodb_flush_log_at_trx_commit`` 0 loses up to a second. A power loss also destroys the unsynced
+tail of the binary log, and the tail of InnoDB's log unless that log is flushed at each commit.
 
 With ``sync_binlog`` 0, the tables can thus keep transactions that the binary log has lost, and
 replicas never receive them. The effect of a power loss on a replica's relay log is not modelled.

@@ -42,7 +42,7 @@ if TYPE_CHECKING:
 _READ_ONLY: Final = ("read-only", "super-read-only")
 
 _PER_SERVER: Final = ("server-id", "report-host", "log-bin", "relay-log", "read-only", "gtid-mode")
-"""Options that are specific to one server; a file without them is shared by all."""
+"""Options that are specific to one server; a file without them applies to all servers."""
 
 _SINCE_8_4: Final = "mysql-native-password"
 """An option introduced in 8.4 ("What Is New in MySQL 8.4")."""
@@ -56,8 +56,8 @@ _REPLICA: Final = re.compile(r"slave|replica(?!t)")
 def _locate(inventory: Inventory) -> None:
     """Add the source and its replicas: servers with a file, and those named in other files.
 
-    If no file names the source, it is the first server that is not read-only. Group Replication and
-    Galera have no source, and are located elsewhere.
+    If the files do not identify the source, it is the first server that is not read-only. Group
+    Replication and Galera have no source, and are handled by their own packages.
     """
     deployment = inventory.deployment
     sections = [*mysql_servers(deployment)]
@@ -84,20 +84,20 @@ def _locate(inventory: Inventory) -> None:
 
 
 def _report_sources(roster: Roster, source: str) -> None:
-    """Report a topology other than one known source with its replicas.
+    """Report the assumptions made if the source is unknown or there are several sources.
 
     Sources of a master-master pair interleave their keys with ``auto_increment_increment``.
     """
     inventory = roster.inventory
     sources = [server for server in roster.servers if server.first]
-    tops = [top for top in sources if all("replica" not in line.words for line in top.lines)]
+    roots = [root for root in sources if all("replica" not in line.words for line in root.lines)]
     unknown = sum(server.first is None for server in roster.servers)
-    steps = (
+    increments = (
         server_options.text("auto-increment-increment")
         for server_options in mysql_servers(inventory.deployment)
     )
-    interleaves = any(step.isdecimal() and step != "1" for step in steps)
-    if len(sources) > 1 and len(tops) == 1:
+    interleaves = any(increment.isdecimal() and increment != "1" for increment in increments)
+    if len(sources) > 1 and len(roots) == 1:
         inventory.guesses.append(f"that all replicas replicate from {source}, not in a chain")
     elif len(sources) > 1 or (interleaves and not sources and unknown > 1):
         simulated = f"simulated with {source} as the only source"
@@ -134,7 +134,7 @@ def _add(draft: Draft) -> None:
     sections = [*mysql_servers(draft.deployment)]
     group: dict[str, Any] = {"version": _choose_version(draft, sections)}
     group |= draft.role_options(members.hosts, "master", "slaves")
-    # A design has one set of options. For semi-sync, the source's and any replica's count.
+    # A design has one set of options. Semi-sync options come from the source and from any replica.
     for section in sorted(
         sections, key=lambda options: bool(_semi_sync_lines(options, "master", "source"))
     ):
@@ -207,8 +207,10 @@ def _choose_version(draft: Draft, sections: Sequence[Directive]) -> Sourced:
     new = [line for server in sections if (line := server.last(_SINCE_8_4))]
     if origin := release_origin(draft) or draft.origin(*new[:1]):
         return Sourced(version, origin)
-    if least := draft.deployment.needs.get("mysql"):
-        return Sourced(version, f"{ASSUMED}: {least.release} or later ({draft.place(least.line)})")
+    if minimum := draft.deployment.needs.get("mysql"):
+        return Sourced(
+            version, f"{ASSUMED}: {minimum.release} or later ({draft.place(minimum.line)})"
+        )
     return Sourced(version, ASSUMED)
 
 
@@ -221,7 +223,7 @@ def locate_peers(inventory: Inventory, block: str, members: Sequence[Member]) ->
 
 
 def is_complete(inventory: Inventory, group: Group, listed: Sequence[str]) -> bool:
-    """Return whether the files show all members, by declaration or in ``listed``."""
+    """Return whether all members are known, because they are declared or appear in ``listed``."""
     has_list = bool(listed) and not any(map(is_placeholder, listed))
     is_declared = all(inventory.instances.keys() & inventory.aliases(host) for host in group.hosts)
     return group.known_hosts == group.hosts and (has_list or is_declared)
@@ -233,7 +235,7 @@ def is_server_specific(server: Directive) -> bool:
 
 
 def _servers_with_files(inventory: Inventory) -> Iterator[Server]:
-    """Yield the server of each server-specific file."""
+    """Yield a server for each server-specific option file."""
     for config, server, aliases in servers_with_aliases(inventory.deployment):
         if config.instance or is_server_specific(server):
             host = server.last("report-host")
@@ -263,16 +265,17 @@ def net_timeout_name(deployment: Deployment | None) -> str:
 
 
 def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    name, written = net_timeout_name(deployment), format_like(value, "", "s")
+    name, new_value = net_timeout_name(deployment), format_like(value, "", "s")
     for server in mysql_servers(deployment):
         if server.inside:
-            yield timeout_edit(net_timeout_line(server), server.inside[0], name, written)
+            yield timeout_edit(net_timeout_line(server), server.inside[0], name, new_value)
 
 
 def _iter_commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """Yield commands that set the timeout and the heartbeat period, which MySQL does not adjust.
+    """Yield commands that set the network timeout and a matching heartbeat period.
 
-    Source: "CHANGE REPLICATION SOURCE TO", SOURCE_HEARTBEAT_PERIOD.
+    MySQL does not adjust the heartbeat period when the timeout changes. Source: "CHANGE REPLICATION
+    SOURCE TO", SOURCE_HEARTBEAT_PERIOD.
     """
     for path, value in values.items():
         if path[0] == "mysql":

@@ -1,4 +1,4 @@
-"""The server options that container images of MySQL derive from their command and variables.
+"""The server options that MySQL container images derive from their command and environment.
 
 Sources: ``docker-entrypoint.sh`` of docker-library/mysql; the READMEs of Bitnami's ``mysql``,
 ``mariadb`` and ``mariadb-galera``, of Percona XtraDB Cluster 5.7 and of panubo/mariadb-galera.

@@ -1,9 +1,9 @@
 """A replica's I/O thread: connecting to the master, receiving, and detecting a lost connection.
 
-It notices the end of the master's process at once, and silence after ``slave_net_timeout``. A
-replica only reads, so it sends nothing that a rebooted master could answer with a reset. After the
-master loses power, the replica therefore considers itself connected until ``slave_net_timeout``,
-which is an hour in 5.6.
+The thread notices at once if the master's process ends, but detects an unresponsive master only
+after ``slave_net_timeout``. A replica only reads, so it sends nothing that a rebooted master could
+answer with a reset. After the master loses power, the replica therefore considers itself connected
+until ``slave_net_timeout``, which is an hour in 5.6.
 
 A refused connection is retried every MASTER_CONNECT_RETRY. An attempt on a silent master stays
 pending, and succeeds with the first SYN after the partition heals.
@@ -49,7 +49,7 @@ PathState = Literal["open", "cut", "down"]
 Attempt = Literal["idle", "answered", "refused", "silent"]
 
 # A sender closes the connection once its last retransmission is lost.
-_LAST_TRY_NS: Final = retransmissions_ns()[0][-1]
+_LAST_RETRANSMISSION_NS: Final = retransmissions_ns()[0][-1]
 
 
 class IoThread(Entity):
@@ -57,21 +57,22 @@ class IoThread(Entity):
 
     Attributes:
         running: its status in SHOW SLAVE STATUS.
-        tcp_carries: false from the start of a partition until the first retransmission after it.
+        tcp_delivers: whether TCP delivers data. It is false from the start of a partition until the
+            first retransmission after the partition has healed.
         dropped_by_master: whether the master has dropped this connection.
-        retries_for: the outcome of an attempt that the retry schedule was computed for.
+        scheduled_outcome: the outcome of a connection attempt that the retry schedule assumes.
     """
 
     server: Final[MySqlServer]
     running: Running = state("No")
     incarnation: int = state(0)
-    tcp_carries: bool = state(True)
+    tcp_delivers: bool = state(True)
     net_timeout: Final[Alarm]
     retry_limit: Final[Alarm]
     retry: Final[Ticker]
     dropped_by_master: bool = hidden(False)
     cut_at_ns: int = hidden(0)
-    retries_for: Attempt = hidden("idle")
+    scheduled_outcome: Attempt = hidden("idle")
     resume_timer: Final[Timer]
 
     def __init__(self, server: MySqlServer) -> None:
@@ -139,7 +140,7 @@ class IoThread(Entity):
             and self.server.process.running
             and master.process.running
             and self._path_state == "open"
-            and self.tcp_carries
+            and self.tcp_delivers
             and not self._route(master).connection.stalled
         )
 
@@ -152,7 +153,7 @@ class IoThread(Entity):
         """Whether the thread has detected the loss of its connection, by a close or a timeout."""
         if self.running != "Yes" or not self.server.process.running:
             return False
-        closed = self._path_state == "open" and self.tcp_carries and not self._is_same_peer
+        closed = self._path_state == "open" and self.tcp_delivers and not self._is_same_peer
         return closed or self.net_timeout.due
 
     @property
@@ -195,7 +196,7 @@ class IoThread(Entity):
         self._set_status("Connecting")
         spec = self.server.spec
         self.retry_limit.arm(self.kernel.now + spec.retry_count * spec.master_connect_retry)
-        self.retries_for = attempt = self._attempt_outcome
+        self.scheduled_outcome = attempt = self._attempt_outcome
         if attempt == "answered":
             self._connect()
         elif attempt == "silent":
@@ -213,13 +214,13 @@ class IoThread(Entity):
             return Regular(first_ns, spec.master_connect_retry)
         syns_ns = self._route(master).syns_ns
         duration_ns = attempt_ns(syns_ns, spec.net_timeout_ns)
-        tried_ns = tuple(after_ns for after_ns in syns_ns if after_ns < duration_ns)
-        return Stepped(first_ns, tried_ns, duration_ns + spec.master_connect_retry)
+        syn_times_ns = tuple(after_ns for after_ns in syns_ns if after_ns < duration_ns)
+        return Stepped(first_ns, syn_times_ns, duration_ns + spec.master_connect_retry)
 
     def _on_attempt_change(self, attempt: Attempt) -> None:
         """Recompute the retry schedule, starting after the current attempt or wait."""
-        if attempt not in ("idle", self.retries_for):
-            self.retries_for = attempt
+        if attempt not in ("idle", self.scheduled_outcome):
+            self.scheduled_outcome = attempt
             self.retry.regrid(
                 self._build_grid(self.retry.grid.first_tick_after(self.kernel.now), attempt)
             )
@@ -239,7 +240,7 @@ class IoThread(Entity):
         self.incarnation = master.process.incarnation
         self.resume_timer.clear()
         self.dropped_by_master = False
-        self.tcp_carries = True
+        self.tcp_delivers = True
         self._set_status("Yes")
         self.server.start_receiving()
 
@@ -255,33 +256,33 @@ class IoThread(Entity):
         highest = acked_writes.highest_number(received, source)
         if whole(highest) > whole(acked_writes.highest_number(offered, source)):
             return True
-        reused = highest - acked_writes.number_before[master.own]
-        if received.count(master.own) == 0.0 and reused > 0.0:
-            self.server.skip(master.own, reused)
+        reused = highest - acked_writes.number_before[master.own_stream]
+        if received.count(master.own_stream) == 0.0 and reused > 0.0:
+            self.server.skip(master.own_stream, reused)
             self.server.record("numbers-skipped", source=source, count=round(reused))
         return False
 
     # Disconnecting -----------------------------------------------------------------------------
 
     def _on_path_change(self, path_state: PathState) -> None:
-        """Resume after a partition at the master's next retransmission, if it still sends any."""
+        """After a partition, resume at the master's next retransmission, unless it has given up."""
         if path_state != "open":
-            if self.tcp_carries:
+            if self.tcp_delivers:
                 self.cut_at_ns = self.kernel.now
             self.resume_timer.clear()
-            self.tcp_carries = False
+            self.tcp_delivers = False
             self.dropped_by_master = self.dropped_by_master or path_state == "down"
             return
-        if self.tcp_carries:
+        if self.tcp_delivers:
             return
-        if self.kernel.now - self.cut_at_ns > _LAST_TRY_NS:
+        if self.kernel.now - self.cut_at_ns > _LAST_RETRANSMISSION_NS:
             self.dropped_by_master = True
         if self.running == "Yes" and not self.dropped_by_master:
             at_ns = compute_resume_time(self.kernel.now, self.cut_at_ns, None)
             self.resume_timer.set(at_ns, self._resume_tcp)
 
     def _resume_tcp(self) -> None:
-        self.tcp_carries = True
+        self.tcp_delivers = True
 
     def _on_flow_change(self, flows: bool) -> None:
         if flows:

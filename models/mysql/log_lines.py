@@ -26,9 +26,9 @@ def _extract_fields(event_fields: Mapping[str, str], context: LogContext) -> Map
 
 
 def _iter_notices(server: MySqlServer) -> Iterator[Notice]:
-    """Yield a replica's failed connection attempt.
+    """Yield a notice for a replica's failed connection attempt.
 
-    It is logged immediately if it is refused, and otherwise after an assumed delay of 1 s.
+    A refused attempt is logged immediately, and any other after an assumed delay of 1 s.
     """
     from sengu.models.base.network.connection import call_outcome  # every command loads this table
 

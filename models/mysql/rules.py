@@ -31,7 +31,7 @@ def _binlog_servers(deployment: Deployment) -> Iterator[Directive]:
 @rule(
     "warning",
     "After a power loss, the master lacks writes that its replicas have",
-    happens="The end of the binary log or of the InnoDB log is not on disk yet. The master "
+    happens="The latest writes in the binary log or the InnoDB log are not on disk yet. The master "
     "restarts without these writes, and diverges from its replicas.",
     source="https://mariadb.com/docs/server/server-management/server-monitoring-logs/binary-log/"
     "group-commit-for-the-binary-log",
@@ -95,7 +95,7 @@ def _enabled_side(server: Directive, side: str) -> Directive | None:
 @rule(
     "notice",
     "A replica skips errors and diverges from its master",
-    happens="Transactions that it cannot apply are silently dropped. After a failover to "
+    happens="The replica silently drops transactions that it cannot apply. After a failover to "
     "this replica, they are lost permanently.",
     source="https://dev.mysql.com/doc/refman/8.0/en/replication-options-replica.html"
     "#sysvar_replica_skip_errors",
@@ -112,8 +112,8 @@ def errors_skipped(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "error",
     "Two servers have the same server_id",
-    happens="A replica with its master's ID stops at once with an error. Two replicas with one ID "
-    "keep disconnecting each other from the master.",
+    happens="A replica with its master's ID stops at once with an error. Two replicas with the "
+    "same ID keep disconnecting each other from the master.",
     source="https://dev.mysql.com/doc/refman/8.0/en/replication-options.html#sysvar_server_id",
 )
 def same_server_id(deployment: Deployment) -> Iterator[Breach]:

@@ -24,11 +24,11 @@ from sengu.sim.state import hidden
 class MySqlRunbook(RunbookOf[MySqlStore]):
     """An operator's actions on a MySQL group. Scripts run on the host that is being promoted.
 
-    ``stopped`` is the server on which writes were stopped for a switchover.
+    ``stopped_master`` is the server on which writes were stopped for a switchover.
     """
 
     consul: Final[ConsulCluster | None]
-    stopped: MySqlServer | None = hidden(None)
+    stopped_master: MySqlServer | None = hidden(None)
 
     def __init__(self, store: MySqlStore, manager: Manager, clusters: Clusters) -> None:
         super().__init__(store, manager, clusters)
@@ -78,7 +78,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
             for server in self.store.servers.values():
                 if server.process.running:
                     read_only = not server.is_master
-                    effect = partial(server.set_read_only, read_only, written=True)
+                    effect = partial(server.set_read_only, read_only, persist=True)
                     self.execute(effect, self._persist_command(server, read_only))
             return
         read_only = self.store.spec.starts_read_only
@@ -98,7 +98,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         """Make the master read-only, so that its replicas can catch up."""
         for server in self.store.servers.values():
             if server.accepts_writes:
-                self.stopped = server
+                self.stopped_master = server
                 command, undo = (
                     f'{_cli(server)} -e "SET GLOBAL read_only = {value}"' for value in (1, 0)
                 )
@@ -106,7 +106,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
 
     def resume_writes(self) -> None:
         """Make the stopped master writable again."""
-        server, self.stopped = self.stopped, None
+        server, self.stopped_master = self.stopped_master, None
         if server is not None and server.is_master and _is_up(server):
             command = f'{_cli(server)} -e "SET GLOBAL read_only = 0"'
             self.execute(partial(server.set_read_only, False), command)
@@ -142,7 +142,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
 
     def _catch_up_commands(self, master: MySqlServer) -> list[str]:
         """Return the commands that wait for catch-up; `has_caught_up` simulates them."""
-        old = self.stopped
+        old = self.stopped_master
         if old is None or old is master or not _is_up(old):
             return []
         if not self._has_gtids:
@@ -213,9 +213,9 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
     def reconfigure(self) -> None:
         """Clone detached servers from the master, publish the replica's name, restart monitors.
 
-        Of two masters, operators keep the one that clients write to, whichever was promoted last.
-        The other's clients are disconnected first, so that they look the name up again. A server
-        that cannot reach the master is left for a later attempt.
+        If there are two masters, operators keep the one that clients write to, regardless of which
+        was promoted last. The other master's clients are disconnected first, so that they look the
+        name up again. A server that cannot reach the master is left for a later attempt.
         """
         self._choose_surviving_master()
         master = self.store.authoritative
@@ -232,11 +232,11 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
             server.kill_connections()
             server.rebuild_from(master)
             if self.store.spec.starts_read_only and not server.read_only:
-                server.set_read_only(True, written=True)
+                server.set_read_only(True, persist=True)
         if detached:
             self.restore_service()
             if self.store.spec.read_only == "replicas":
-                master.set_read_only(False, written=True)
+                master.set_read_only(False, persist=True)
             self._publish_slave(master)
         if detached or self.manager.programs_to_restart(master):
             self.manager.restart(master)
@@ -258,9 +258,9 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         return self.consul.http(master.process.host.name) if self.consul is not None else None
 
     def _publish_slave(self, master: MySqlServer) -> None:
-        """Point the replica's DNS name to a running replica, after the failover hook removed it.
+        """Point the replica's DNS name to a running replica.
 
-        The hook is the script on slide 70 of the talk.
+        The failover hook, the script on slide 70 of the talk, has removed that name.
         """
         published, api = self.store.spec.published, self._get_consul_api(master)
         servers = self.store.servers.values()
@@ -295,8 +295,8 @@ CLIENTS: Final = (
 )
 """A query that generates KILL statements for all client connections.
 
---force skips connections that have already ended. A pipe would not work, because its reader would
-be in the list and kill itself.
+The statements are run with --force, which skips connections that have already ended. A pipe would
+not work, because the client that reads from it would be in the list and kill itself.
 """
 
 

@@ -9,7 +9,7 @@ Transactions that a replica applies and logs count as commits too, because
 ``repl_semi_report_commit`` does not check the thread. Nothing acknowledges them, so a replica times
 out long before its promotion, and its first commit as master does not wait. Replicas log applied
 transactions if they use GTIDs, for which MySQL 5.6 requires ``log-slave-updates``. The SQL thread's
-one wait is not modelled.
+wait for that timeout is not modelled.
 """
 
 from __future__ import annotations
@@ -128,7 +128,7 @@ class SemiSync(Entity):
 
     @property
     def _logs_replicated_writes(self) -> bool:
-        """Whether it is a replica that logs applied transactions, which are never acknowledged."""
+        """Whether the server is a replica that logs transactions which nothing acknowledges."""
         spec = self.server.spec
         waits_forever = spec.rpl_semi_sync_master_timeout == "infinite"
         is_slave = self.server.master is not None

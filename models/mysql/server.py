@@ -33,7 +33,8 @@ class MySqlServer(Transactions):
     MySQL does not disconnect clients at a promotion; only operators and scripts do.
 
     Attributes:
-        read_only: the current value. A restart resets it to the configured one.
+        read_only: the current value. A restart resets it to the persisted or configured value.
+        persisted_read_only: the value that survives a restart, or None to use the design's.
         failover_console: the monitor registered in ``mysql.failover_console``, or "". It survives
             restarts.
         sql_running: ``Slave_SQL_Running``; meaningless on a master.
@@ -45,7 +46,7 @@ class MySqlServer(Transactions):
     semisync: Final[SemiSync]
     recovery: Final[CrashRecovery]
     group: tuple[MySqlServer, ...] = state(())
-    written_read_only: bool | None = hidden(None)
+    persisted_read_only: bool | None = hidden(None)
     read_only: bool = state(False)
     failover_console: str = hidden("")
     sql_running: bool = state(True)
@@ -66,7 +67,7 @@ class MySqlServer(Transactions):
 
     @property
     def role(self) -> Role:
-        """Its role: ``slave`` while a master is configured, even if that master is dead."""
+        """The role: ``slave`` while a master is configured, even if that master is dead."""
         return "master" if self.master is None else "slave"
 
     @property
@@ -98,23 +99,23 @@ class MySqlServer(Transactions):
 
     @property
     def errant_check_state(self) -> Hashable:
-        """The state that determines which of its transactions are errant."""
-        written = self.attempted_per_s > 0
-        return self.master, self.process.incarnation, self.read_only, written, self.sql_running
+        """The state that determines which of the server's transactions are errant."""
+        has_writes = self.attempted_per_s > 0
+        return self.master, self.process.incarnation, self.read_only, has_writes, self.sql_running
 
     @property
     def accepts_writes(self) -> bool:
-        """Whether it acknowledges writes, as a master or as a replica that clients write to.
+        """Whether the server acknowledges writes, as a master or a replica that clients write to.
 
         A replica that is not read-only executes writes too, so its clients take it for the master.
         A server promoted with a latent fault, such as configuration drift, rejects writes until
-        that is repaired.
+        the fault is repaired.
         """
         return (self.is_master or self.attempted_per_s > 0.0) and self.acknowledges_writes
 
     @property
     def acknowledges_writes(self) -> bool:
-        """Whether a write to it would be acknowledged, whatever its role."""
+        """Whether the server would acknowledge a write, whatever its role."""
         refuses = self.recovery.running or self.read_only or self.semisync.withholds_acks
         return self.process.running and not (refuses or self.process.latent_noticed)
 
@@ -128,7 +129,7 @@ class MySqlServer(Transactions):
         return super().refusal
 
     def answer(self, question: str) -> bool | None:
-        """Answer a health check, which logs in. A master must also have ``read_only`` off."""
+        """Answer a health check that logs in. To pass as master, ``read_only`` must be off."""
         if self.refuses_logins:
             return False
         if question.endswith(("master", "primary", "source")):
@@ -240,9 +241,9 @@ class MySqlServer(Transactions):
         return len(other.executed_gtids().sources_ahead_of(self.executed_gtids()))
 
     def count_errant_sources(self, others: tuple[MySqlServer, ...]) -> int:
-        """Count the sources of errant transactions, which none of ``others`` has.
+        """Count the sources from which this server has transactions that all ``others`` lack.
 
-        This server's current master is not counted.
+        Such transactions are errant, unless they come from this server's current master.
         """
         elsewhere = EMPTY
         for other in others:
@@ -261,11 +262,11 @@ class MySqlServer(Transactions):
         self.record("rebuilt", master=master.address, discarded_sources=len(discarded))
         self.start_slave()
 
-    def set_read_only(self, read_only: bool, *, written: bool = False) -> None:
-        """Handle SET GLOBAL read_only. The value survives a restart only if ``written``."""
+    def set_read_only(self, read_only: bool, *, persist: bool = False) -> None:
+        """Handle SET GLOBAL read_only. The value survives a restart only if ``persist``."""
         self.read_only = read_only
-        if written:
-            self.written_read_only = read_only
+        if persist:
+            self.persisted_read_only = read_only
         self.record("read_only", value="ON" if read_only else "OFF")
 
     def kill_connections(self) -> None:
@@ -298,7 +299,8 @@ class MySqlServer(Transactions):
     def _has_all_clients(self) -> bool:
         """Whether all clients write to this server although it was not promoted.
 
-        They write to a replica while no master serves, and leave it when the master returns.
+        Clients may write to a replica while no master accepts writes. They leave the replica when
+        the master returns.
         """
         authoritative = next(
             server for server in self.group if server is self.acked_writes.authoritative
@@ -318,8 +320,8 @@ class MySqlServer(Transactions):
 
     def started(self) -> None:
         """Start with the configured read_only and the recorded master."""
-        written = self.written_read_only
-        self.read_only = self.spec.starts_read_only if written is None else written
+        persisted = self.persisted_read_only
+        self.read_only = self.spec.starts_read_only if persisted is None else persisted
         self.semisync.started()
         self._record_role()
         self.recovery.started()
@@ -327,8 +329,8 @@ class MySqlServer(Transactions):
     def finish_startup(self) -> None:
         """Open the port and start the replication threads, unless ``skip_slave_start`` is set.
 
-        The option is ignored at the first start, because an operator started the threads before the
-        run.
+        The option is ignored at the first start, because an operator is assumed to have started the
+        threads before the run.
         """
         if self.spec.skip_slave_start and self.process.incarnation > 1:
             if self.master is not None:
@@ -356,8 +358,8 @@ class MySqlServer(Transactions):
         They were never acknowledged. With AFTER_COMMIT, other clients may already have read them.
         """
         self.keep_unacked(waiting)
-        was_read = "yes" if self.spec.semi_sync == "after_commit" else "no"
-        self.record("unacked-tail", count=round(waiting, 3), readable=was_read)
+        readable = "yes" if self.spec.semi_sync == "after_commit" else "no"
+        self.record("unacked-tail", count=round(waiting, 3), readable=readable)
 
 
 class Rates(NamedTuple):
@@ -373,8 +375,8 @@ _IDLE = Rates(0.0, 0.0)
 class WriteMeter:
     """A meter that advances a server's transaction count at the rate of its clients' writes.
 
-    ``attempted_per_s`` returns the rate that connected clients send, whether or not it is executed.
-    A client whose commit waits for a replica still counts.
+    ``attempted_per_s`` returns the rate at which connected clients send writes, whether or not they
+    are executed. A client whose commit waits for a replica still counts.
     """
 
     def __init__(self, server: MySqlServer, attempted_per_s: Callable[[], float]) -> None:

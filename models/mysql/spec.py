@@ -96,13 +96,13 @@ class MySqlSpec(StrictModel):
     Without it, mysqlfailover cannot promote any replica.
     """
     read_only: YesNo | Literal["replicas"] = False
-    """Whether servers start read-only; `replicas` sets it only on the replicas. Orchestrator and
-    operators turn it off on the initial master and on any server that they promote. mysqlfailover
-    does not.
+    """Whether servers start read-only; with `replicas`, only the replicas do. Orchestrator and
+    operators turn `read_only` off on the initial master and on any server that they promote.
+    mysqlfailover never turns it off.
     """
     super_read_only: YesNo = False
     """Also reject writes from accounts with SUPER; implies `read-only`. Needs MySQL 5.7.8 or later.
-    mysqlfailover cannot start with it.
+    mysqlfailover cannot start if this option is on.
     """
     skip_slave_start: YesNo = False
     """After a restart, a replica does not replicate until an operator starts it."""
@@ -123,8 +123,8 @@ class MySqlSpec(StrictModel):
     rpl_semi_sync_master_timeout: PositiveDuration | Literal["infinite"] = from_seconds(10)
     """How long a commit waits before the master falls back to asynchronous replication."""
     rpl_semi_sync_master_wait_point: Literal["AFTER_COMMIT", "AFTER_SYNC"] | None = None
-    """Whether a commit waits after or before the storage engine commits. Default: `AFTER_SYNC`; 5.6
-    has only `AFTER_COMMIT`
+    """Whether the master waits for a replica after or before the storage engine commits. Default:
+    `AFTER_SYNC`; 5.6 has only `AFTER_COMMIT`
     """
     rpl_semi_sync_master_wait_for_slave_count: int = Field(default=1, ge=1)
     """The number of replicas that must acknowledge a commit."""
@@ -140,14 +140,14 @@ class MySqlSpec(StrictModel):
     max_connections: int = Field(default=151, ge=1)
     """The maximum number of clients that can wait for an acknowledgement at once."""
     io_thread_lag: DistributionField = THREAD_LAG
-    """Time from a commit to the replica's relay log. The default is an estimate."""
+    """How long a commit takes to reach the replica's relay log. The default is an estimate."""
     sql_thread_lag: DistributionField = THREAD_LAG
-    """Time from the relay log to the replica's tables. The default is an estimate."""
+    """How long a replica takes to apply a received transaction. The default is an estimate."""
     crash_recovery: DistributionField = CRASH_RECOVERY
     """How long a server refuses connections after a crash. The default is an estimate."""
     unsynced_binlog: DistributionField = UNSYNCED_BINLOG
-    """With `sync-binlog: 0`, how much of the binary log a power loss destroys, as a duration. The
-    default is based on Linux's 30 s write-back delay.
+    """With `sync-binlog: 0`, how many seconds of writes the binary log loses in a power failure.
+    The default is based on Linux's 30 s write-back delay.
     """
     master: Name = Field(examples=["a"])
     """The host of the initial master."""
@@ -192,7 +192,7 @@ class MySqlSpec(StrictModel):
 
     @property
     def roles(self) -> tuple[str, str]:
-        """The terms for master and replica in its version."""
+        """The terms that this MySQL version uses for master and replica."""
         return ("source", "replica") if self.version.startswith("8") else ("master", "slave")
 
     @property

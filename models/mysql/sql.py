@@ -21,10 +21,10 @@ from sengu.models.base.files.shell.utilities import Command
 
 HOST: Final = r"[A-Za-z0-9][\w.-]{0,250}"
 ALL: Final = "*"
-"""The host of an option that is set on every server."""
+"""The wildcard host, for an option that is set on every server."""
 
 CREATES: Final = r"\bdba(?:\.|\s+)create[-_]?(cluster|replica[-_]?set)\b"
-"""A call of MySQL Shell that creates a cluster or a replica set."""
+"""The pattern of a MySQL Shell call that creates a cluster or a replica set."""
 
 _COMMENT: Final = re.compile(r"(?m)(?:^[ \t]*(?:--|#|//)|[ \t](?:--|#) ).*")
 _OPTION_PREFIX: Final = re.compile(r"^(?:--execute=|--|-e)")
@@ -37,16 +37,16 @@ _SET: Final = (
     r"(?:^|;)[ \t]*SET\s+(?:@@)?(GLOBAL|PERSIST)(?:_ONLY)?[\s.]+(\w+)\s*=\s*['\"]?([^'\";\n]*)"
 )
 # The options that affect a failover.
-_FOR_FAILOVER: Final = re.compile(
+_FAILOVER_OPTION: Final = re.compile(
     r"semi-sync|group-replication-(?!boot)|net-timeout|gtid-mode|-id$"
 )
 # The host in the argument of addInstance.
-_ADDED: Final = (
+_ADDED_HOST: Final = (
     r"(?:\s*['\"]|\s*[^\s,()]*@|[^()]{0,200}\bhost\W+(?<=['\"]))"  # 'db2', user@db2, {host: 'db2'}
     rf"({HOST})(?:[:'\"]|$)(?![^\s,)]*@)"
 )
 # The host of user@host or user:password@host, in connect() or at the start of a line.
-_CONNECTED: Final = rf"(?:connect\(\s*['\"]|^)[\w=]+(?::\S*)?@({HOST})(?![\w.$-])"
+_CONNECTED_HOST: Final = rf"(?:connect\(\s*['\"]|^)[\w=]+(?::\S*)?@({HOST})(?![\w.$-])"
 # The options of createCluster, and their names in an option file.
 _CLUSTER_OPTIONS: Final = {
     "expeltimeout": "group-replication-member-expel-timeout",
@@ -97,7 +97,7 @@ def read_sql(lines: Text, host: str = "") -> Iterator[Directive]:
         yield Directive(("creates", "cluster"), mark)
     for match, mark in find_matches(_SET, lines):
         scope, name, value = match[1].lower(), option_name(match[2]), match[3].strip()
-        if scope == "persist" or _FOR_FAILOVER.search(name):
+        if scope == "persist" or _FAILOVER_OPTION.search(name):
             yield _make_directive(scope, host, name, value, mark)
         elif name.endswith("read-only") and value.lower() in ("1", "on", "true"):
             yield _make_directive(scope, host, "read-only", value, mark)
@@ -106,7 +106,7 @@ def read_sql(lines: Text, host: str = "") -> Iterator[Directive]:
 
 def _read_admin_api(lines: Text, host: str) -> Iterator[Directive]:
     """Yield the members and persisted options of ``dba.createCluster`` and ``addInstance``."""
-    for match, mark in find_matches(rf"\badd[-_]?instance(?:\(|$)(?:{_ADDED})?", lines):
+    for match, mark in find_matches(rf"\badd[-_]?instance(?:\(|$)(?:{_ADDED_HOST})?", lines):
         words = ("server", "added", match[1], "unknown") if match[1] else ("unnamed",)
         yield Directive(words, mark)
     for _, mark in find_matches(r"\.create_?cluster_?set\(", lines):
@@ -117,7 +117,7 @@ def _read_admin_api(lines: Text, host: str) -> Iterator[Directive]:
     match, mark = creation
     is_group = match[1].lower() == "cluster"
     yield Directive(("creates", "cluster" if is_group else "replicaset"), mark)
-    connected = [uri[1] for uri, _ in find_matches(_CONNECTED, lines)]
+    connected = [uri[1] for uri, _ in find_matches(_CONNECTED_HOST, lines)]
     if seeds := host_aliases((*connected, host)).addresses:
         yield Directive(("server", "seed", seeds[0], "first"), mark)
     if is_group and not any(find_matches(r"(?:adoptFromGR|manualStartOnBoot)\W+true", lines)):

@@ -11,7 +11,7 @@ from sengu.models.mysql.gtid import GtidSet
 class SqlThread:
     """The thread that applies the relay log at a constant rate, finishing at a known time.
 
-    Guards must not read it. They can use the server's observable ``sql_running``.
+    Its state is not observable, so guards must read the server's ``sql_running`` instead.
     """
 
     __slots__ = ("_applied", "_backlog_ns", "_since_ns", "running")
@@ -63,7 +63,7 @@ class SqlThread:
             self.fall_behind(received, 0, now_ns)
 
     def start(self, now_ns: int) -> None:
-        """Resume from where it stopped."""
+        """Resume from the position at which the thread stopped."""
         if not self.running:
             self.running = True
             self._since_ns = now_ns

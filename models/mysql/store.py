@@ -61,7 +61,7 @@ class MySqlGroup:
 class MySqlStore(StoreOf[MySqlServer]):
     """A master and its replicas.
 
-    ``authoritative`` is the server that was promoted last, whose transactions survive.
+    ``authoritative`` is the most recently promoted server. Its transactions are those that survive.
     """
 
     write_meter: ClassVar[Callable[..., object]] = WriteMeter
@@ -82,7 +82,7 @@ class MySqlStore(StoreOf[MySqlServer]):
         self.spec = spec
         self.group = group
         if spec.read_only == "replicas":
-            first.written_read_only = False
+            first.persisted_read_only = False
         group.settle(first)
         operator_spec = infra.design.operator
         if operator_spec is not None and name in operator_spec.promote_by_hand:
@@ -130,7 +130,7 @@ class MySqlStore(StoreOf[MySqlServer]):
     def is_superseded(self, server: Server) -> bool:
         """Return whether another master is authoritative.
 
-        A replica that clients have adopted does not supersede its master.
+        A replica does not supersede its master, even if clients write to the replica.
         """
         current = self.authoritative
         return current is not None and current is not server and current.is_master

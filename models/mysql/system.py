@@ -31,7 +31,7 @@ FAST_DETECTION: Final = (
 
 
 def propose_orchestrator(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose Orchestrator, configured as its docs advise, for a store with manual failover."""
+    """Propose Orchestrator, with its recommended settings, for a store with manual failover."""
     monitored = (monitor.of for monitor in design.mysqlfailover.values())
     watched = {*design.orchestrator, *design.endpoint, *monitored}
     for name, group in design.mysql.items():

@@ -37,7 +37,7 @@ _TOOL_OUTPUT: Final = {
 _FAILOVER_SCRIPT: Final = re.compile(
     r"(?!.*(?:setup|init)).*(?:fail.?(?:over|back)|promot|switch|test)", re.I
 )
-"""Names of scripts that change the topology later."""
+"""The names of scripts that change the topology after the initial setup."""
 
 
 def _read(text: str, name: str) -> Directive:
@@ -73,7 +73,8 @@ def _read(text: str, name: str) -> Directive:
 def topology_lines(deployment: Deployment, *words: str) -> list[Directive]:
     """Return the directives that start with these words, except in test and failover scripts.
 
-    For a file that a script runs, the evaluated options and members are used.
+    If a script runs a file, the options and members come from evaluating that script, not from the
+    file's raw text.
     """
     configs = deployment.of(TOPOLOGY_FILES)
     evaluated = {line.mark.source for file in configs if file.instance for line in file.root.inside}

@@ -1,8 +1,8 @@
 """The transactions of a server: received, applied, and logged for its replicas.
 
-When its connection ends, a replica has what the master had one lag earlier, so a crash loses the
-write rate times the lag. That lag is drawn at the moment of the failure; during normal replication
-the median lags apply.
+When its connection ends, a replica is behind the master by the replication lag, so the number of
+writes lost in a crash is the write rate times that lag. The lag is drawn at the moment of the
+failure; during normal replication the median lags apply.
 
 After an absence, a replica receives its backlog at once and applies it within one
 ``sql-thread-lag``. A replica that was unavailable for hours is therefore in sync too early.
@@ -32,10 +32,10 @@ class Transactions(Server):
 
     Attributes:
         received: the transactions from other streams, as of the last change.
-        own: the stream of the writes that it acknowledges, which grows continuously.
-        log_ends: the streams that are shorter in its binary log than in its tables, each with its
+        own_stream: the continuously growing stream of the writes that this server acknowledges.
+        log_ends: the streams that are shorter in the binary log than in the tables, each with its
             length in the log.
-        skipped: the streams whose first transactions it lacks, with their count.
+        skipped: the streams whose first transactions are missing, each with the number missing.
     """
 
     spec: Final[MySqlSpec]
@@ -44,7 +44,7 @@ class Transactions(Server):
     steady_io_ns: Final[int]
     steady_sql_ns: Final[int]
     master: MySqlServer | None = state(None)
-    own: Stream = hidden(Stream(""))
+    own_stream: Stream = hidden(Stream(""))
     received: GtidSet = hidden(EMPTY)
     log_ends: tuple[tuple[Stream, float], ...] = hidden(())
     skipped: tuple[tuple[Stream, float], ...] = hidden(())
@@ -60,21 +60,21 @@ class Transactions(Server):
         self.sql_thread = SqlThread()
         self.steady_io_ns = from_seconds(spec.io_thread_lag.median_s)
         self.steady_sql_ns = from_seconds(spec.sql_thread_lag.median_s)
-        self.own = Stream(self.address)
-        acked_writes.open(self.own)
+        self.own_stream = Stream(self.address)
+        acked_writes.open(self.own_stream)
 
     @property
     def own_count(self) -> TransactionCount:
         """The transaction count of the server's current stream over time."""
-        return self.acked_writes.counts[self.own]
+        return self.acked_writes.counts[self.own_stream]
 
     # Current state -----------------------------------------------------------------------------
 
     def _add_own_stream(self, gtids: GtidSet, at_ns: int) -> GtidSet:
-        return gtids.with_count(self.own, self.own_count.value_at(at_ns))
+        return gtids.with_count(self.own_stream, self.own_count.value_at(at_ns))
 
     def received_gtids(self) -> GtidSet:
-        """Return all its transactions, whether applied or still in the relay log."""
+        """Return all of the server's transactions, whether applied or still in the relay log."""
         gtids = self._add_own_stream(self.received, self.kernel.now)
         if self.receiving and self.master is not None:
             is_acknowledger = self.master.semisync.fastest_replica() is self
@@ -88,7 +88,7 @@ class Transactions(Server):
         return self.sql_thread.running and not self.sql_thread.wait_ns(self.kernel.now)
 
     def executed_gtids(self) -> GtidSet:
-        """Return ``gtid_executed``: the transactions in its tables."""
+        """Return ``gtid_executed``: the transactions in the server's tables."""
         now = self.kernel.now
         executed = self.sql_thread.executed_gtids(self.received, now)
         if self.receiving and self.master is not None and self._applies_immediately:
@@ -97,7 +97,7 @@ class Transactions(Server):
         return self._add_own_stream(executed, now)
 
     def offered_gtids_at(self, at_ns: int) -> GtidSet:
-        """Return the transactions that its binary log offered to replicas at a recent time."""
+        """Return the transactions that the binary log offered to replicas at a recent time."""
         gtids = self.received if self.master is None else self.executed_gtids()
         gtids = self._add_own_stream(gtids, at_ns)
         for stream, end in self.log_ends:
@@ -130,7 +130,7 @@ class Transactions(Server):
         self.receiving = True
 
     def stop_receiving(self) -> None:
-        """Stop receiving: one lag behind the master, or at its latest position with semi-sync."""
+        """Stop receiving. The replica lags the master, unless it was acknowledging semi-sync."""
         master, now = self.master, self.kernel.now
         if not self.receiving or master is None:
             return
@@ -162,7 +162,7 @@ class Transactions(Server):
 
     def keep_unacked(self, count: float) -> None:
         """Add ``count`` committed transactions that were never acknowledged to a client."""
-        tail = Stream(self.address, self.own.epoch, "unacked")
+        tail = Stream(self.address, self.own_stream.epoch, "unacked")
         self.received = self.received.with_count(tail, self.received.count(tail) + count)
 
     def _begin_stream(self, number_before: float) -> None:
@@ -170,15 +170,15 @@ class Transactions(Server):
         rate_per_s = self.own_count.rate_per_s
         self.own_count.set_rate(self.kernel.now, 0.0)
         self.received = self._add_own_stream(self.received, self.kernel.now)
-        self.own = self.own._replace(epoch=self.own.epoch + 1)
-        self.acked_writes.open(self.own, number_before).set_rate(self.kernel.now, rate_per_s)
+        self.own_stream = self.own_stream._replace(epoch=self.own_stream.epoch + 1)
+        self.acked_writes.open(self.own_stream, number_before).set_rate(self.kernel.now, rate_per_s)
 
     def truncate_logs(self, *, logged: float, in_tables: float) -> bool:
-        """Truncate its own transactions to ``in_tables`` in the tables, ``logged`` in the binlog.
+        """Truncate the server's own transactions, and return whether any were lost.
 
-        Return whether any transactions were lost.
+        ``in_tables`` transactions remain in the tables, and ``logged`` in the binary log.
         """
-        acked, old = self.own_count.value_at(self.kernel.now), self.own
+        acked, old = self.own_count.value_at(self.kernel.now), self.own_stream
         if logged >= acked and in_tables >= acked:
             return False
         self._begin_stream(self.acked_writes.number_before[old] + logged)

@@ -1,7 +1,7 @@
 """The syntax of SQL statements in each version of MySQL.
 
-Source: "CHANGE REPLICATION SOURCE TO" and "What Is New in MySQL 8.4" in the manuals. 8.0 means
-8.0.26 and later, which accept the old keywords and most of the new ones.
+Source: "CHANGE REPLICATION SOURCE TO" and "What Is New in MySQL 8.4" in the manuals. Version 8.0
+means 8.0.26 and later, which accept the old keywords and most of the new ones.
 """
 
 from __future__ import annotations

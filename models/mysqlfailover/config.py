@@ -97,7 +97,7 @@ def _add(draft: Draft) -> None:
 
 
 def _choose_version(draft: Draft) -> Sourced:
-    """Return 5.6 if that is deployed, and otherwise 5.7, the last that the tool supports."""
+    """Return 5.6 if it is deployed, and otherwise 5.7, the last version that the tool supports."""
     if draft.deployment.older("mysql", "5.7"):
         return Sourced("5.6", release_origin(draft))
     release, minimum = draft.deployment.release("mysql"), draft.deployment.needs.get("mysql")
@@ -139,7 +139,7 @@ def _build_monitor_block(draft: Draft, call: Directive, group: dict[str, Any]) -
 
 
 def _is_safe_to_keep(option: str) -> bool:
-    """Return whether an option's value can be kept; others may contain a password."""
+    """Return whether an option's value can be kept because it cannot contain a password."""
     return option != "discover-slaves-login" and option in map(file_key, MONITOR.spec.model_fields)
 
 
@@ -184,7 +184,7 @@ def _format_option(option: Directive, value: str, login_paths: Mapping[str, str]
     MySQL Utilities). Undefined login paths are listed inside the directive.
     """
     parts = value.split(",")
-    # A password may contain a comma. Only the parts after the last @ are certain not to be in one.
+    # A password may contain a comma, so any part before the last @ could belong to a password.
     last_account = max((index for index, part in enumerate(parts) if "@" in part), default=-1)
     is_server_list = option.words[0] in ("master", "slaves", "candidates")
     words, undefined = [], []
@@ -207,12 +207,12 @@ def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
 
 
 def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    key, written = path[-1], format_like(value, "", "s")
+    key, new_value = path[-1], format_like(value, "", "s")
     for config in deployment.of(MYSQLFAILOVER_FILES)[:1]:
-        wanted = f"--{key}={written}"
+        wanted = f"--{key}={new_value}"
         line = config.root.last(key)
         if line is not None:
-            yield Edit(line.mark, replace_value((f"--{key}", line.value), written), wanted)
+            yield Edit(line.mark, replace_value((f"--{key}", line.value), new_value), wanted)
         elif config.root.inside:
             first = config.root.inside[0].mark
             yield Edit(first, insert_after_word("mysqlfailover", wanted), wanted)

@@ -49,8 +49,8 @@ class Attempt(NamedTuple):
 class Link(Entity):
     """The connection to one server.
 
-    ``incarnation`` is that of the connected mysqld, or 0 if it is closed. ``arp_stale_ns`` is when
-    the server's ARP entry becomes stale, or None if there is no entry.
+    ``incarnation`` identifies the connected mysqld process, and is 0 if the connection is closed.
+    ``arp_stale_ns`` is when the server's ARP entry becomes stale, or None if there is no entry.
     """
 
     server: Final[MySqlServer]
@@ -173,18 +173,18 @@ class Connections:
     def ask(self, link: Link) -> Work[bool]:
         """Send a query on the open connection, and return whether it was answered.
 
-        It fails at once if the connection is closed or its mysqld has gone. If the server is
-        silent, it waits for the first retransmission after the partition heals, or until TCP times
-        out.
+        The query fails at once if the connection is closed or its mysqld has exited. If the server
+        is unreachable, the query waits for the first retransmission after the partition heals, or
+        until TCP times out.
         """
         if not link.incarnation:
             return False
-        server, asked_ns = link.server, self.kernel.now
+        server, sent_ns = link.server, self.kernel.now
         limit_ns, deadline_ns = (
-            self._connector_deadline_ns(asked_ns),
-            asked_ns + self._tcp_timeout_ns,
+            self._connector_deadline_ns(sent_ns),
+            sent_ns + self._tcp_timeout_ns,
         )
-        tries_ns = [asked_ns + after_ns for after_ns in self._retransmissions_ns]
+        tries_ns = [sent_ns + after_ns for after_ns in self._retransmissions_ns]
         deadline_ns = deadline_ns if limit_ns is None else min(deadline_ns, limit_ns)
         while not self.is_reachable(server):
             yield Wait(deadline_ns, lambda: self.is_reachable(server))
@@ -206,9 +206,10 @@ class Connections:
         return answered
 
     def ping(self, server: MySqlServer, sent: int = 0, *, replied: bool = False) -> Work[bool]:
-        """Run ``ping -w 3``, skipping ``sent`` echoes. Return whether any was answered.
+        """Run ``ping -w 3``, and return whether any echo request was answered.
 
-        It takes the full 3 s, unless it gets an error such as "no route to host".
+        ``sent`` requests have already been sent. The command takes the full 3 s, unless it gets an
+        error such as "no route to host".
         """
         host = server.process.host
         for _ in range(sent, ECHOES):

@@ -5,7 +5,7 @@ Source: for a console, ``run_auto_failover`` in ``rpl_admin.py`` and ``display_c
 interval after its health report. A console sets its alarm before the report, so the report counts
 towards the interval.
 
-If the only replica stays silent, every report probes it for the same time. The cycle then has a
+If the only replica stays silent, every report spends the same time probing it. The cycle then has a
 tick for each probe too, so a replica that is down for hours costs almost no events.
 """
 
@@ -39,8 +39,8 @@ STEPS: Final = 6
 class Tick(NamedTuple):
     """The end of ``step``, at ``offset_ns`` after the start of the cycle.
 
-    A positive ``probe_ns`` marks a probe instead: it is the time since the start of the master's
-    ping, or since the replicas' report.
+    If ``probe_ns`` is positive, the tick is a probe instead. ``probe_ns`` is then the time since
+    the ping of the master began, or since the report on the replicas ended.
     """
 
     offset_ns: int
@@ -91,7 +91,10 @@ class Cycle(NamedTuple):
 
     @property
     def can_be_skipped(self) -> bool:
-        """Whether the tick times are exact. With an unresponsive replica, the tool must sleep."""
+        """Whether the tick times are exact, so that the ticks can be skipped.
+
+        With an unresponsive replica, they are exact only if the cycle leaves time to sleep.
+        """
         return not self.probes_ns or self._wake_offset_ns > self.offsets_ns[-1]
 
     def grid(self, began_ns: int) -> Stepped:

@@ -3,7 +3,7 @@
 Source: ``failover`` in ``topology.py``, followed by ``run_auto_failover`` in ``rpl_admin.py``. The
 main consequences:
 
-- The tool connects to the candidates without error handling, so one that is down makes it exit.
+- The tool connects to the candidates without error handling, so it exits if one of them is down.
 - It promotes the first eligible server, not the most advanced one. That server fetches missing
   transactions from the others, but a timeout of this step is ignored.
 - Nothing stops the old master from accepting writes.
@@ -30,7 +30,7 @@ _PAUSE_NS: Final = 5 * NS_PER_S
 
 
 def fail_over(tool: MysqlFailover) -> Work[None]:
-    """Promote a new master. Raises ProgramExit on failure, and always in mode fail."""
+    """Promote a new master. Raises ProgramExit on failure, or if the mode is ``fail``."""
     old = tool.master
     tool.record("master-is-confirmed-down", master=old.address)
     tool.master_link.close()
@@ -85,7 +85,7 @@ def _choose_candidate(tool: MysqlFailover) -> Work[MySqlServer]:
 
 
 def _live_slaves(tool: MysqlFailover) -> Work[tuple[MySqlServer, ...]]:
-    """Return the replicas that answer a query. A silent one blocks until TCP times out."""
+    """Return the replicas that answer a query. A silent one blocks the tool until TCP times out."""
     live: list[MySqlServer] = []
     for slave in tool.slaves:
         if (yield from tool.connections.ask(tool.link(slave))):

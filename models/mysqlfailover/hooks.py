@@ -1,8 +1,8 @@
 """The hook scripts of mysqlfailover, through which a design updates names and addresses.
 
 Source: ``run_script`` in ``topology.py``. Scripts have no timeout. An exit code at or above
-``--script-threshold`` terminates the tool, even in the middle of a failover. From 1.6.5 on, it is
-only logged.
+``--script-threshold`` terminates the tool, even in the middle of a failover. From 1.6.5 on, the
+failure is only logged.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ class Hooks(NamedTuple):
 
     ``exec_before`` runs after the candidate has caught up and before anything is switched.
     ``exec_after`` runs once the replicas have been started. ``exec_post_failover`` runs 5 s later;
-    it also runs, without a new master, when the tool exits in mode fail.
+    it also runs, without a new master, when the tool exits in ``fail`` mode.
     """
 
     exec_fail_check: Hook | None = None
@@ -43,17 +43,17 @@ def run_script(
     """Run a script, wait for it without a timeout, and return its exit code."""
     if hook is None:
         return 0
-    tool.scripts += 1
-    number = tool.scripts
-    tool.script_code = None
+    tool.script_serial += 1
+    number = tool.script_serial
+    tool.script_exit_code = None
 
     def on_exit(code: int) -> None:
-        if number == tool.scripts:
-            tool.script_code = code
+        if number == tool.script_serial:
+            tool.script_exit_code = code
 
     tool.record(name, old=old.address, new="" if new is None else new.address)
     hook(old, new, on_exit)
-    yield Wait(None, lambda: tool.script_code is not None)
+    yield Wait(None, lambda: tool.script_exit_code is not None)
     code = _exit_code(tool)
     threshold = tool.spec.script_threshold
     if threshold is not None and code >= threshold and name != "exec-fail-check":
@@ -64,4 +64,4 @@ def run_script(
 
 
 def _exit_code(tool: MysqlFailover) -> int:
-    return 0 if tool.script_code is None else tool.script_code
+    return 0 if tool.script_exit_code is None else tool.script_exit_code

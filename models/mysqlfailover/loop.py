@@ -2,8 +2,8 @@
 
 Source: ``run_auto_failover`` in ``rpl_admin.py`` (console) and ``run`` in ``failover_daemon.py``.
 Each step has two halves: its normal duration (a query, the ping or the sleep), and the handling of
-its result. While all is well, ``tool.py`` skips the steps. It wakes at the end of a step, and this
-module continues from there.
+its result. While all is well, ``tool.py`` skips the steps. When something changes, the tool wakes
+at the end of a step, and this module continues from there.
 """
 
 from __future__ import annotations
@@ -26,14 +26,14 @@ if TYPE_CHECKING:
 class Loop:
     """The monitoring loop of one tool. Its attributes are used only while it runs step by step."""
 
-    __slots__ = ("_from_grid", "_ping_answered", "_reports", "tool")
+    __slots__ = ("_from_grid", "_is_reporting", "_ping_answered", "tool")
 
     def __init__(self, tool: MysqlFailover) -> None:
         self.tool = tool
         self._reset()
 
     def _reset(self) -> None:
-        self._from_grid, self._ping_answered, self._reports = False, True, True
+        self._from_grid, self._ping_answered, self._is_reporting = False, True, True
 
     def begin(self) -> Work[None]:
         """Run the loop from the top, after start-up."""
@@ -46,9 +46,9 @@ class Loop:
         """Continue from a tick that was due at ``at_ns``.
 
         With a silent replica, each probe is a tick and the loop resumes exactly there. Otherwise it
-        resumes at the end of the step, which detects whatever happened during that step.
+        resumes at the end of the step, and detects whatever happened during that step.
         """
-        self._ping_answered, self._reports = self.tool.spec.ping_answered, True
+        self._ping_answered, self._is_reporting = self.tool.spec.ping_answered, True
         if self.tool.probes_silent_slave:
             yield from self._resume_probe(tick, at_ns)
         else:
@@ -76,7 +76,7 @@ class Loop:
             step = (step + 1) % STEPS
 
     def _try_enter_grid(self, step: int) -> bool:
-        """Go back to skipping ticks if a healthy cycle starts now. Return whether it did."""
+        """Resume skipping ticks if a healthy cycle starts now. Return whether skipping resumed."""
         if step == AWAKE and self.tool.can_skip_cycle():
             self.tool.enter_grid(self.tool.kernel.now)
             return True
@@ -232,26 +232,26 @@ class Loop:
 
     def _report_master(self) -> Work[None]:
         tool = self.tool
-        self._reports = True
+        self._is_reporting = True
         if tool.spec.daemon:
-            self._reports = yield from self._is_master_alive()
+            self._is_reporting = yield from self._is_master_alive()
         else:
             yield from self._query_master()
-        if self._reports:
+        if self._is_reporting:
             yield from tool.connections.sleep(tool.current_cycle().report_master_ns)
 
     def _on_master_reported(self) -> Work[None]:
-        if self._reports:
+        if self._is_reporting:
             yield from self._query_master()
 
     def _report_slaves(self) -> Work[None]:
-        if self._reports:
+        if self._is_reporting:
             times, own_factor = self.tool.spec.query_times, self.tool.process.host.slow_factor
             yield from self.tool.connections.sleep(round(times.report_slaves * own_factor))
 
     def _on_slaves_reported(self) -> Work[None]:
         tool = self.tool
-        if self._reports:
+        if self._is_reporting:
             for slave in tool.slaves:
                 if not (self._from_grid and tool.responds_normally(slave)):
                     yield from self._check_health(tool.link(slave))

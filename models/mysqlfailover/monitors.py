@@ -68,7 +68,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         """The stage of the most advanced monitor.
 
         A hung monitor counts because it will resume. A monitor does not count if it has exited, is
-        in mode fail, or can still log in to the master that it monitors.
+        in ``fail`` mode, or can still log in to the master that it monitors.
         """
         phases = {tool.phase for tool in self.programs if _can_fail_over(tool)}
         if "failing-over" in phases:
@@ -145,10 +145,11 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
                 tool.restart_with(master.process.host.name, slaves)
 
     def restart_commands(self, master: Server) -> tuple[str, ...]:
-        """Return the commands for `restart`, which must remove the new master from --slaves.
+        """Return the shell commands that correspond to `restart`.
 
-        Otherwise the tool fails with "The master and one of the slaves are the same host and port"
-        (``scripts/mysqlfailover.py`` of MySQL Utilities 1.5.3).
+        They must remove the new master from --slaves. Otherwise the tool fails with "The master and
+        one of the slaves are the same host and port" (``scripts/mysqlfailover.py`` of MySQL
+        Utilities 1.5.3).
         """
         new, others = master.process.host.name, sorted(self.store.on_hosts)
         slaves = ",".join(host for host in others if host != new)
@@ -198,12 +199,12 @@ def start_mysqlfailover(
 
 
 def _build_lane(tool: MysqlFailover) -> Lane:
-    """Return a monitor's timeline lane, which shows its phase or mode fail."""
+    """Return a monitor's timeline lane, which shows its phase, or that it is in ``fail`` mode."""
 
     def phase() -> str:
         if tool.process.alive and not tool.process.running:
             return "frozen"
-        # In mode fail it keeps monitoring, and exits at the master's next failure.
+        # In fail mode the tool keeps monitoring, and exits at the master's next failure.
         if tool.phase == "calm" and tool.mode == "fail":
             return "mode fail"
         return tool.phase

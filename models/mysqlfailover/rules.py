@@ -25,8 +25,8 @@ _TOOL: Final = "https://github.com/mysql/mysql-utilities/blob/release-1.6.5/mysq
 def monitor_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
     """Find servers that mysqlfailover cannot work with.
 
-    It needs the options in ``WITH_GTIDS``, and creates a table on each server. With MySQL 8.0 it
-    exits with error 1694. The trials are in ``tests/fidelity/data/mysqlfailover-real``.
+    The tool needs the options in ``GTID_OPTIONS``, and creates a table on each server. With MySQL
+    8.0 it exits with error 1694. The trials are in ``tests/fidelity/data/mysqlfailover-real``.
     """
     for server in mysql_servers(deployment) if deployment.of(MYSQLFAILOVER_FILES) else ():
         if is_mariadb(deployment, server):
@@ -59,11 +59,11 @@ def _unmet_requirements(server: Directive) -> Iterator[Breach]:
         if not server.last("log-bin") and not server.last("server-id"):
             instead += ", server_id = 1 (unique for each server)"
         if first is GTID_OPTIONS[0]:
-            instead += f"; {_ALL_AT_ONCE}"
+            instead += f"; {_GTID_ROLLOUT_NOTE}"
         yield Breach((line or server).mark, values, instead)
 
 
-_ALL_AT_ONCE: Final = (
+_GTID_ROLLOUT_NOTE: Final = (
     "on all servers, while all are stopped: servers with and without GTIDs cannot replicate"
 )
 

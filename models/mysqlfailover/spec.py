@@ -65,13 +65,13 @@ class QueryTimes(StrictModel):
 
     kind: ClassVar[str] = "query-times"
     alive_check: PositiveDuration = from_seconds(0.005)
-    """SHOW DATABASES on the master, the liveness check."""
+    """The liveness check: SHOW DATABASES on the master."""
     errant_check: PositiveDuration = from_seconds(0.041)
     """The check for errant transactions."""
     report_master: PositiveDuration = from_seconds(0.1)
-    """The queries of the health report on the master."""
+    """The queries that the health report sends to the master."""
     report_slaves: PositiveDuration = from_seconds(0.074)
-    """The queries of the health report on the replicas."""
+    """The queries that the health report sends to the replicas."""
     change_master: Duration = from_seconds(0.05)
     """CHANGE MASTER on one replica during a failover."""
 
@@ -90,15 +90,16 @@ class MysqlFailoverSpec(StrictModel):
     master: Name
     """The master given on the command line."""
     slaves: tuple[Name, ...] = ()
-    """The replicas, in command-line order. The first eligible one is promoted. Required unless
-    `discover-slaves-login` is set.
+    """The replicas, in command-line order. The first eligible one is promoted. This key is
+    required unless `discover-slaves-login` is set.
     """
     discover_slaves_login: YesNo = False
     """Discover the master's replicas in each cycle."""
     candidates: tuple[Name, ...] = ()
     """The preferred replicas for promotion, in order."""
     failover_mode: FailoverMode = "auto"
-    """`auto` promotes a candidate or any other replica, `elect` only a candidate, and `fail` none.
+    """`auto` promotes a candidate or any other replica, `elect` promotes only a candidate, and
+    `fail` never promotes.
     """
     interval: _Interval = 15 * NS_PER_S
     """The sleep between monitoring cycles, in whole seconds; at least 5. A cycle takes about 3 s
@@ -111,8 +112,8 @@ class MysqlFailoverSpec(StrictModel):
     timeout: _Seconds = 300 * NS_PER_S
     """How long the tool waits for a replica to catch up, in whole seconds."""
     master_fail_retry: _Seconds | None = None
-    """An extra wait, in whole seconds, before the master is declared dead. Only for version 1.6.5
-    as a console.
+    """An extra wait, in whole seconds, before the master is declared dead. Needs version 1.6.5,
+    running as a console.
     """
     script_threshold: int | None = None
     """The lowest exit code at which a script counts as failed. Default: exit codes are ignored"""
@@ -121,12 +122,12 @@ class MysqlFailoverSpec(StrictModel):
     pedantic: YesNo = False
     """Exit if a replica is dead, has stopped or has errant transactions."""
     tcp_syn_retries: int = Field(default=6, ge=1, le=8)
-    """The Linux sysctl of this name on the tool's host. With 6, a connection attempt times out
-    after 131 s, or after 127 s with `network.tcp-syn-linear-timeouts: 0`.
+    """The sysctl `net.ipv4.tcp_syn_retries` on the tool's host. With 6, a connection attempt times
+    out after 131 s, or after 127 s with `network.tcp-syn-linear-timeouts: 0`.
     """
     tcp_retries2: int = Field(default=15, ge=3, le=15)
-    """The Linux sysctl of this name on the tool's host. With 15, an open connection times out after
-    924 s.
+    """The sysctl `net.ipv4.tcp_retries2` on the tool's host. With 15, an open connection times out
+    after 924 s.
     """
     connector_timeout: PositiveDuration | None = None
     """Hypothetical option: a timeout for each connect and read. No version of the tool has one."""
@@ -201,21 +202,21 @@ class MonitorSpec(MysqlFailoverSpec):
     `published` in the MySQL group.
     """
     exec_after: Literal["register-master-db.sh"] | None = None
-    """The script that runs after a promotion and points the name to the new master. Needs
-    `published`.
+    """The script that runs after a promotion and points the master's Consul name to the new master.
+    Needs `published` in the MySQL group.
     """
     restart: DistributionField | None = None
-    """The delay before a supervisor restarts the tool. Without one, it stays down and the master is
-    unmonitored. It restarts in mode `fail` unless `force` is set.
+    """The delay before a supervisor restarts the tool. Without a supervisor, the tool stays down
+    and the master is unmonitored. The tool restarts in `fail` mode unless `force` is set.
     """
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield its process, named after its block, with its host."""
+        """Yield the monitor's process, which is named after this block, and its host."""
         text = f"mysqlfailover of {self.of}"
         yield PlacedProgram(MYSQLFAILOVER, ("host",), name, self.host, text, watches=self.of)
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError unless its MySQL group exists and is compatible with it."""
+        """Raise FieldError unless the monitored MySQL group exists and is compatible."""
         watched = design.mysql.get(self.of)
         if watched is None:
             known = listed(design.mysql)

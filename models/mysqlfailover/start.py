@@ -4,8 +4,8 @@ Source: ``auto_failover`` in ``rpl_admin.py``, and ``check_privileges`` in ``top
 latter connects to each candidate, so all must be reachable at start-up.
 
 The tool registers with a row in ``mysql.failover_console`` on the master (``register_instance`` in
-``failover_console.py``). The row is not replicated and outlives the tool. A tool that finds one,
-even its own from before a restart, falls back to mode ``fail``.
+``failover_console.py``). The row is not replicated and outlives the tool. A tool that finds such a
+row, even its own from before a restart, falls back to ``fail`` mode.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 
 def register(tool: MysqlFailover, *, clear: bool = False) -> bool:
-    """Register on the master, or fall back to mode fail. Return whether the mode changed.
+    """Register on the master, or fall back to ``fail`` mode. Return whether the mode changed.
 
     ``clear`` removes any existing registration first, as ``--force`` does at start-up.
     """
@@ -38,7 +38,7 @@ def register(tool: MysqlFailover, *, clear: bool = False) -> bool:
 
 
 def unregister_slaves(tool: MysqlFailover) -> None:
-    """Drop the registration table on all connected replicas, even another monitor's."""
+    """Drop the registration table on all connected replicas, even if another monitor uses it."""
     if tool.mode == "fail":
         return
     for slave in tool.slaves:
@@ -47,7 +47,7 @@ def unregister_slaves(tool: MysqlFailover) -> None:
 
 
 def unregister(tool: MysqlFailover) -> None:
-    """Drop the table on the master, unless the tool is in mode fail."""
+    """Drop the registration table on the master, unless the tool is in ``fail`` mode."""
     if tool.mode != "fail":
         tool.master.failover_console = ""
 
@@ -90,8 +90,8 @@ def discover(tool: MysqlFailover) -> Work[None]:
 def check_errant(tool: MysqlFailover) -> None:
     """Log changes in errant transactions. With ``--pedantic``, exit if there are any."""
     errant = tool.find_errant_replicas()
-    if errant != tool.errant_known:
-        tool.errant_known = errant
+    if errant != tool.errant_replicas:
+        tool.errant_replicas = errant
         if errant:
             tool.record("errant-transactions", slaves=" ".join(errant))
     if errant and tool.spec.pedantic:

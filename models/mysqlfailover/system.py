@@ -23,11 +23,11 @@ MYSQLFAILOVER: Final = System(
     evidence=Evidence(
         "mysqlfailover",
         Level.FITTED,
-        "Timers follow the source code. Detection was compared with failovers under 1.6.5.",
+        "Timers follow the source code. Detection times were compared with real 1.6.5 failovers.",
     ),
     unit="mysqlfailover",
     package="mysql-utilities",
-    omits="Names mixed with IP addresses and missing privileges are left out.",
+    omits="Missing privileges, and mixing host names with IP addresses, are left out.",
     selector="mysqlfailover",
     lanes={
         "monitor": {

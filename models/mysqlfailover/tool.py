@@ -26,7 +26,7 @@ from sengu.sim.ticker import Ticker
 from sengu.sim.watch import Watch
 
 _MAX_CLEAN_CHECKS: Final = 30
-"""The number of clean checks after which undisturbed replicas have applied their backlog."""
+"""After this many checks without errant transactions, replicas have applied their backlog."""
 
 Phase = Literal["gone", "starting", "calm", "suspects", "failing-over"]
 
@@ -44,11 +44,15 @@ class MysqlFailover(Entity):
     """One mysqlfailover instance, which runs as ``process``.
 
     Attributes:
-        servers: all servers that it can encounter, by their names in ``spec``.
-        phase: its state in a timeline.
-        busy: whether it is running step by step instead of skipping ticks.
+        servers: all servers that the tool can encounter, by their names in ``spec``.
+        phase: the state that a timeline shows.
+        busy: whether the tool is running step by step instead of skipping ticks.
         mode: the current failover mode.
-        watched: the server that it regards as the master.
+        watched: the server that the tool regards as the master.
+        errant_replicas: the replicas that had errant transactions at the last check.
+        script_exit_code: the exit code of the latest hook script, or None while it runs.
+        script_serial: a counter that identifies the current script, so that stale exits are
+            ignored.
         clean_checks: the number of consecutive checks without errant transactions.
     """
 
@@ -68,11 +72,11 @@ class MysqlFailover(Entity):
     watched: MySqlServer | None = state(None)
     slaves: tuple[MySqlServer, ...] = state(())
     discovered: tuple[MySqlServer, ...] = hidden(())
-    errant_known: tuple[str, ...] = hidden(())
+    errant_replicas: tuple[str, ...] = hidden(())
     clean_checks: int = state(0)
     cycle: Cycle | None = state(None)
-    script_code: int | None = state(None)
-    scripts: int = hidden(0)
+    script_exit_code: int | None = state(None)
+    script_serial: int = hidden(0)
     began_ns: int = hidden(0)
     alarm_ns: int = hidden(0)
     is_exiting: bool = hidden(False)
@@ -89,7 +93,8 @@ class MysqlFailover(Entity):
     ) -> None:
         """Create the tool.
 
-        ``resolves(server)`` returns whether the server's name resolves, from observable state.
+        ``resolves(server)`` returns whether the server's name resolves. It must read only
+        observable state.
         """
         kernel = process.kernel
         super().__init__(kernel, f"{process.path}/tool")
@@ -156,7 +161,7 @@ class MysqlFailover(Entity):
         """Return whether a replica is unresponsive, and each cycle's probe takes the same time.
 
         This applies only to a sole replica, because a second one would be queried later than usual.
-        It also requires ICMP: without it, the tool suspects the master and logs that in every
+        Hosts must also answer pings; otherwise the tool logs a suspicion of the master in every
         cycle.
         """
         is_eligible = len(self.slaves) == 1 and self.spec.ping_answered
@@ -313,7 +318,7 @@ class MysqlFailover(Entity):
             self.master.failover_console = ""
         unregister_slaves(self)
         register(self, clear=self.command_line.force)
-        self.errant_known = self.find_errant_replicas()
+        self.errant_replicas = self.find_errant_replicas()
         if into_cycle_ns is None:
             period_ns = self.current_cycle().period_ns
             into_cycle_ns = self.kernel.stream(self.path, "phase").between(0, period_ns)
@@ -326,21 +331,22 @@ class MysqlFailover(Entity):
     # Lifecycle -------------------------------------------------------------------------------
 
     def _configure(self) -> None:
-        """Reset all state from the command line, as nothing else survives a restart."""
+        """Reset all state to that of the command line, because nothing else survives a restart."""
         for link in self.links.values():
             link.close()
         self.mode = self.spec.failover_mode
         line = self.command_line
         self.watched = self.servers[line.master]
         self.slaves = tuple(self.servers[name] for name in line.slaves)
-        self.discovered, self.errant_known = (), ()
+        self.discovered, self.errant_replicas = (), ()
         self.is_exiting = False
 
     def restart_with(self, master: str, slaves: tuple[str, ...]) -> None:
         """Restart with --force and these servers, named as in ``spec``.
 
-        Only candidates that are replicas now remain. The old list may include the new master or a
-        dead server, either of which would prevent the start. Mode elect needs at least one.
+        Candidates that are no longer replicas are dropped: the old list may include the new master
+        or a dead server, either of which would prevent the start. If no candidate is left in
+        ``elect`` mode, all replicas become candidates.
         """
         candidates = tuple(name for name in self.spec.candidates if name in slaves)
         if self.spec.failover_mode == "elect":
@@ -361,15 +367,16 @@ class MysqlFailover(Entity):
         yield from self.loop.begin()
 
     def stopped(self) -> None:
-        """Handle the end of the process. A clean exit unregisters, if the master is connected.
+        """Handle process exit.
 
-        Before 1.6.5 it is connected only during the 3 s of each cycle in which the tool is awake.
+        On a clean exit, the tool unregisters itself if it is connected to the master. Before 1.6.5,
+        the tool is connected only during the 3 s of each cycle in which it is awake.
         """
         is_clean = self.is_exiting or not self.process.enabled
         if is_clean and self.phase not in ("gone", "starting") and self._can_unregister():
             unregister(self)
         self.thread.stop()
-        self.scripts += 1
+        self.script_serial += 1
         self.phase, self.busy = "gone", True
 
     def _can_unregister(self) -> bool:

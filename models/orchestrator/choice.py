@@ -13,7 +13,7 @@ from sengu.models.mysql.server import MySqlServer
 from sengu.models.orchestrator.spec import OrchestratorSpec, PromotionRule
 
 
-class Choice(NamedTuple):
+class CandidateSelector(NamedTuple):
     """The candidate selection for a ``dead`` source. ``sites`` maps hosts to their sites."""
 
     spec: OrchestratorSpec
@@ -35,7 +35,7 @@ class Choice(NamedTuple):
         )
 
     def find_most_advanced(self, replicas: Sequence[MySqlServer]) -> MySqlServer | None:
-        """Return the most up-to-date replica; ties go to the same site, then the best rule."""
+        """Return the most up-to-date replica; ties go to the same site, then to the best rule."""
 
         def rank(replica: MySqlServer) -> tuple[int, bool, int]:
             ahead = sum(bool(replica.count_missing_sources(other)) for other in replicas)

@@ -37,10 +37,12 @@ OPTIONS: Final = Options(
 )
 """The options by lower-case name, since Go's JSON decoder ignores case."""
 
-_TEXTS: Final = re.compile(r".*(?:filters|processes|nodes|seeds|bind|advertise|pattern|query)")
-"""The string options that are kept; others may be passwords."""
+_SAFE_STRING_OPTION: Final = re.compile(
+    r".*(?:filters|processes|nodes|seeds|bind|advertise|pattern|query)"
+)
+"""The string options whose values are kept. Other strings may be passwords."""
 
-_ONLY_LOGS: Final = re.compile(r"\s*(?:echo|logger)\b[^|;&]*")
+_LOGGING_HOOK: Final = re.compile(r"\s*(?:echo|logger)\b[^|;&]*")
 
 
 def _read(text: str, name: str) -> Directive:
@@ -51,21 +53,23 @@ def _read(text: str, name: str) -> Directive:
         )
         for line in root.inside
         if (key := line.words[0].lower())
-        and not (key.endswith("processes") and _ONLY_LOGS.fullmatch(line.value))
+        and not (key.endswith("processes") and _LOGGING_HOOK.fullmatch(line.value))
     )
     return Directive((), root.mark, tuple(lines))
 
 
 def _is_safe_to_keep(key: str, value: str) -> bool:
     is_plain = value in ("true", "false") or value.replace(".", "", 1).isdecimal()
-    return bool(_TEXTS.fullmatch(key)) or (is_plain and not key.endswith(("password", "token")))
+    return bool(_SAFE_STRING_OPTION.fullmatch(key)) or (
+        is_plain and not key.endswith(("password", "token"))
+    )
 
 
 def has_recovery_filter(root: Directive) -> bool:
-    """Return whether a recovery filter may match. No file states the cluster's name.
+    """Return whether a recovery filter may match the cluster.
 
-    The filter of ``conf/orchestrator-sample.conf.json`` matches nothing. Without a file, a match is
-    assumed.
+    The cluster's name is unknown, so any filter is assumed to match, except the placeholder in
+    ``conf/orchestrator-sample.conf.json``. A match is also assumed if there is no file.
     """
     return not root.inside or any(word != "_master_pattern_" for word in root.values(FILTERS))
 
@@ -127,7 +131,7 @@ def _add(draft: Draft) -> None:
         # The older option then applies (``postReadAdjustments``).
         minutes = read_int(root.last("recoveryperiodblockminutes"), 60)
         block["recovery-period-block-seconds"] = Sourced(f"{minutes}min", draft.origin(line))
-    if has_failover_hook(root):  # assume that they complete the promotion
+    if has_failover_hook(root):  # assume that the hook completes the promotion
         block.pop("apply-mysql-promotion-after-master-failover", None)
     block |= _promotion_rules(draft, root, draft.servers_of(STORE))
     if not has_recovery_filter(root):
@@ -145,7 +149,7 @@ def _add(draft: Draft) -> None:
 
 
 def _promotion_rules(draft: Draft, root: Directive, hosts: Sequence[str]) -> dict[str, Sourced]:
-    """Return the servers that a promotion filter excludes; only ``.*`` is read as a pattern."""
+    """Return ``must_not`` rules for the servers that a filter excludes. Only ``.*`` is special."""
     rules, lines = {}, [*root.each("promotionignorehostnamefilters")]
     for line in lines:
         parts = line.value.replace("\\", "").strip("^$").split(".*")
@@ -158,15 +162,17 @@ def _promotion_rules(draft: Draft, root: Directive, hosts: Sequence[str]) -> dic
 
 
 def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    name, written = path[-1].title().replace("-", ""), format_like(value, "", "s")
+    name, new_value = path[-1].title().replace("-", ""), format_like(value, "", "s")
     for config in deployment.of(ORCHESTRATOR_FILES):
-        wanted = f'"{name}": {written}'
+        wanted = f'"{name}": {new_value}'
         if line := config.root.last(name.lower()):
-            yield Edit(line.mark, replace_value(line.words, written), wanted)
+            yield Edit(line.mark, replace_value(line.words, new_value), wanted)
         elif config.root.inside:
             alone = len(config.root.inside) == 1
             yield Edit(
-                config.root.inside[0].mark, insert_entry_before(name, written, alone=alone), wanted
+                config.root.inside[0].mark,
+                insert_entry_before(name, new_value, alone=alone),
+                wanted,
             )
 
 

@@ -1,7 +1,7 @@
 """Log message patterns of Orchestrator, with ``-verbose`` or ``"Debug": true``.
 
-Source: ``topology_recovery.go`` and ``topology_recovery_dao.go``. They match the logs of the
-measured trials (``tests/fidelity/data/orchestrator``).
+Source: ``topology_recovery.go`` and ``topology_recovery_dao.go``. The patterns match the logs of
+the measured trials (``tests/fidelity/data/orchestrator``).
 """
 
 from __future__ import annotations

@@ -35,14 +35,14 @@ _RESTART_INTERVAL_NS: Final = from_seconds(30)
 _MAX_TAKEOVER_LAG_NS: Final = from_seconds(20)
 """``ReasonableMaintenanceReplicationLagSeconds``: the maximum lag for a takeover."""
 _TAKEOVER_ATTEMPTS: Final = 5
-"""The assumed number of times that an operator requests a takeover that is refused."""
-_SILENT_REPLICA: Final[Distribution] = Uniform(3.0, 17.0)
-"""Measured delay from the attempts to stop an unresponsive replica. Each takes 2 s on a new
-connection, and 10 s on an open one.
+"""How many times an operator is assumed to request a takeover before giving up."""
+_SILENT_REPLICA_DELAY: Final[Distribution] = Uniform(3.0, 17.0)
+"""Measured delay caused by the attempts to stop an unresponsive replica. Each attempt takes 2 s on
+a new connection, and 10 s on an open one.
 """
 _STOP_REPLICA_NS: Final = from_seconds(2)
 """Measured duration of STOP REPLICA while the replica is connecting to an unresponsive source."""
-_STATEMENTS: Final[Distribution] = Uniform(0.6, 1.5)
+_STATEMENTS_DURATION: Final[Distribution] = Uniform(0.6, 1.5)
 """Measured total duration of the statements of a failover."""
 
 
@@ -51,10 +51,10 @@ class Orchestrator(Entity):
 
     Attributes:
         operation: the failover or takeover in progress, if any.
-        logged: the last analysis in its log.
-        warmed_up: due once it has run for three polls.
+        logged_analysis: the analysis that was logged last.
+        warmed_up: due once the process has run for three poll intervals.
         grace_period: due when the grace period after a replication restart is over.
-        may_restart: due when it may restart replication again.
+        restart_cooldown: due when the process may restart replication again.
     """
 
     process: Final[Process]
@@ -65,9 +65,9 @@ class Orchestrator(Entity):
     thread: Final[Thread]
     warmed_up: Final[Alarm]
     grace_period: Final[Alarm]
-    may_restart: Final[Alarm]
+    restart_cooldown: Final[Alarm]
     operation: str = state("")
-    logged: str = state("NoProblem")
+    logged_analysis: str = state("NoProblem")
 
     def __init__(self, process: Process, cluster: Orchestrators) -> None:
         kernel = process.kernel
@@ -76,12 +76,13 @@ class Orchestrator(Entity):
         self.end = End(process, cluster.network)
         poll_ns = self.spec.instance_poll_seconds
         self.probes = {
-            server: Probe(self.end, server, lag, poll_ns) for server, lag in cluster.lags.items()
+            server: Probe(self.end, server, lag, poll_ns)
+            for server, lag in cluster.lag_alarms.items()
         }
         self.thread = Thread(f"{self.path}/recovery", process, lambda reason: None)
         self.warmed_up = Alarm(kernel, f"{self.path}/ripe")
         self.grace_period = Alarm(kernel, f"{self.path}/graced")
-        self.may_restart = Alarm(kernel, f"{self.path}/may-restart")
+        self.restart_cooldown = Alarm(kernel, f"{self.path}/may-restart")
         grid = Regular(kernel.stream(self.path, "phase").between(0, NS_PER_S), NS_PER_S)
         Ticker(kernel, f"{self.path}/analyse", grid, self._next_step, self._step)
         process.program = self
@@ -106,12 +107,14 @@ class Orchestrator(Entity):
 
     @property
     def _urgent_probes(self) -> list[Probe]:
-        """The servers that the node probes again before the next poll."""
+        """The probes that the node repeats without waiting for the next poll."""
         source, replicas = self.probes[self.cluster.source], self._replicas
         probes = []
         if self.analysis == "UnreachableMaster":
             probes = [source, *replicas]
-        elif any(probe.last_reading.valid and probe.last_reading.connects for probe in replicas):
+        elif any(
+            probe.last_reading.valid and probe.last_reading.is_connecting for probe in replicas
+        ):
             probes = [source]
         return [probe for probe in probes if probe.is_outdated]
 
@@ -125,14 +128,14 @@ class Orchestrator(Entity):
             return None
         analysis = self.analysis
         if analysis == "UnreachableMasterWithLaggingReplicas":
-            if self.may_restart.due and not self.cluster.paused:
+            if self.restart_cooldown.due and not self.cluster.paused:
                 return self._restart_replication
         elif analysis in DEAD:
             if self.grace_period.due and not self.cluster.blocker:
                 return self.recover
         elif analysis == "NoWriteableMasterStructureWarning" and self._should_make_writable:
             return self._make_writable
-        return self._log_analysis if self._analysis_with_blocker != self.logged else None
+        return self._log_analysis if self._analysis_with_blocker != self.logged_analysis else None
 
     def _step(self) -> None:
         if step := self._next_step():
@@ -144,8 +147,8 @@ class Orchestrator(Entity):
         return f"{self.analysis} {blocker}".strip()
 
     def _log_analysis(self) -> None:
-        self.logged = self._analysis_with_blocker
-        analysis, _, blocker = self.logged.partition(" ")
+        self.logged_analysis = self._analysis_with_blocker
+        analysis, _, blocker = self.logged_analysis.partition(" ")
         source = self.cluster.source.address
         if analysis.startswith(("Dead", "Unreachable")):
             self.process.record(analysis, server=source)
@@ -160,7 +163,7 @@ class Orchestrator(Entity):
         """Restart replication, so that the replicas notice immediately if the source is gone."""
         self._log_analysis()
         self.grace_period.arm(self.kernel.now + _GRACE_NS)
-        self.may_restart.arm(self.kernel.now + _RESTART_INTERVAL_NS)
+        self.restart_cooldown.arm(self.kernel.now + _RESTART_INTERVAL_NS)
         for probe in self._replicas:
             if probe.is_responsive:
                 probe.server.io_thread.stop()
@@ -175,7 +178,10 @@ class Orchestrator(Entity):
         return is_enabled and cluster.unblocked.due and self.probes[cluster.source].is_responsive
 
     def _make_writable(self) -> None:
-        """Apply ``checkAndRecoverNonWriteableMaster``, a recovery that blocks the next one."""
+        """Make the source writable (``checkAndRecoverNonWriteableMaster``).
+
+        This counts as a recovery, so it blocks the next one.
+        """
         self.cluster.block_recoveries(self.kernel.now)
         self.cluster.source.set_read_only(False)
         self.probes[self.cluster.source].read()
@@ -185,9 +191,9 @@ class Orchestrator(Entity):
     def recover(self, *, is_manual: bool = False) -> None:
         """Start a failover. ``is_manual`` is true if an operator requested it.
 
-        The operator then completes the promotion, even if the settings would prevent it.
+        A manual failover completes the promotion even if the settings would prevent it.
         """
-        if self.logged != self.analysis:
+        if self.logged_analysis != self.analysis:
             self._log_analysis()
         self._start_operation("recovers", self._run_recovery(self.cluster.source, is_manual))
 
@@ -206,8 +212,8 @@ class Orchestrator(Entity):
     def _run_recovery(self, dead: MySqlServer, is_manual: bool) -> Work[None]:
         started_ns = self.kernel.now
         if self.spec.raft_enabled:
-            # ``AttemptRecoveryRegistration`` replicates the recovery to the followers. It therefore
-            # also blocks the next leader, if this one is lost before it has finished.
+            # ``AttemptRecoveryRegistration`` replicates the recovery to the followers. The next
+            # leader is therefore blocked too, if this leader is lost during the recovery.
             self.cluster.block_recoveries(started_ns)
         self.process.record("recover-dead-master", server=dead.address)
         yield self._sleep(self.spec.pre_failover_processes)
@@ -220,7 +226,7 @@ class Orchestrator(Entity):
             probe.server for probe in probes if probe.is_responsive and probe.server.master is dead
         ]
         chosen = yield from self._regroup(dead, replicas)
-        yield self._sleep(_STATEMENTS)
+        yield self._sleep(_STATEMENTS_DURATION)
         if (
             chosen is not None
             and not is_manual
@@ -247,15 +253,15 @@ class Orchestrator(Entity):
         )
         until = Wait(self.kernel.now + applied_ns)
         if any(probe.outcome in ("silent", "hung") for probe in replicas):
-            yield self._sleep(_SILENT_REPLICA)
+            yield self._sleep(_SILENT_REPLICA_DELAY)
         yield until
         for probe in replicas:
             if probe.is_responsive:
                 probe.server.stop_slave()
 
     def _regroup(self, dead: MySqlServer, replicas: list[MySqlServer]) -> Work[MySqlServer | None]:
-        """Repoint the replicas to the candidate, except those that have more transactions."""
-        choice = self.cluster.candidate_selection(dead)
+        """Repoint the replicas to the candidate, except those that are ahead of it."""
+        choice = self.cluster.candidate_selector(dead)
         most_advanced = choice.find_most_advanced(replicas)
         if most_advanced is None:
             return None
@@ -278,7 +284,7 @@ class Orchestrator(Entity):
 
     def _may_promote(self, dead: MySqlServer, chosen: MySqlServer) -> Work[bool]:
         """Return whether the promotion may proceed (``overrideMasterPromotion``)."""
-        if not self.cluster.candidate_selection(dead).allows(chosen):
+        if not self.cluster.candidate_selector(dead).allows(chosen):
             return False
         behind_ns = chosen.sql_thread.wait_ns(self.kernel.now)
         if behind_ns and self.spec.delay_master_promotion_if_sql_thread_not_up_to_date:
@@ -323,7 +329,7 @@ class Orchestrator(Entity):
         self.process.record("graceful-master-takeover", server=chosen.address)
         old.set_read_only(True)
         yield Wait(self.kernel.now + chosen.io_lag_ns() + chosen.fetch_from(old))
-        yield self._sleep(_STATEMENTS)
+        yield self._sleep(_STATEMENTS_DURATION)
         if not self.probes[chosen].is_responsive:
             return  # and the source stays read-only
         others = [
@@ -349,11 +355,11 @@ class Orchestrator(Entity):
         self.warmed_up.arm(0)
 
     def started(self) -> None:
-        """Probe all servers, and take no action for three polls."""
+        """Probe all servers, and take no action for three poll intervals."""
         self.probe_all()
         self.warmed_up.arm(self.kernel.now + 3 * self.spec.instance_poll_seconds)
         self.grace_period.arm(0)
-        self.may_restart.arm(0)
+        self.restart_cooldown.arm(0)
 
     def stopped(self) -> None:
         """Abandon any failover; without Raft, the next leader starts it again."""

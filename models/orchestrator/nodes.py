@@ -18,7 +18,7 @@ from sengu.models.base.system import Lane
 from sengu.models.consul.cluster import ConsulCluster
 from sengu.models.mysql.server import MySqlServer
 from sengu.models.mysql.store import MySqlStore
-from sengu.models.orchestrator.choice import Choice
+from sengu.models.orchestrator.choice import CandidateSelector
 from sengu.models.orchestrator.node import Orchestrator
 from sengu.models.orchestrator.probe import DEAD
 from sengu.models.orchestrator.spec import OrchestratorSpec
@@ -50,10 +50,10 @@ class Orchestrators(ManagerOf[MySqlStore]):
 
     Attributes:
         unblocked: due when no recovery is in its active period.
-        downtimed: a source whose failover was attempted; it is not retried until the source is
-        back.
+        downtimed: a source whose failover was attempted. The failover is not retried until that
+            source is back.
         paused: whether recoveries are disabled.
-        lags: for each server, due while its replication heartbeat is too old.
+        lag_alarms: an alarm for each server, due while its replication heartbeat is too old.
     """
 
     title: ClassVar[str] = "Orchestrator"
@@ -61,7 +61,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
     network: Final[Network]
     sites: Final[Mapping[str, str]]
     consul: Final[ConsulCluster | None]
-    lags: Final[Mapping[MySqlServer, Alarm]]
+    lag_alarms: Final[Mapping[MySqlServer, Alarm]]
     unblocked: Final[Alarm]
     election: Final[Timer]
     programs: Final[tuple[Orchestrator, ...]]
@@ -77,7 +77,9 @@ class Orchestrators(ManagerOf[MySqlStore]):
         self.network, self.consul = infra.network, clusters.get("consul")
         self.sites = {name: host.site for name, host in infra.design.hosts.items()}
         store.first_master.read_only = False
-        self.lags = {server: self._create_lag_alarm(server) for server in store.servers.values()}
+        self.lag_alarms = {
+            server: self._create_lag_alarm(server) for server in store.servers.values()
+        }
         self.unblocked = Alarm(kernel, f"{self.path}/active-period")
         self.unblocked.arm(0)
         self.election = Timer(kernel, f"{self.path}/election")
@@ -168,9 +170,9 @@ class Orchestrators(ManagerOf[MySqlStore]):
         """Whether operators have announced a planned write stop."""
         return self.runbook is not None and self.runbook.planned
 
-    def candidate_selection(self, dead: MySqlServer) -> Choice:
-        """Return the candidate selection for this source."""
-        return Choice(self.spec, self.sites, dead)
+    def candidate_selector(self, dead: MySqlServer) -> CandidateSelector:
+        """Return the selector of a replacement for the source ``dead``."""
+        return CandidateSelector(self.spec, self.sites, dead)
 
     def record_recovery(self, dead: MySqlServer, started_ns: int) -> None:
         """Record a recovery, whether or not it promoted a replica."""
@@ -208,7 +210,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
             node.process.running and node.process.host.name != lost_host for node in self.programs
         )
         enough = 2 * remaining > len(self.programs) if self.spec.raft_enabled else remaining > 0
-        allowed = self.candidate_selection(self.source).allows(self.store.servers[replica.address])
+        allowed = self.candidate_selector(self.source).allows(self.store.servers[replica.address])
         applies = self.spec.apply_mysql_promotion_after_master_failover
         return self.has_manual_failover or (enough and allowed and applies and not self.blocker)
 
@@ -287,7 +289,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
         return bool(self.leader.operation)
 
     def accepts(self, replica: Server) -> bool:
-        """Return whether there is a leader, and it may promote this replica."""
+        """Return whether there is a working leader that may promote this replica."""
         return self._is_leader_working and self.may_promote(replica)
 
     def request_switchover(self, replica: Server) -> bool:

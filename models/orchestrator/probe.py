@@ -18,7 +18,7 @@ from sengu.sim.state import Entity, computed, state
 from sengu.sim.ticker import Ticker
 from sengu.sim.timer import Timer
 
-_LATE_NS: Final = NS_PER_S
+_SOURCE_TIMEOUT_NS: Final = NS_PER_S
 """``lastAttemptedCheckTimer``: the time after which an unresponsive source counts as failed."""
 TCP_TIMEOUT_NS: Final = 10 * NS_PER_S
 """``MySQLDiscoveryReadTimeoutSeconds``: the time after which an unresponsive replica counts as
@@ -40,13 +40,13 @@ DEAD: Final = ("DeadMaster", "DeadMasterAndSomeReplicas")
 
 
 class Reading(NamedTuple):
-    """A row of ``database_instance``. If the last check was not ``valid``, the rest is stale."""
+    """A row of ``database_instance``. If ``valid`` is false, the other fields are stale."""
 
     valid: bool
     source: MySqlServer | None
-    replicates: bool
-    connects: bool
-    lags: bool
+    is_replicating: bool
+    is_connecting: bool
+    is_lagging: bool
     read_only: bool
 
 
@@ -60,7 +60,7 @@ class Probe(Entity):
     end: Final[End]
     server: Final[MySqlServer]
     lagging: Final[Alarm]
-    late: Final[Timer]
+    timeout: Final[Timer]
     last_reading: Reading = state(Reading(False, None, False, False, False, False))
     is_pending: bool = state(False)
 
@@ -68,7 +68,7 @@ class Probe(Entity):
         kernel = server.kernel
         super().__init__(kernel, f"{end.process.path}/{server.address}")
         self.end, self.server, self.lagging = end, server, lagging
-        self.late = Timer(kernel, f"{self.path}/late")
+        self.timeout = Timer(kernel, f"{self.path}/late")
         # Times are whole seconds, and a reading must be older than InstancePollSeconds. Servers
         # that were discovered together are polled together.
         every_ns = poll_ns + NS_PER_S
@@ -78,7 +78,7 @@ class Probe(Entity):
 
     @computed
     def outcome(self) -> str:
-        """The result of a check now."""
+        """The result that a check would have now."""
         server = self.server
         return self.end.call(
             server.process, listening=server.listening and not server.refuses_logins
@@ -112,8 +112,10 @@ class Probe(Entity):
         if self.outcome in ("silent", "hung") and self.last_reading.valid:
             if not self.is_pending:
                 self.is_pending = True
-                timeout_ns = _LATE_NS if self.last_reading.source is None else TCP_TIMEOUT_NS
-                self.late.set(self.kernel.now + timeout_ns, self._store_reading)
+                timeout_ns = (
+                    _SOURCE_TIMEOUT_NS if self.last_reading.source is None else TCP_TIMEOUT_NS
+                )
+                self.timeout.set(self.kernel.now + timeout_ns, self._store_reading)
         else:
             self._store_reading()
 
@@ -126,7 +128,7 @@ class Probe(Entity):
 def analyse_source(source: Reading, replicas: Sequence[Reading]) -> Analysis:
     """Return the failure analysis of a source."""
     valid = [replica for replica in replicas if replica.valid]
-    replicating = any(replica.replicates for replica in valid)
+    replicating = any(replica.is_replicating for replica in valid)
     if source.valid:
         return (
             "NoWriteableMasterStructureWarning" if source.read_only and replicating else "NoProblem"
@@ -135,6 +137,6 @@ def analyse_source(source: Reading, replicas: Sequence[Reading]) -> Analysis:
         return "DeadMasterAndReplicas"
     if not replicating:
         return "DeadMaster" if len(valid) == len(replicas) else "DeadMasterAndSomeReplicas"
-    if all(replica.lags for replica in replicas):
+    if all(replica.is_lagging for replica in replicas):
         return "UnreachableMasterWithLaggingReplicas"
     return "UnreachableMaster"

@@ -59,7 +59,7 @@ def _monitored_servers(deployment: Deployment) -> list[Directive]:
     source=f"{_DOCS}/configuration-recovery.md",
 )
 def no_cluster_is_recovered(deployment: Deployment) -> Iterator[Breach]:
-    """Find filters that are empty, as by default, or are those of the sample file."""
+    """Find recovery filters that are empty (the default) or copied from the sample file."""
     for root in _settings(deployment):
         if not has_recovery_filter(root):
             line = root.last(FILTERS)
@@ -110,8 +110,9 @@ def failover_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "After a failover, the new source has no replica",
-    happens="A replica that does not log what it applies cannot serve the others. Orchestrator "
-    "promotes one replica, and leaves the rest attached to the dead source. This is not simulated.",
+    happens="A replica that does not log the transactions it applies cannot act as a source. "
+    "Orchestrator promotes one replica, and leaves the rest attached to the dead source. This is "
+    "not simulated.",
     source="https://github.com/percona/orchestrator/blob/master/go/inst/instance_topology.go",
 )
 def replica_cannot_be_a_source(deployment: Deployment) -> Iterator[Breach]:

@@ -62,30 +62,30 @@ class OrchestratorSpec(StrictModel):
     is assumed never to fail.
     """
     instance_poll_seconds: PositiveDuration = from_seconds(5)
-    """The age at which a server's status is considered outdated. The server is polled a second
-    later.
+    """The age at which a server's status is considered outdated. The next poll follows one second
+    after that.
     """
     recover_master_cluster_filters: YesNo = True
     """Whether `RecoverMasterClusterFilters` matches the cluster. If no filter matches or none is
     set, Orchestrator only reports a dead source.
     """
     recovery_period_block_seconds: Duration = from_seconds(3600)
-    """How long a failover blocks the next one, unless an operator acknowledges it."""
+    """How long a failover blocks further ones, unless an operator acknowledges the recovery."""
     replication_lag_query: YesNo = False
-    """Whether Orchestrator reads the lag from a heartbeat table. It then does not have to wait for
-    the replicas to time out on an unresponsive source.
+    """Whether Orchestrator reads the lag from a heartbeat table. If so, it does not have to wait
+    for the replicas to time out on an unresponsive source.
     """
     reasonable_replication_lag_seconds: PositiveDuration = from_seconds(10)
     """With `replication-lag-query`: the lag at which Orchestrator restarts replication to test the
     source.
     """
     promotion_rules: dict[Name, PromotionRule] = Field(default={}, examples=[{"b": "prefer"}])
-    """The `register-candidate` rule of each server. Default: `neutral`"""
+    """The promotion rule of each server, as set by `register-candidate`. Default: `neutral`"""
     prevent_cross_data_center_master_failover: YesNo = False
     """Never promote a replica at another site."""
     instance_bulk_operations_wait_timeout_seconds: PositiveDuration = from_seconds(10)
-    """How long Orchestrator waits for the replicas to apply their relay logs before it chooses one.
-    It does not wait if there is only one replica.
+    """How long Orchestrator waits for the replicas to apply their relay logs before it chooses a
+    replica to promote. It does not wait if there is only one replica.
     """
     delay_master_promotion_if_sql_thread_not_up_to_date: YesNo = False
     """Wait until the chosen replica has applied its relay log. Otherwise the unapplied part is
@@ -96,7 +96,7 @@ class OrchestratorSpec(StrictModel):
     apply_mysql_promotion_after_master_failover: YesNo = True
     """Make the chosen replica a writable source. Otherwise an operator has to do that."""
     recover_non_writeable_master: YesNo = False
-    """Turn `read_only` off on a source that has replicas, for example after its restart."""
+    """Turn `read_only` off on a source that has replicas, for example after a restart."""
     pre_failover_processes: DistributionField = Fixed(0.0)
     """The duration of the hooks that run before a failover."""
     restart: SupervisorDelay = None
@@ -123,7 +123,7 @@ class OrchestratorSpec(StrictModel):
         )
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield each of its processes with the host that runs it."""
+        """Yield each Orchestrator process with its host."""
         for number, host in enumerate(self.hosts):
             place, text = ("hosts", number), f"Orchestrator of {name}"
             yield PlacedProgram(ORCHESTRATOR, place, "orchestrator", host, text, watches=name)

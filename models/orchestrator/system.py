@@ -19,15 +19,17 @@ if TYPE_CHECKING:
 def propose_advised_settings(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose the settings in ``docs/configuration-failure-detection.md`` and ``-recovery.md``."""
     for name, spec in design.orchestrator.items():
-        servers, own = design.mysql[name], f"orchestrator.{name}"
+        servers, prefix = design.mysql[name], f"orchestrator.{name}"
         if not spec.recover_master_cluster_filters:
             text = f"Enable automatic failover of {name} in Orchestrator"
-            yield ProposedChange(text, (f"{own}.recover-master-cluster-filters=yes",))
+            yield ProposedChange(text, (f"{prefix}.recover-master-cluster-filters=yes",))
         if servers.net_timeout_ns > from_seconds(10):
-            quick = tuple(f"mysql.{name}.{option}" for option in FAST_DETECTION)
-            yield ProposedChange(f"Set slave_net_timeout to 4 s on the replicas of {name}", quick)
+            settings = tuple(f"mysql.{name}.{option}" for option in FAST_DETECTION)
+            yield ProposedChange(
+                f"Set slave_net_timeout to 4 s on the replicas of {name}", settings
+            )
         starts_writable = servers.read_only is not True and not servers.super_read_only
-        makes_writable = f"{own}.recover-non-writeable-master=yes"
+        makes_writable = f"{prefix}.recover-non-writeable-master=yes"
         price = "making a source writable blocks automatic failovers for a while"
         if starts_writable:
             text = f"Start each server of {name} read-only"
@@ -47,7 +49,7 @@ ORCHESTRATOR: Final = System(
     evidence=Evidence(
         "Orchestrator",
         Level.FITTED,
-        "Step times are fitted to failovers under 3.2.6; six blocked recoveries were predicted.",
+        "Step durations are fitted to real 3.2.6 failovers; six blocked recoveries were predicted.",
     ),
     omits=(
         "The effects of hooks, chained replicas and the backend database are left out. For "

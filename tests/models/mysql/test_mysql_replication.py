@@ -73,8 +73,8 @@ def test_a_stopped_sql_thread_is_not_waited_for() -> None:
     world.do(world["db02"].stop_sql_thread)
     world.run(10.0)
     assert world["db02"].relay_wait_ns() is None
-    received = world["db02"].received_gtids().count(world["db01"].own)
-    executed = world["db02"].executed_gtids().count(world["db01"].own)
+    received = world["db02"].received_gtids().count(world["db01"].own_stream)
+    executed = world["db02"].executed_gtids().count(world["db01"].own_stream)
     assert received - executed == pytest.approx(RATE_PER_S * (10.0 + SQL_LAG_S), rel=0.01)
 
 
@@ -196,10 +196,10 @@ def test_a_rejecting_path_also_rejects_for_a_dead_host() -> None:
     path = world.network.fault_path("db02", "db01")
     path.refusing += 1
     world.do(world["db02"].start_slave)
-    assert world["db02"].io_thread.retries_for == "refused"
+    assert world["db02"].io_thread.scheduled_outcome == "refused"
     path.refusing -= 1
     world.kernel.settle()
-    assert world["db02"].io_thread.retries_for == "silent"
+    assert world["db02"].io_thread.scheduled_outcome == "silent"
 
 
 def test_a_silent_attempt_succeeds_with_its_next_syn() -> None:
@@ -223,7 +223,7 @@ def test_restarted_slave_threads_receive_at_once() -> None:
     world["db02"].stop_slave()
     world.do(world["db02"].start_slave)
     world.run(10.0)
-    received = world["db02"].received_gtids().count(world["db01"].own)
+    received = world["db02"].received_gtids().count(world["db01"].own_stream)
     assert received == pytest.approx(RATE_PER_S * (20.0 - IO_LAG_S))
 
 

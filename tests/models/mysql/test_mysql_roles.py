@@ -131,7 +131,7 @@ def test_errant_writes_spread_by_catching_up() -> None:
     world["db02"].fetch_from(world["db03"])
     world.run(1.0)
     world["db02"].reset_slave_all()
-    assert world["db02"].executed_gtids().count(world["db03"].own) == pytest.approx(50.0)
+    assert world["db02"].executed_gtids().count(world["db03"].own_stream) == pytest.approx(50.0)
     assert world["db02"].count_errant_sources((world["db01"],)) == 1
 
 
@@ -199,7 +199,7 @@ def test_changing_the_master_drops_what_is_not_applied() -> None:
     world = MySqlWorld(3)
     world.run(10.0)
     world.do(world["db01"].process.kill)
-    own = world["db01"].own
+    own = world["db01"].own_stream
     before = world["db03"].received_gtids().count(own)
     world["db03"].change_master(world["db02"])
     assert world["db03"].received_gtids().count(own) < before

@@ -161,7 +161,9 @@ def test_one_of_two_replicas_has_every_write() -> None:
     world = MySqlWorld(3, specs={"db01": fast, "db02": slow, "db03": fast})
     world.run(50.0)
     world.do(world["db01"].process.kill)
-    counts = {name: world[name].received_gtids().count(world["db01"].own) for name in world.servers}
+    counts = {
+        name: world[name].received_gtids().count(world["db01"].own_stream) for name in world.servers
+    }
     assert counts["db03"] == pytest.approx(counts["db01"])
     assert counts["db01"] - counts["db02"] == pytest.approx(300.0)
 
