@@ -44,7 +44,7 @@ def test_a_chain_has_the_measured_impact(name: str) -> None:
 
 @pytest.mark.parametrize("name", slow_unless({"redis-s05"}.__contains__, FROM_SEARCH))
 def test_a_chain_from_the_search_happens_as_predicted(name: str) -> None:
-    """If this fails, a model departs from a confirmed prediction, or now explains redis-s03."""
+    """If this fails, a confirmed prediction has changed, or the known miss redis-s03 is fixed."""
     chain, measured = FROM_SEARCH[name]
     assert bool(find_contradictions(measured, simulate(chain, 20))) == (name == "redis-s03")
 

@@ -1,4 +1,4 @@
-"""Test that every client setting that ``sengu check`` recommends was tried on the real client."""
+"""Check that every client setting that ``sengu check`` recommends was tested on the real client."""
 
 from __future__ import annotations
 
@@ -18,19 +18,19 @@ URLS = ("postgresql://", "mysql://", "redis://")
 ADVICE_BY_CASE = {key: get_advice(case.text, case.client, case.file) for key, case in CASES.items()}
 
 
-def find_untested_advice(advice: Advice, *, tried: tuple[str, ...]) -> list[str]:
+def find_untested_advice(advice: Advice, *, tested: tuple[str, ...]) -> list[str]:
     """Return the recommendations that no trial covers."""
     return [
-        sentence for sentence in advice.sentences if not sentence.startswith((*tried, ONE_ADDRESS))
+        sentence for sentence in advice.sentences if not sentence.startswith((*tested, ONE_ADDRESS))
     ]
 
 
 @pytest.mark.parametrize("key", CASES)
 def test_each_recommendation_was_tested_verbatim(key: str) -> None:
     """If this fails, users are advised to use a setting that was never tested."""
-    takes, sentences = CASES[key].takes, ADVICE_BY_CASE[key].sentences
-    assert not find_untested_advice(ADVICE_BY_CASE[key], tried=takes)
-    assert all(any(sentence.startswith(text) for sentence in sentences) for text in takes)
+    applied, sentences = CASES[key].takes, ADVICE_BY_CASE[key].sentences
+    assert not find_untested_advice(ADVICE_BY_CASE[key], tested=applied)
+    assert all(any(sentence.startswith(text) for sentence in sentences) for text in applied)
 
 
 @pytest.mark.parametrize("key", CASES)
@@ -59,13 +59,13 @@ def test_each_client_has_its_own_trial(url: str, client: str) -> None:
             for key, other in ADVICE_BY_CASE.items()
             if other.client.lower() == advice.client.lower()
         }
-        tried = tuple(text for key in same for text in CASES[key].takes)
-        assert not find_untested_advice(advice, tried=tried), advice
+        tested = tuple(text for key in same for text in CASES[key].takes)
+        assert not find_untested_advice(advice, tested=tested), advice
 
 
 def test_each_driver_has_a_trial_or_needs_no_advice() -> None:
     """If this fails, a new driver has advice that was never tested."""
-    tried = {advice.driver for advice in ADVICE_BY_CASE.values()}
-    silent = {name for name in DRIVERS if name.endswith("://") or not DRIVERS[name].source}
-    needless = {"npgsql", "go-redis", "redis-rb", "Jedis", "pgbouncer"}
-    assert DRIVERS.keys() - tried - silent == needless
+    tested = {advice.driver for advice in ADVICE_BY_CASE.values()}
+    generic = {name for name in DRIVERS if name.endswith("://") or not DRIVERS[name].source}
+    without_advice = {"npgsql", "go-redis", "redis-rb", "Jedis", "pgbouncer"}
+    assert DRIVERS.keys() - tested - generic == without_advice

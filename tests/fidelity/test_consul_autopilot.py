@@ -22,7 +22,7 @@ def _power_off(world: ConsulWorld, *hosts: str) -> None:
 
 @pytest.mark.parametrize(("era", "survived"), [("2015", 2), ("new", 3)])
 def test_the_quorum_shrinks_with_dead_servers_only_in_new_versions(era: Era, survived: int) -> None:
-    """If this fails, the quorum does not shrink with dead servers, or it does in 2015."""
+    """If this fails, dead servers stay in the quorum of a new Consul, or leave that of 0.5."""
     world = ConsulWorld("abcde", 5, era=era)
     for lost, host in enumerate("abcd", 1):
         _power_off(world, host)
@@ -30,7 +30,7 @@ def test_the_quorum_shrinks_with_dead_servers_only_in_new_versions(era: Era, sur
 
 
 def test_five_servers_that_lose_three_at_once_have_no_leader() -> None:
-    """If this fails, autopilot removes servers without a quorum to commit that."""
+    """If this fails, autopilot removes servers without a quorum to commit the change."""
     world = ConsulWorld("abcde", 5, era="new")
     _power_off(world, *"abc")
     assert world.cluster.leader is None
@@ -40,7 +40,7 @@ def test_five_servers_that_lose_three_at_once_have_no_leader() -> None:
 def test_a_removed_server_cannot_restore_the_quorum(era: Era) -> None:
     """If this fails, ``new`` elects a leader while one of its two remaining voters is down.
 
-    Once a is removed, both b and c are needed. In 2015 any two of the three suffice.
+    Once a is removed, both b and c are needed. In the 2015 version, any two of the three suffice.
     """
     world = ConsulWorld("abc", 3, era=era)
     _power_off(world, "a")
@@ -92,7 +92,7 @@ def test_a_dead_client_stays_registered() -> None:
 
 
 def test_a_returning_server_votes_after_ten_healthy_seconds() -> None:
-    """If this fails, a returned server counts for the quorum at once, or never again."""
+    """If this fails, a returning server counts towards the quorum at once, or never again."""
     waits = []
     for seed in range(20):
         world = ConsulWorld("abc", 3, era="new", seed=seed)

@@ -67,7 +67,7 @@ def test_a_client_drops_a_silent_server_when_gossip_does() -> None:
 
 
 def test_an_update_that_is_forwarded_to_a_silent_leader_blocks_the_agent() -> None:
-    """If this fails, a dead Redis is always delisted right after the election, unlike real ones."""
+    """If this fails, a dead Redis is delisted too soon: always right after the election."""
     delays_s = []
     for replication in range(8):
         log = run(
@@ -109,7 +109,7 @@ def test_the_engines_agree(engine: Engine) -> None:
 
 @pytest.mark.slow
 def test_the_compressed_years_match_the_measurement() -> None:
-    """If this fails, the current models miss a measured total of the ten years by over 15 %."""
+    """If this fails, a simulated ten-year total differs from the measured one by over 15 %."""
     years = [simulate(chain, 10) for chain in read_chains("years").values()]
     measured = read_samples("years-measured")
     for metric in METRICS:

@@ -84,8 +84,9 @@ def test_a_member_rejoins_in_the_expected_time_after_a_partition(
 ) -> None:
     """If this fails, a healed host returns to DNS sooner or later than with serf.
 
-    The host reconnects after U(0, 30 s), and each of four others does with probability 1/4: the
-    first attempt comes after 10.8 s on average. In ``new``, half of the hosts rejoin after 1 s.
+    The isolated host tries to reconnect after U(0, 30 s). Each of the four other hosts also tries,
+    with probability 1/4. The first attempt thus comes after 10.8 s on average. In ``new``, half of
+    the hosts rejoin after 1 s.
     """
     world = _make_world(5, era)
     times = []

@@ -48,7 +48,7 @@ def _measure_staleness_s(world: NamesWorld, longest_s: float) -> float:
 
 
 def test_new_queries_fail_with_the_keepalive_and_are_retried() -> None:
-    """If this fails, the file is not stale for 10 s + U(0, 30 s) and one retry."""
+    """If this fails, the file does not stay stale for 10 s + U(0, 30 s) + one retry."""
     stale_s = []
     for seed in range(TRIALS):
         world = _make_world("new", seed)
@@ -87,8 +87,8 @@ def test_an_agent_of_2015_sends_nothing_while_a_call_hangs(
 ) -> None:
     """If this fails, a status that is sent to a dead server reaches the catalogue too soon.
 
-    For up to 30 s the agent still calls the dead server. It then switches, unless a call already
-    hangs.
+    For up to 30 s the agent still calls the dead server. It then switches to another server, unless
+    a call is already hanging.
     """
     check = CheckSpec(name="redis", interval=from_seconds(1.0), script="role-only")
     world = ConsulWorld("abcde", 3, redis="de", check=check)

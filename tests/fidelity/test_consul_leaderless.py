@@ -51,7 +51,7 @@ def test_new_dns_answers_from_any_server_indefinitely() -> None:
 def test_new_dns_fails_on_a_server_that_has_started_without_a_leader() -> None:
     """If this fails, a restarted server answers from its old state.
 
-    It must first hear from a leader (``canServeReadRequest`` in ``agent/consul/rpc.go`` of
+    The server must first hear from a leader (``canServeReadRequest`` in ``agent/consul/rpc.go`` of
     v1.19.2). A client uses another server meanwhile.
     """
     world = ConsulWorld("abcde", 3, era="new", redis="de")
@@ -140,7 +140,7 @@ def measure_publication_delays_s(era: Era, trials: int) -> list[float]:
 
 @pytest.mark.slow
 def test_2015_dropped_push_waits_for_the_next_full_sync() -> None:
-    """If this fails, a push that is lost in an election is retried, unlike in 2015."""
+    """If this fails, a push lost in an election is retried, which Consul 0.5 did not do."""
     delays_s = measure_publication_delays_s("2015", 1500)
     assert statistics.mean(delays_s) == pytest.approx(46.7, rel=0.05)
     assert 60.0 < max(delays_s) <= 125.0

@@ -53,9 +53,10 @@ def test_a_killed_leader_is_replaced_as_soon_as_measured(servers: int, multiplie
 
 @pytest.mark.parametrize("multiplier", [1, 5])
 def test_an_isolated_leader_steps_down_after_its_lease(multiplier: int) -> None:
-    """If this fails, the minority's leader serves old data for longer or shorter than measured.
+    """If this fails, an isolated leader serves old data for longer or shorter than measured.
 
-    It also returns with a newer term and forces an election, as in all 186 measured trials.
+    That server also returns with a newer term and forces an election, as in all 186 measured
+    trials.
     """
     real = read_rows("raft_cuts", multiplier=str(multiplier), cut="leader")
     step_down_s = [float(row["stepped_down_s"]) for row in real]

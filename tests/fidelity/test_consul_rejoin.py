@@ -72,7 +72,7 @@ def _simulate_rejoin(world: ConsulWorld, demoted_after_s: float, u: float) -> Re
 def test_old_master_is_listed_again_at_once(
     demoted_after_s: float, expected: Rejoin, trials: int
 ) -> None:
-    """If this fails, the name points to the old master for the wrong time after a heal."""
+    """If this fails, the old master is listed for too long or too short after a partition."""
     world = ConsulWorld("abcde", 3, redis="de", seed=3)
     jitter = world.kernel.stream("test", "jitter")
     trials_run = [_simulate_rejoin(world, demoted_after_s, jitter.uniform()) for _ in range(trials)]

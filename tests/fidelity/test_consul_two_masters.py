@@ -45,7 +45,7 @@ def measure_shares(world: ConsulWorld, period_s: float) -> dict[tuple[str, ...],
 
 @pytest.mark.parametrize("seed", range(8))
 def test_offset_checks_list_one_the_other_and_both_for_a_third_of_the_time_each(seed: int) -> None:
-    """If this fails, two masters do not flap in three equal phases, as the talk's check implies."""
+    """If this fails, the name lacks the three equal phases that the talk's check implies."""
     world, gap_s = make_world_with_two_masters(seed)
     assert gap_s > WINDOW_S
     start_ns = world.kernel.now

@@ -86,7 +86,7 @@ def test_the_name_is_empty_in_two_of_three_crashes(
 
 
 def _measure_dns_answers(replication: int) -> Counter[tuple[str, ...]]:
-    """Return the duration of each answer while one catalogue sees two masters."""
+    """Return the total duration of each DNS answer while both masters can reach Consul."""
     spec = design_of("deck-redis")
     script = parse_script(spec, ("cut a01-a02 at 1s",))
     durations: Counter[tuple[str, ...]] = Counter()
@@ -113,7 +113,7 @@ def _measure_dns_answers(replication: int) -> Counter[tuple[str, ...]]:
 
 
 def test_two_masters_make_the_name_flap_in_three_equal_phases() -> None:
-    """If this fails, the check against two masters empties the name, or has no effect."""
+    """If this fails, the check's guard against two masters empties the name, or has no effect."""
     for replication in range(6):
         durations = _measure_dns_answers(replication)
         total = sum(durations.values())
@@ -173,8 +173,8 @@ def _simulate_second_loss(replication: int, design: str, reset: str = "") -> tup
 def test_without_reset_the_stopped_sentinel_still_counts() -> None:
     """If this fails, moving a Sentinel without SENTINEL RESET is harmless at the next failure.
 
-    A Sentinel that remembers the stopped one counts 4, and needs 3 votes from the 2 that remain.
-    The moved one counts 3 and needs 2. The outcome depends on which of them starts the election.
+    Two Sentinels remain. One remembers the stopped Sentinel, so it counts 4 and needs 3 votes. The
+    moved one counts 3 and needs 2. The outcome depends on which of them starts the election.
     """
     outcomes = [_simulate_second_loss(n, "deck-redis", "no") for n in range(SECOND_LOSSES)]
     lost = [failed for survived, failed in outcomes if not survived]

@@ -1,4 +1,4 @@
-"""Test the duration of Patroni's etcd calls after a fault against the real client.
+"""Compare the simulated duration of Patroni's etcd calls after a fault with the real client.
 
 ``data/own/README.md`` describes the data.
 """

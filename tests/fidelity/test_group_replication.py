@@ -45,9 +45,9 @@ COMPARED: Final = (
 STEPS: Final = ("removed", "old_told", "gap_router", "gap_proxy", "down_router")
 """The compared columns of ``trials.csv``, in seconds.
 
-``removed`` is the time until the failed member is expelled, and ``old_told`` until it logs that
-itself. ``gap_*`` is the longest write outage and ``down_*`` the total, through the Router-like
-client (``router``) or HAProxy (``proxy``).
+``removed`` is the time until the failed member is expelled, and ``old_told`` until that member logs
+its expulsion. ``gap_*`` is the longest write outage and ``down_*`` the total, through the
+Router-like client (``router``) or HAProxy (``proxy``).
 """
 
 

@@ -1,4 +1,4 @@
-"""Test when HAProxy marks servers DOWN and UP against measurements (``data/patroni-real``)."""
+"""Compare when HAProxy marks servers DOWN and UP with measurements (``data/patroni-real``)."""
 
 from __future__ import annotations
 

@@ -64,7 +64,7 @@ def test_the_hosts_file_sends_all_load_to_the_lowest_node_name() -> None:
 def test_the_listed_order_applies_only_if_configured(
     instances: str, order: str, first: int
 ) -> None:
-    """If this fails, `order` does not decide the first line, or the next does not take over."""
+    """If this fails, `order` does not decide the first line, or the next line never takes over."""
     sets = (f"applications.foo-app.instances={instances}", f"{ORDER}={order}")
     assert get_final_loads(run_faults(until_s=60, sets=sets))[first] == OFFERED_PER_S
     finished = run_faults(f"down foo-app0{first + 1} at 60s", until_s=200, sets=sets)
@@ -163,10 +163,10 @@ def test_a_dead_application_stays_listed_for_half_an_interval() -> None:
 
 @pytest.mark.slow
 def test_a_dead_host_stays_listed_until_gossip_detects_it() -> None:
-    """If this fails, a lost host is detected too early or too late, with 8 members in 2015.
+    """If this fails, 8 agents of Consul 0.5 detect a lost host too early or too late.
 
-    T = X + 1 s + 5 s + g, where X has the mean 0.96 s. So the mean lies between 6.9 s (5 members)
-    and 7.1 s.
+    The detection time is the wait for the first probe (0.96 s on average), plus 1 s for that probe,
+    5 s of suspicion, and the gossip delay. Its mean lies between 6.9 s (5 members) and 7.1 s.
     """
     waits = [measure_removal_s("down foo-app01 at 1s", n) for n in range(REMOVALS)]
     assert mean(waits) == pytest.approx(7.06 + 0.1, abs=0.3)
@@ -183,7 +183,7 @@ def test_after_a_removal_the_next_backend_takes_all_the_load() -> None:
 
 
 def test_without_a_fallback_all_requests_fail_until_the_removal() -> None:
-    """If this fails, a refused first line is harmless, or a fallback does not help."""
+    """If this fails, a dead backend on the first line is harmless, or a fallback does not help."""
     finished = run_faults("down foo1@foo-app01 at 1s", until_s=60)
     assert 0.0 < finished.class_seconds()["down"] <= INTERVAL_S + PUBLICATION_DELAY_S
     fallback = "applications.bar-app.calls.foo-app.tries-next-address=yes"
@@ -238,7 +238,7 @@ def test_balanced_backends_of_the_same_capacity_are_stable(sets: tuple[str, ...]
 
 
 def test_the_loss_of_one_backend_is_survived_when_balanced() -> None:
-    """If this fails, two balanced backends of 60/s cannot serve 80/s, as with the hosts file."""
+    """If this fails, two backends of 60/s each cannot serve 80/s even when it is balanced."""
     finished = run_faults("down foo2@foo-app02 at 1s", until_s=3600, sets=(TOO_SMALL, CONSUL))
     seconds = finished.class_seconds()
     # A third of the requests fail until the check notices; then there is no spare for the rest of

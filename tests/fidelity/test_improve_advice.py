@@ -1,4 +1,4 @@
-"""Test that every change that ``sengu improve`` recommends was tried on the real programs."""
+"""Check that every change that ``sengu improve`` recommends was tested on the real programs."""
 
 from __future__ import annotations
 
@@ -30,22 +30,26 @@ applications: {{app: {{instances: [web], stores: {{shop: {{resolver: fixed, clie
     ("store", "client"),
     [(store, name) for name, client_spec in CLIENTS.items() for store in client_spec.drivers],
 )
-def test_each_client_is_advised_a_tested_setting(store: str, client: str) -> None:
-    """If this fails, the client has no such option, or expects another unit."""
+def test_the_setting_recommended_for_each_client_was_tested(store: str, client: str) -> None:
+    """If this fails, sengu may recommend an option that the client lacks, or in the wrong unit."""
     design = sengu.parse_design(DESIGN.format(store=store, client=client)).spec
     driver = get_advice(f"URL={store}://app@db1/shop", client).driver.lower()
-    tried = [text for key, case in CASES.items() if DRIVER[key] == driver for text in case.takes]
-    words = {word for text in tried for word in (text, text.replace(": ", "="), *text.split("&"))}
+    tested = [text for key, case in CASES.items() if DRIVER[key] == driver for text in case.takes]
+    tested_options = {
+        word for text in tested for word in (text, text.replace(": ", "="), *text.split("&"))
+    }
     for change in (
         *propose_client_timeout(design, APPLICATION),
         *propose_master_discovery(design, APPLICATION),
     ):
         option = change.text.removeprefix("Set ").removesuffix(" in the clients of app")
-        assert option.rpartition("all hosts, with ")[2] in words, change.text
+        assert option.rpartition("all hosts, with ")[2] in tested_options, change.text
 
 
 def test_advice_works_only_if_applied_in_full() -> None:
-    """If this fails, the data contain a trial in which the advice did not help."""
+    """If this fails, a real trial failed with the full advice, or worked with only part of it."""
     rows = csv.DictReader(ADVICE_TABLE.read_text(encoding="utf-8").splitlines())
     outcomes = {(row["advice"], row["whole"], row["works"]) for row in rows}
-    assert outcomes == {(advice, whole, whole) for advice in ADVICE for whole in ("True", "False")}
+    assert outcomes == {
+        (advice, is_full, is_full) for advice in ADVICE for is_full in ("True", "False")
+    }

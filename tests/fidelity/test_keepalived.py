@@ -31,10 +31,10 @@ OVERRIDES: Final = (
 
 
 class Timings(NamedTuple):
-    """For each trial, the seconds until the takeover, and the outage after the fault has ended."""
+    """For each trial, the seconds until the takeover, and those of downtime after the fault."""
 
-    taken_s: list[float]
-    unanswered_s: list[float]
+    takeover_s: list[float]
+    outage_s: list[float]
 
 
 @cache
@@ -60,11 +60,11 @@ def simulate_trials(fault: str) -> Timings:
         trial = run_trial(TrialConfig(design, script, from_seconds(90), 0, number))
         records = trial.world.trace.records
         takeover = next(record for record in records if record.event == "Entering MASTER STATE")
-        timings.taken_s.append(to_seconds(takeover.time_ns - trial.fault_ns))
-        over_ns = trial.fault_ns + from_seconds(FAULT_DURATION_S)
-        down = [span for span in trial.classes if span[0] == "down" and span[2] > over_ns]
-        timings.unanswered_s.append(
-            sum(to_seconds(end - max(begin, over_ns)) for _, begin, end in down)
+        timings.takeover_s.append(to_seconds(takeover.time_ns - trial.fault_ns))
+        fault_end_ns = trial.fault_ns + from_seconds(FAULT_DURATION_S)
+        down = [span for span in trial.classes if span[0] == "down" and span[2] > fault_end_ns]
+        timings.outage_s.append(
+            sum(to_seconds(end - max(begin, fault_end_ns)) for _, begin, end in down)
         )
     return timings
 
@@ -72,7 +72,7 @@ def simulate_trials(fault: str) -> Timings:
 @pytest.mark.parametrize("fault", one_in(3, FAULTS))
 def test_the_address_moves_at_the_measured_time(fault: str) -> None:
     """If this fails, the address is unavailable for longer or shorter than measured."""
-    measured_s, model = read_measurements(fault).taken_s, simulate_trials(fault).taken_s
+    measured_s, model = read_measurements(fault).takeover_s, simulate_trials(fault).takeover_s
     assert min(model) - 0.05 < min(measured_s)
     assert max(measured_s) < max(model) + 0.2
 
@@ -80,8 +80,8 @@ def test_the_address_moves_at_the_measured_time(fault: str) -> None:
 @pytest.mark.parametrize("fault", ["silent", "adverts-cut"])
 def test_the_outage_after_a_heal_matches_the_measurement(fault: str) -> None:
     """If this fails, clients learn the new MAC address at once after a heal, or never."""
-    measured_s = [gap_s for gap_s in read_measurements(fault).unanswered_s if gap_s > 10.0]
-    model = [gap_s for gap_s in simulate_trials(fault).unanswered_s if gap_s > 10.0]
+    measured_s = [gap_s for gap_s in read_measurements(fault).outage_s if gap_s > 10.0]
+    model = [gap_s for gap_s in simulate_trials(fault).outage_s if gap_s > 10.0]
     assert min(model) - 1.0 < min(measured_s)
     assert max(measured_s) < max(model) + 1.0
     assert 0.2 < len(model) / TRIALS < 0.6

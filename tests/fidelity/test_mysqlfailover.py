@@ -55,7 +55,7 @@ def test_every_row_is_compared(reports: list[Report]) -> None:
 def test_real_masters_are_declared_down_when_the_model_predicts(
     fault: str, trouble: FaultKind, shares: tuple[float, ...], within_s: float
 ) -> None:
-    """If this fails, the model agrees with the loop on stubs, but not with real servers."""
+    """If this fails, the model matches the tool on stub servers, but not on real ones."""
     file = Path(__file__).parent / "data/mysqlfailover-real/trials.csv"
     with file.open(encoding="utf-8", newline="") as lines:
         rows = [row for row in csv.DictReader(lines) if row["fault"] == fault]
@@ -83,7 +83,7 @@ def test_the_comparison_rejects_a_wrong_model(worse: Row) -> None:
 
 @pytest.mark.parametrize(("fraction", "exits"), [(0.17, True), (0.5, False)])
 def test_a_trial_starts_at_the_given_phase_of_the_loop(fraction: float, exits: bool) -> None:
-    """If this fails, a trial's phase differs from its phase in the loop."""
+    """If this fails, a trial's fault does not occur at the requested phase of the loop."""
     outcome = run_bench_trial(ROWS[0].bench, fraction)
     assert outcome.exited == exits
     assert (outcome.detected_s is None) == exits

@@ -149,7 +149,7 @@ def compare_column(setting: str, fault: str, column: str) -> Comparison:
 def test_each_step_matches_the_measurement(setting: str, fault: str) -> None:
     """If this fails, a failover takes the wrong time, or occurs where a real one does not.
 
-    With so few trials any distance is within sampling error, so the medians must also be close.
+    With so few trials the Kolmogorov-Smirnov test cannot fail, so the medians must also be close.
     """
     for column in STEPS:
         comparison = compare_column(setting, fault, column)

@@ -72,7 +72,7 @@ def test_a_short_partition_causes_a_longer_outage() -> None:
 
 
 def test_after_a_long_isolation_the_old_primary_retakes_the_leader_key() -> None:
-    """If this fails, 3.0 loses fewer writes than it really does."""
+    """If this fails, the model of Patroni 3.0 loses fewer writes than the real program."""
     rows = read_measured(OWN, "patroni_long_silence")
     _, design = load_design("patroni-3-hosts", DEFAULT_3_0.overrides)
     taken_back = 0
@@ -82,7 +82,7 @@ def test_after_a_long_isolation_the_old_primary_retakes_the_leader_key() -> None
         log = EventLog(trial.world.trace.records, trial.fault_ns)
         if back := log.first("promoted", entity="patroni@a"):
             taken_back += 1
-            # The real one needed 2 to 6 s.
+            # The real Patroni needed 2 to 6 s.
             assert 0 < back.at_s - float(row["returned"]) < 8
             # The lab had three writers; the model has one.
             assert trial.writes_lost == pytest.approx(float(row["lost"]) / 3, rel=0.2)

@@ -1,4 +1,4 @@
-"""Test how quickly HAProxy follows a Patroni failover against ``data/patroni-real``."""
+"""Compare how quickly HAProxy follows a Patroni failover with ``data/patroni-real``."""
 
 from __future__ import annotations
 
@@ -19,7 +19,10 @@ FAULT: Final = "host-silent"
 
 @cache
 def read_measurements() -> tuple[list[float], list[float]]:
-    """Return the seconds until the old primary is DOWN, and from the new lock until UP."""
+    """Return the delays until HAProxy marks the old primary DOWN and the new primary UP.
+
+    The first is counted from the fault, and the second from the acquisition of the leader lock.
+    """
     file = Path(__file__).parent / "data/patroni-real/trials.csv"
     with file.open(encoding="utf-8", newline="") as lines:
         rows = [row for row in csv.DictReader(lines) if row["fault"] == FAULT]

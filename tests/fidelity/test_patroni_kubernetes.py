@@ -1,7 +1,7 @@
 """Test Patroni on the Kubernetes API against measured failures (``data/patroni-kubernetes-real``).
 
 The times depend on when the leader last renewed its annotations before the fault, so they are
-compared from that renewal.
+counted from that renewal.
 """
 
 from __future__ import annotations
@@ -122,7 +122,7 @@ def test_kube_proxy_updates_an_address_at_most_once_a_second() -> None:
 
 @pytest.mark.slow
 def test_after_an_api_outage_the_leader_is_random_and_the_service_lags() -> None:
-    """If this fails, the leader always moves, or its clients find it a minute too early."""
+    """If this fails, the leader always changes, or clients find the new one a minute too early."""
     real = [
         float(row["gap_service"])
         for row in read_measurements("default", "api-away")

@@ -30,7 +30,7 @@ OUTAGES = {
         {"tcp-user-timeout": "30s", "connect-timeout": "5s"},
     ),
 }
-"""By client: the store, its endpoint and the fault; the client's pool; and the remedy."""
+"""For each client: (store, endpoint, fault), the pool's options, and the options that fix it."""
 
 
 @pytest.mark.parametrize("client", OUTAGES)
@@ -56,7 +56,7 @@ def test_a_published_outage_is_reproduced_and_its_remedy_ends_it(client: str) ->
 
 
 @pytest.mark.parametrize(
-    ("settings", "least_s", "most_s"),
+    ("settings", "min_s", "max_s"),
     [
         ({}, 300.0, 310.0),
         ({"haproxy.local.listen.primary.on-marked-down": "shutdown-sessions"}, 5.0, 10.0),
@@ -64,11 +64,11 @@ def test_a_published_outage_is_reproduced_and_its_remedy_ends_it(client: str) ->
     ],
 )
 def test_an_haproxy_restart_can_cause_a_long_outage(
-    settings: dict[str, str], least_s: float, most_s: float
+    settings: dict[str, str], min_s: float, max_s: float
 ) -> None:
     """If this fails, the claims of docs/clients.md about HAProxy's start no longer hold."""
     design = sengu.design("patroni-haproxy").set("applications.app.stores.pg.client", "sqlalchemy")
     for path, value in {"haproxy.local.listen.primary.on-marked-down": None, **settings}.items():
         design = design.set(path, value)
     (row,) = sengu.inject(design, "restart haproxy@web2 at 60s after 5s").rows
-    assert least_s <= float(row["down_s"]) <= most_s
+    assert min_s <= float(row["down_s"]) <= max_s

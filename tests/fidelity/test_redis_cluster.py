@@ -240,7 +240,7 @@ def test_elections_collide_as_often_as_measured(fsync_ms: str) -> None:
     """If this fails, the loss of many masters at once looks shorter or longer than it is."""
     rows = read_elections(masters=MASTERS, fsync_ms=fsync_ms)
     measured = sum(not row["won_s"] for row in rows) / len({row["trial"] for row in rows})
-    # Two such means, of 14 and 8 trials, differ by more in one of 30 cases.
+    # By chance, two such means (of 14 and 8 trials) differ by 1 or more in one of 30 cases.
     assert abs(count_second_elections(fsync_ms) - measured) < 1
 
 

@@ -54,7 +54,8 @@ def test_a_replica_catches_up_as_measured(
         measure_resume_time_s(isolate, direction="is_receiving", replication=number)
         for number in range(TRIALS)
     )
-    # The first waits of the two configurations, with 40 and 60 trials, differ by this much.
+    # The tolerance is the difference between the first waits of the two measured configurations,
+    # which had 40 and 60 trials.
     assert median(resumed_s) == pytest.approx(median_s, rel=0.015)
     assert resumed_s[TRIALS // 10] == pytest.approx(p10_s, rel=0.015)
     assert resumed_s[-TRIALS // 10] == pytest.approx(p90_s, rel=0.015)
@@ -74,8 +75,8 @@ def test_a_replica_that_timed_out_reconnects_at_its_next_cron_tick() -> None:
 def test_each_end_waits_for_its_own_retransmission() -> None:
     """If this fails, a replica's ACKs count again as soon as it has caught up.
 
-    ``replicationCron``: its first ACK follows the partition by up to 1 s, the master's write by 50
-    ms.
+    ``replicationCron``: the replica sends its first ACK up to 1 s after the partition begins,
+    whereas the master sends its first write within 50 ms.
     """
     isolate = "isolate b at 60s for 10s"
     for replication in range(6):
@@ -106,7 +107,7 @@ def test_min_replicas_counts_acks() -> None:
     """If this fails, an 8 s partition never exceeds a lag limit of 10 s.
 
     ``refreshGoodSlavesCount``: the replica's ACK is retransmitted 13 s after the partition begins,
-    and the last one is too old after 9.6 to 11.5 s.
+    and the last ACK that arrived is too old after 9.6 to 11.5 s.
     """
     for replication in range(6):
         finished = trial(

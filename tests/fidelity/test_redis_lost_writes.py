@@ -1,7 +1,7 @@
-"""Test Redis's lost writes against arithmetic: 100 for each second of unreplicated writes.
+"""Test that Redis loses 100 writes for each second of unreplicated data, at 100 writes a second.
 
-The code is in ``RedisServer.stopped`` and ``discard``. Measured (M15 in ``data/own``): at 100 a
-second, a 4 s partition and a kill 1.5 s later lost 550.
+The code is in ``RedisServer.stopped`` and ``discard``. Measured (M15 in ``data/own``): at that
+rate, a 4 s partition followed by a kill 1.5 s later lost 550 writes.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ def test_unreplicated_writes_are_lost_with_the_master(
 
 @pytest.mark.parametrize("death", ["kill redis@a at 60s", "down a at 60s"])
 def test_writes_in_flight_are_lost_with_the_master(death: str) -> None:
-    """If this fails, replication latency loses nothing, at 100 a second and 200 ms one way."""
+    """If this fails, the writes in flight are not lost (100 writes a second, 200 ms one way)."""
     assert count_lost_writes(death, until_s=100, sets=(HIGH_LATENCY,)) == pytest.approx(20, abs=0.5)
 
 

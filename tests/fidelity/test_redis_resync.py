@@ -1,4 +1,6 @@
-"""Test when a replica needs a full resync, against ``replication.c`` and ``server.c`` of Redis 7.0.
+"""Test when a Redis replica needs a full resync.
+
+Source: ``replication.c`` and ``server.c`` of Redis 7.0.
 
 Each docstring names the function in the Redis source, and the measurement in ``data/own`` (such as
 M8b) if there is one.
@@ -55,8 +57,8 @@ LOW_WRITE_RATE = ("applications.app.stores.foo.write-rate=20/s",)
 def test_a_replica_resumes_from_the_dump_of_its_last_full_resync(away: str, after: str) -> None:
     """If this fails, a replica's restart costs 5 s and a snapshot of its master.
 
-    ``readSyncBulkPayload``, with ``save ""``. M9a and M9e: all 100 resyncs were partial, after 8
-    ms.
+    Source: ``readSyncBulkPayload``. In M9a and M9e, with ``save ""``, all 100 resyncs were partial
+    and came after 8 ms.
     """
     log = log_of(trial(away.format(after), until_s=230, sets=LOW_WRITE_RATE))
     up = log.find_all("link-up", entity="redis@b")
@@ -123,9 +125,9 @@ def test_replicas_that_wait_share_one_snapshot() -> None:
 def test_a_restarted_master_starts_the_transfer_at_its_fifth_or_sixth_cron_tick() -> None:
     """If this fails, the transfer starts at other times than 5.04 or 6.05 s (M8a and M8b).
 
-    In all 153 trials, the choice followed from the first replica's request (the earlier of two U(0,
-    1) times) and from the phase of the clock's second. With independent phases, 7 in 10 start at
-    5.04 s.
+    In all 153 trials, the start time was determined by the first replica's request (the earlier of
+    two U(0, 1) times) and by the phase of the clock's second. With independent phases, 7 in 10
+    transfers start at 5.04 s.
     """
     at_s = []
     for replication in range(150):

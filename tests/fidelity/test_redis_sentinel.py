@@ -19,7 +19,7 @@ from tests.validation.report import Report
 TRIALS = 240
 """The standard error of the simulated median of U(0, 1 s) is 0.03 s."""
 MORE_TRIALS = 1000
-"""Gives the same standard error for a Sentinel that is first in only a third of the trials."""
+"""Enough for the same standard error if a Sentinel is first in only a third of the trials."""
 
 # In the 47 failovers of C6, the second of three +sdown events was late: its median is 5.66 s, while
 # three independent cycles give 5.54 +- 0.05 s. Each Sentinel alone is as expected, and a repetition
@@ -28,14 +28,14 @@ MORE_TRIALS = 1000
 LATE_STARTS = {"C6, 6 s"}
 
 
-# Which Sentinel asks and tries first depends on the milliseconds between their starts: 60 and 60 ms
-# in the model, 62 and 25 ms measured.
+# Which Sentinel first asks its peers and attempts a failover depends on the gaps between the
+# Sentinels' starts: 60 and 60 ms in the model, 62 and 25 ms measured.
 STARTED_TOGETHER = "C6, 6 s, started together"
 
 STOPPED_AGAIN = (STARTED_TOGETHER, "C6, 6 s, started apart")
 
 # In a newly started cluster, a Sentinel still pings both replicas together, because it learned of
-# them from one INFO. The first of the two is then no earlier than either.
+# them from one INFO. The first +sdown of the two then comes no earlier than a single one would.
 DISCOVERED_TOGETHER = ("M2", "S1_sdown_replica")
 
 RARELY_FIRST = (*STOPPED_AGAIN, "M7", *CONFIGURATIONS_OF_2015)

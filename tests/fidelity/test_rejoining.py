@@ -1,4 +1,4 @@
-"""Test how a hung or crashed member rejoins, against real MySQL groups and Galera clusters.
+"""Compare how a hung or crashed member rejoins with real MySQL groups and Galera clusters.
 
 Each measured trial (``returns.csv`` in ``data/mysql-group`` and ``data/galera``) is replayed with
 its own start-up time, which depends on the machine's load rather than on the protocol.
@@ -36,7 +36,7 @@ OPTIONS: Final = {
 }
 FAULT_AT_S: Final = 5
 FIRST_PREDICTED: Final = 300
-"""Trials from this number on were measured after their rows of ``predictions.csv``."""
+"""Trials from this number on were measured after being predicted in ``predictions.csv``."""
 
 
 def read_trials(system: str) -> list[Row]:
@@ -151,5 +151,5 @@ def test_a_hung_member_is_expelled_and_notices_at_the_measured_time(column: str)
 def test_a_member_rejoins_at_the_measured_time(
     system: str, column: str, faults: str, median_s: float
 ) -> None:
-    """If this fails, a member's return or its stall of the others differs from the measurement."""
+    """If this fails, the time to rejoin, or the stall of the other members, is not as measured."""
     assert median(compute_errors_s(system, column, faults)) < median_s

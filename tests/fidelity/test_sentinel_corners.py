@@ -100,8 +100,8 @@ def test_a_replica_of_an_aborted_promotion_keeps_its_offset() -> None:
 
     ``sentinelRefreshInstanceInfo``: a master's INFO leaves ``slave_repl_offset`` unchanged. The
     first leader dies after +promoted-slave. Measured (``M4b_kill_promoted`` in ``data/own``), the
-    next leader chose the same replica in 49 of 60 trials; it chose the other if its last INFO from
-    the first predated the last write.
+    next leader chose the same replica in 49 of 60 trials. It chose the other replica if its last
+    INFO from the promoted one predated the last write.
     """
     sets = ("sentinel.foo.failover-timeout=10s",)
     same = []
@@ -182,8 +182,8 @@ def test_an_unreachable_sentinel_does_not_vote() -> None:
 def test_a_sentinel_in_tilt_sends_no_queries() -> None:
     """If this fails, Sentinel 2 knows of the failure in the very tick in which TILT ends.
 
-    ``sentinelHandleRedisInstance`` returns early in TILT, so it must first ask the others. Sentinel
-    2 cannot reach the master, which dies during the TILT; Sentinel 3 notices.
+    ``sentinelHandleRedisInstance`` returns early in TILT, so Sentinel 2 must ask the others after
+    the TILT. It cannot reach the master, which dies during the TILT; Sentinel 3 notices.
     """
     alone = ("kill s1@a at 50s", "cut a-b at 60s", "hang s2@b at 70s for 3s", "kill redis@a at 76s")
     for replication in range(4):
@@ -249,11 +249,11 @@ def test_the_lowest_priority_is_promoted(priorities: str, chosen: str) -> None:
 
 
 def test_slaveof_no_one_is_sent_a_tick_after_its_state_is_logged() -> None:
-    """If this fails, the model logs the command a tick earlier than a real log does.
+    """If this fails, the model logs the command a tick earlier than a real Sentinel does.
 
-    ``sentinelFailoverSelectSlave`` logs the state at the selection, and sending logs the next
-    state. In all trials of ``data/own`` that have both, +failover-state-wait-promotion follows 0.07
-    s later.
+    ``sentinelFailoverSelectSlave`` logs the state at the selection, and the next state is logged
+    when the command is sent. In all trials of ``data/own`` that have both lines,
+    +failover-state-wait-promotion follows 0.07 s later.
     """
     log = log_of(trial("kill redis@a at 60s", until_s=75))
     chosen = only(log.first("+selected-slave"))

@@ -1,4 +1,4 @@
-"""Test when Sentinel sends PING, INFO and hello messages, against ``sentinel.c`` of Redis 7.0.
+"""Test that Sentinel sends PING, INFO and hello messages when ``sentinel.c`` of Redis 7.0 does.
 
 Each docstring names the function in the Redis source, and the measurement if there is one.
 """
@@ -27,8 +27,8 @@ DOWN_AFTER_S = 5.0
 def test_the_next_ping_counts_from_the_last_answer(replication: int) -> None:
     """If this fails, a late reply does not set the phase of the PINGs.
 
-    ``sentinelPingReplyCallback``: Redis c answers all Sentinels at 63 s, so each pings it next at
-    64 s, and detects a failure that began before then.
+    ``sentinelPingReplyCallback``: Redis c replies to all Sentinels at 63 s, so each sends its next
+    PING at 64 s. That PING detects a failure that began in between.
     """
     faults = ("hang redis@c at 60s for 3s", "hang redis@c at 63.2s for 20s")
     log = log_of(trial(*faults, until_s=75, replication=replication))
@@ -68,29 +68,29 @@ def test_a_sentinel_queries_its_peers_at_every_tick_until_they_reply(
 ) -> None:
     """If this fails, too few elections between sites fail (see the model card).
 
-    ``sentinelAskMasterStateToOtherSentinels`` counts its second from the last reply. Replies take
+    ``sentinelAskMasterStateToOtherSentinels`` waits one second from the last reply. Replies take
     80 ms, and most ticks come sooner. So two Sentinels that detect the failure within a tick learn
     of each other at the same time.
     """
-    asks: list[float] = []
+    query_times_s: list[float] = []
     send_down_query = PeerView.send_down_query
 
     def record_query(peer: PeerView) -> None:
         if peer.sentinel.name == "s1@a":
-            asks.append(peer.kernel.now / NS_PER_S)
+            query_times_s.append(peer.kernel.now / NS_PER_S)
         send_down_query(peer)
 
     monkeypatch.setattr(PeerView, "send_down_query", record_query)
     sets = ("network.within-site=40ms", "sentinel.foo.quorum=3")
     repeated, followed_up = 0, 0
     for replication in range(12):
-        asks.clear()
+        query_times_s.clear()
         faults = ("kill s3@c at 50s", "hang redis@a at 60s")
         trial(*faults, until_s=70, sets=sets, replication=replication)
-        first = [at_s for at_s in asks if at_s < asks[0] + 0.5]
+        first = [at_s for at_s in query_times_s if at_s < query_times_s[0] + 0.5]
         assert len(first) in (1, 2) and first[-1] < first[0] + 0.08
         repeated += len(first) == 2
-        later = asks[len(first) :]
+        later = query_times_s[len(first) :]
         followed_up += bool(later)
         assert not later or first[-1] + 1.08 < later[0] < first[-1] + 1.08 + TICK_S
     assert repeated >= 6 and followed_up >= 3
@@ -100,7 +100,7 @@ def test_a_sentinel_queries_its_peers_at_every_tick_until_they_reply(
 def test_attempts_to_reconnect_drift_apart() -> None:
     """If this fails, all Sentinels reconnect at the same time.
 
-    ``sentinelReconnectInstance`` counts a second from the tick of the last attempt. Measured
+    ``sentinelReconnectInstance`` waits one second from the tick of the last attempt. Measured
     (``M9e_replica_down150`` in ``data/own``), the first of three Sentinels is back a median of 0.25
     s after the restart, and the last after 0.97 s. Attempts in step would give 0.54 and 0.64 s.
     """
@@ -225,8 +225,8 @@ def test_a_manual_failover_requests_info_at_the_next_tick() -> None:
 def test_a_restart_is_noticed_at_the_next_info() -> None:
     """If this fails, a new connection alone triggers an INFO.
 
-    ``sentinelSendPeriodicCommands`` sends one at once only if it became due while the server was
-    down.
+    ``sentinelSendPeriodicCommands`` sends an INFO at once only if one became due while the server
+    was down.
     """
     noticed = []
     for replication in range(6):

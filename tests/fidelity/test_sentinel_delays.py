@@ -35,13 +35,13 @@ def test_first_elections_between_distant_sentinels_fail_as_often_as_measured(
         "sentinel.foo.started-apart=null",
         "sentinel.foo.started-ago=0s",
     )
-    failed, tried_s = 0, []
+    failed, attempt_times_s = 0, []
     for replication in range(TRIALS):
         log = log_of(trial(script, until_s=72, replication=replication, sets=sets))
-        tried_s.append(only(log.first("+try-failover")).at_s)
+        attempt_times_s.append(only(log.first("+try-failover")).at_s)
         failed += log.first("+elected-leader") is None
     share = failed / TRIALS
     error = (real * (1 - real) * (1 / TRIALS + 1 / len(measured))) ** 0.5
     assert abs(share - real) < 3 * error
-    real_tried_s = median(float(row["try_first"]) for row in measured)
-    assert median(tried_s) == pytest.approx(real_tried_s, abs=0.1)
+    real_attempt_s = median(float(row["try_first"]) for row in measured)
+    assert median(attempt_times_s) == pytest.approx(real_attempt_s, abs=0.1)

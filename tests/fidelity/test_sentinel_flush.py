@@ -1,7 +1,7 @@
 """Test the order of a Sentinel's log lines and replies around a slow configuration flush.
 
-This is not measured; it follows ``sentinel.c`` of 7.0, whose functions the docstrings name. Each
-fsync takes 0.3 s, and a flush has three.
+The order was not measured. It follows ``sentinel.c`` of Redis 7.0, and the docstrings cite the
+functions. Each fsync takes 0.3 s, and a flush needs three fsyncs.
 """
 
 from __future__ import annotations
@@ -22,26 +22,28 @@ SLOW_DISKS = tuple(f"slow {host} at 59s fsync 300ms" for host in "abc")
 
 
 @pytest.fixture(scope="module")
-def answered() -> list[tuple[str, float]]:
+def master_changes() -> list[tuple[str, float]]:
     """Each Sentinel with the time at which it began to report another master."""
     return []
 
 
 @pytest.fixture(scope="module")
-def log(answered: list[tuple[str, float]]) -> EventLog:
+def log(master_changes: list[tuple[str, float]]) -> EventLog:
     """A failover of Sentinels with slow disks."""
 
     def listen(new_trial: Trial) -> None:
         for sentinel in new_trial.world.managers["foo"].group.members:
-            _watch_answer(sentinel, new_trial, answered)
+            _watch_answer(sentinel, new_trial, master_changes)
 
     return log_of(trial(*SLOW_DISKS, "kill redis@a at 60s", until_s=90, attach=(listen,)))
 
 
-def _watch_answer(sentinel: Sentinel, trial_run: Trial, answered: list[tuple[str, float]]) -> None:
+def _watch_answer(
+    sentinel: Sentinel, trial_run: Trial, master_changes: list[tuple[str, float]]
+) -> None:
     def on_change(_: str) -> None:
         at_s = (sentinel.kernel.now - trial_run.fault_ns) / NS_PER_S
-        answered.append((sentinel.name, at_s))
+        master_changes.append((sentinel.name, at_s))
 
     Watch(
         sentinel.kernel,
@@ -63,15 +65,15 @@ def test_a_voter_logs_the_epoch_and_the_vote_after_a_flush_each(log: EventLog) -
 
 
 def test_the_promotion_is_logged_and_answered_after_the_flush(
-    log: EventLog, answered: list[tuple[str, float]]
+    log: EventLog, master_changes: list[tuple[str, float]]
 ) -> None:
     """If this fails, clients see the new master before the flush.
 
     Source: ``sentinelRefreshInstanceInfo``.
     """
     promoted = only(log.first("+promoted-slave"))
-    named = min(at_s for name, at_s in answered if name == promoted.entity)
-    assert named == pytest.approx(promoted.at_s, abs=1e-6)
+    reported_s = min(at_s for name, at_s in master_changes if name == promoted.entity)
+    assert reported_s == pytest.approx(promoted.at_s, abs=1e-6)
     followed = [
         event for event in log.find_all("+switch-master") if event.entity != promoted.entity
     ]
@@ -79,7 +81,7 @@ def test_the_promotion_is_logged_and_answered_after_the_flush(
 
 
 def test_others_log_the_switch_before_the_flush_and_answer_after_it(
-    log: EventLog, answered: list[tuple[str, float]]
+    log: EventLog, master_changes: list[tuple[str, float]]
 ) -> None:
     """If this fails, a follower blocks for more than one flush.
 
@@ -88,8 +90,8 @@ def test_others_log_the_switch_before_the_flush_and_answer_after_it(
     leader = only(log.first("+promoted-slave")).entity
     for switch in log.find_all("+switch-master"):
         if switch.entity != leader:
-            named = min(at_s for name, at_s in answered if name == switch.entity)
-            assert named == pytest.approx(switch.at_s + FLUSH_S, abs=1e-3)
+            reported_s = min(at_s for name, at_s in master_changes if name == switch.entity)
+            assert reported_s == pytest.approx(switch.at_s + FLUSH_S, abs=1e-3)
 
 
 def test_each_discovered_instance_is_flushed() -> None:

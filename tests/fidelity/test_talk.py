@@ -110,7 +110,7 @@ def test_a_ten_second_outage_sometimes_triggers_a_failover() -> None:
 
 @pytest.mark.slow
 def test_the_same_failures_end_differently_over_the_vpn() -> None:
-    """If this fails, a test on a clean network predicts the behaviour in production."""
+    """If this fails, the same faults do no more harm on a lossy VPN than on a clean network."""
     clean = [finished for finished, _ in run_trials(network.CLEAN, 4)]
     assert [finished.recorder.failovers.true_count for finished in clean] == [2] * 4
     assert sum(finished.recorder.failovers.false_count for finished in clean) == 0
@@ -125,7 +125,7 @@ def test_the_same_failures_end_differently_over_the_vpn() -> None:
 
 @pytest.mark.slow
 def test_the_name_is_updated_at_the_next_check_of_the_new_master() -> None:
-    """If this fails, the name is not empty for the time that two checks imply."""
+    """If this fails, the name is not empty as often as two independent checks imply."""
     n = 150
     rows = redis.measure_publication_times(n)
     lags = [published - promoted for promoted, published, _ in rows]
@@ -220,14 +220,17 @@ def test_hooks_without_a_leader_leave_the_name_wrong() -> None:
 
 def test_each_failover_restarts_dnsmasq_on_every_host() -> None:
     """If this fails, several catalogue changes cause a single restart, or none on some hosts."""
-    for command, host, least in ((names.FAILOVER, "", 3), (names.HANGING_HOST, "b02", 2)):
+    for command, host, expected_restarts in (
+        (names.FAILOVER, "", 3),
+        (names.HANGING_HOST, "b02", 2),
+    ):
         finished, _ = run_once(command)
         name_components = finished.world.names
         assert name_components is not None
         restarts = {
             name: dns.restarts for name, dns in name_components.dnsmasqs.items() if name != host
         }
-        assert set(restarts.values()) == {least}
+        assert set(restarts.values()) == {expected_restarts}
 
 
 def test_backends_are_overloaded_in_turn_and_never_recover() -> None:
@@ -238,7 +241,7 @@ def test_backends_are_overloaded_in_turn_and_never_recover() -> None:
     assert names.measure_overload(names.OVERLOAD_SPREAD, 1)[0] == 0
 
 
-def test_packet_loss_pauses_and_slow_disks_affect_consul_differently() -> None:
+def test_packet_loss_a_pause_and_a_slow_disk_affect_consul_differently() -> None:
     """If this fails, packet loss, a pause and a slow disk have the same effect on Consul."""
     lossy = [log for _, log in run_trials(names.make_lossy_link(30), 3)]
     assert min(len(log.find_all("leader-lost")) for log in lossy) >= 15

@@ -1,4 +1,4 @@
-"""Test when vip-manager moves, keeps and drops its address against ``data/vip-manager``."""
+"""Compare when vip-manager moves, keeps and drops its address with ``data/vip-manager``."""
 
 from __future__ import annotations
 

@@ -52,7 +52,10 @@ class Names(Entity):
 
 
 class PoolWorld:
-    """An instance on ``web`` and servers on ``db1``, ``db2``, ...; the name points to db1."""
+    """An application instance on ``web``, and servers on ``db1``, ``db2``, ...
+
+    The store's name initially resolves to db1.
+    """
 
     def __init__(
         self,

@@ -16,7 +16,10 @@ CHROMIUM = next((path for name in ("chromium", "chromium-browser", "google-chrom
 
 
 class Tab:
-    """A browser tab. Use it as a context manager, which closes the browser on exit."""
+    """A browser tab. Use it as a context manager, which closes the browser on exit.
+
+    ``complaints`` collects the page's uncaught exceptions and log entries.
+    """
 
     def __init__(self, address: str, profile: Path, width: int = 1280, height: int = 900) -> None:
         commands_read, commands = os.pipe()

@@ -39,10 +39,10 @@ STRUCTURED_VALUES: Final = {
     "watchdog": ("{mode: required, device: /dev/watchdog}",),
     "track-script": ("{haproxy: {of: lb}}",),
 }
-"""The values with which a named setting is tried, to see whether it matters."""
+"""The values to try for a setting that a cause mentions, to check that the setting matters."""
 
 INTRODUCED: Final = {"failsafe-mode": 3}
-"""The first major version of Patroni that has an option (its ``docs/releases.rst``)."""
+"""The major version of Patroni that introduced each option (Patroni's ``docs/releases.rst``)."""
 
 
 class Claim(NamedTuple):
@@ -54,7 +54,7 @@ class Claim(NamedTuple):
 
 
 def small_design(seed: int) -> dict[str, Any]:
-    """Return a valid design that serves its users; every fourth one has arbitrary options."""
+    """Return a valid design that serves its users; every fourth seed gets arbitrary options."""
     random = Random(seed)
     while True:
         document = random_design(random) if seed % 4 == 3 else _ordinary_design(random)
@@ -98,7 +98,7 @@ class Audit:
         self._tables: dict[tuple[str, ...], sengu.Faults] = {}
 
     def run(self, check: Callable[[Audit], Iterator[Claim]]) -> list[Claim]:
-        """Return every claim of one check. An internal error is a false claim, too."""
+        """Return every claim of one check. An internal error counts as a false claim."""
         with warnings.catch_warnings(action="ignore"):
             self.path.write_text(json.dumps(small_design(self.seed)))
             try:
@@ -112,7 +112,7 @@ class Audit:
         return table.findings[:SHOWN]
 
     def settings(self, finding: Finding, *changes: str) -> tuple[str, ...]:
-        """Return some overrides, followed by those that put the master where a finding has it."""
+        """Return ``changes``, plus the overrides that place the master as in the finding."""
         return *changes, *finding.placement.settings(sengu.Design.of(self.path, changes).spec)
 
     def _table(self, settings: tuple[str, ...] = ()) -> sengu.Faults:
@@ -122,7 +122,7 @@ class Audit:
         return self._tables[settings]
 
     def _outcomes(self, settings: tuple[str, ...] = ()) -> dict[str, FaultOutcome]:
-        """Return the outcome of each fault. A site of one host is lost with that host."""
+        """Return the outcome of each fault. Losing a one-host site is like losing the host."""
         table = self._table(settings)
         outcomes = {outcome.fault: outcome.with_ideal_balancer for outcome in table.found}
         for name, host in table.design.spec.hosts.items():
@@ -200,7 +200,7 @@ class Audit:
         stated: set[str],
         text: str,
     ) -> Iterator[Claim]:
-        """Check that a fix states each fault that it makes much worse, and keeps redundancy."""
+        """Check that a fix keeps redundancy, and reports each fault that it makes much worse."""
         worse = {
             fault
             for fault in before.keys() & after.keys()
@@ -217,7 +217,7 @@ class Audit:
         yield Claim("keeps redundancy", not lost, f"{text} {sorted(lost)}")
 
     def _faults_named_in(self, costs: Iterable[str], settings: tuple[str, ...]) -> set[str]:
-        """Return the faults of a changed design that some cost is about."""
+        """Return the faults of a changed design that are mentioned in ``costs``."""
         design = self._table(settings).design.spec
         return {
             outcome.fault
@@ -257,7 +257,7 @@ class Audit:
 
 
 def _replay(command: str, *settings: str) -> dict[str, float] | None:
-    """Run a replay command with some overrides, and return its harms; None if it is refused."""
+    """Run a replay command with overrides, and return its harms, or None if the command fails."""
     words = [word for word in shlex.split(command)[1:] if word not in ("--timeline", "fault.png")]
     overrides = [word for setting in settings for word in ("--set", setting)]
     with redirect_stdout(io.StringIO()) as out, redirect_stderr(io.StringIO()):
@@ -273,7 +273,7 @@ def _replay(command: str, *settings: str) -> dict[str, float] | None:
 
 
 def _matters(command: str, harm: str, path: str) -> bool:
-    """Return whether some other value of a setting changes the harm of a replay by a tenth."""
+    """Return whether another value of a setting changes the harm of a replay by over 10 %."""
     before = _replay(command)
     assert before is not None
     for value in STRUCTURED_VALUES.get(path.rpartition(".")[2], OTHER_VALUES):
@@ -284,7 +284,10 @@ def _matters(command: str, harm: str, path: str) -> bool:
 
 
 def _has_effect(finding: Finding, before: FaultOutcome, after: FaultOutcome) -> bool:
-    """Return whether a fix reduces the worst trial's harm, and its absolute claims are true."""
+    """Return whether a fix reduces the worst trial's harm.
+
+    Absolute claims, such as "no write is lost", must also be true.
+    """
     assert finding.remedy is not None
     result = finding.remedy.result
     if "no write is lost" in result and after.writes_lost >= 1:
@@ -305,6 +308,6 @@ def _user_downtime_s(outcome: FaultOutcome) -> float:
 
 
 def stated_costs(finding: Finding) -> set[str]:
-    """Return the faults that a fix lists as worse."""
+    """Return the faults that, according to the report, a fix makes worse."""
     assert finding.remedy is not None
     return {regression.fault for regression in finding.remedy.regressions}

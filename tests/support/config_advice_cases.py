@@ -1,4 +1,4 @@
-"""Test cases for the advice of `sengu check`: files before and after it, and a fault to inject."""
+"""Test cases for the advice of `sengu check`: files before and after the fix, and a fault."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ class Advice(NamedTuple):
         said: a fragment of the recommendation.
         files: the faulty files, by name.
         write: the files that change when the advice is followed.
-        fault: a fault that is harmful only before the fix; separate several with ``;``.
+        fault: a fault that is harmful only before the fix. Separate several faults with ``;``.
         least_s: the minimum improvement, in seconds.
         given: additional overrides of the design.
     """

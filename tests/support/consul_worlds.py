@@ -28,7 +28,7 @@ class FakeRedis(Entity):
 
 
 class ConsulWorld:
-    """``hosts`` named a, b, ...; the first ``servers`` of them run servers."""
+    """A Consul agent on each of ``hosts``. The first ``servers`` agents are servers."""
 
     def __init__(
         self,

@@ -50,7 +50,10 @@ class Caller:
         self.thread.resumed()
 
     def begin(self, call: Callable[[], Work[T]]) -> list[tuple[float, T | str]]:
-        """Start a call; the returned list gets its duration in seconds and its result or error."""
+        """Start a call, and return an empty list.
+
+        When the call ends, its duration in seconds and its result or error are appended to it.
+        """
         kernel = self.process.kernel
         since_ns = kernel.now
         results: list[tuple[float, T | str]] = []
@@ -76,7 +79,7 @@ class Caller:
 
 
 class EtcdWorld:
-    """Members on a, b and c, and a client's process on each of these hosts and on d."""
+    """An etcd member on each of the hosts a, b and c, and a client on each of a, b, c and d."""
 
     def __init__(
         self,

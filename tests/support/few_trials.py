@@ -1,4 +1,4 @@
-"""Reduce the commands to one trial for each fault, for tests that check only their output."""
+"""Limit commands to one trial per fault, for tests that check only the printed output."""
 
 from __future__ import annotations
 

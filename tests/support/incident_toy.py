@@ -1,8 +1,8 @@
 """A toy model for incident mode, with three faults, two resting states and a known mean.
 
-The first two faults have exponential repair times, and the third takes an hour. The third leaves
-the toy *worn*, and the second makes it *whole* again. A second fault during a repair causes harm,
-which grows with the remaining repair time.
+Faults 0 and 1 have exponential repair times, and fault 2 takes an hour to repair. Fault 2 leaves
+the model *worn*, and fault 1 makes it *whole* again. Another fault during a repair causes harm that
+grows with the remaining repair time.
 """
 
 from __future__ import annotations
@@ -66,7 +66,8 @@ def toy_stream(
 ) -> list[Cycle]:
     """Return a sequence of incidents, sampled as in a real stream.
 
-    ``per_s`` is the harm per second of a repair that blocks all users, whose mean is ``FIX_S``.
+    ``per_s`` is the harm per second of a repair that blocks all users. That repair takes ``FIX_S``
+    on average.
     """
     cycles, before = [], "whole"
     fixes = Kernel(seed=20261130, replication=number).stream("fix")

@@ -23,23 +23,23 @@ class FakeServer(Entity):
     """A fake mysqld whose state a test sets. It logs the statements that it receives.
 
     Attributes:
-        holds: the source UUIDs of its transactions.
-        fetch_s: the time that it needs to fetch and apply missing transactions.
-        named: whether its name resolves.
-        relay_s: the lag of its SQL thread, or None if that is stopped.
+        sources: the source UUIDs of the server's transactions.
+        fetch_s: the time needed to fetch and apply missing transactions.
+        is_resolvable: whether the server's name resolves.
+        relay_s: the lag of the SQL thread, or None if the thread is stopped.
     """
 
     process: Final[Process]
     recovering: bool = state(False)
-    named: bool = state(True)
+    is_resolvable: bool = state(True)
     refuses_logins: bool = state(False)
     is_eligible: bool = state(True)
     master: FakeServer | None = state(None)
     failover_console: str = state("")
-    holds: tuple[str, ...] = state(())
+    sources: tuple[str, ...] = state(())
     relay_s: float | None = state(0.0)
     fetch_s: float = state(0.0)
-    running_slave: bool = state(False)
+    is_replicating: bool = state(False)
     statements: tuple[str, ...] = hidden(())
 
     def __init__(self, process: Process) -> None:
@@ -59,7 +59,7 @@ class FakeServer(Entity):
     @property
     def errant_check_state(self) -> tuple[object, ...]:
         """The state on which its errant transactions depend."""
-        return self.holds, self.master
+        return self.sources, self.master
 
     def relay_wait_ns(self) -> int | None:
         """Return the lag of the SQL thread."""
@@ -68,20 +68,20 @@ class FakeServer(Entity):
     def count_missing_sources(self, other: FakeServer) -> int:
         """Return the number of sources that only the other server has."""
         assert isinstance(other, FakeServer)
-        return len({*other.holds} - {*self.holds})
+        return len({*other.sources} - {*self.sources})
 
     def fetch_from(self, other: FakeServer) -> int:
         """Copy the other server's transactions at once, but report ``fetch_s`` as the duration."""
         self._log("fetch", other.address)
         assert isinstance(other, FakeServer)
         self.master = other
-        self.holds = tuple(sorted({*self.holds, *other.holds}))
+        self.sources = tuple(sorted({*self.sources, *other.sources}))
         return from_seconds(self.fetch_s)
 
     def stop_slave(self) -> None:
         """STOP SLAVE."""
         self._log("stop")
-        self.running_slave = False
+        self.is_replicating = False
 
     def change_master(self, master: FakeServer) -> None:
         """CHANGE MASTER."""
@@ -96,14 +96,14 @@ class FakeServer(Entity):
     def start_slave(self) -> None:
         """START SLAVE."""
         self._log("start")
-        self.running_slave = True
+        self.is_replicating = True
 
     def count_errant_sources(self, others: tuple[FakeServer, ...]) -> int:
         """Return the number of sources that no other server has."""
         elsewhere = {
-            source for other in others if isinstance(other, FakeServer) for source in other.holds
+            source for other in others if isinstance(other, FakeServer) for source in other.sources
         }
-        return len({*self.holds} - elsewhere)
+        return len({*self.sources} - elsewhere)
 
     def _log(self, *words: str) -> None:
         self.statements = (*self.statements, " ".join(words))
@@ -132,7 +132,7 @@ class FailoverWorld:
     """One tool on each of ``admins``, the master db01 and its replicas, each on its own host.
 
     ``site_of`` places hosts in other sites. ``hooks`` creates the scripts from the kernel. The
-    tools start ``settled`` seconds into a cycle or, if that is None, run their start-up.
+    tools start ``settled`` seconds into a cycle. If ``settled`` is None, they run their start-up.
     """
 
     def __init__(
@@ -179,7 +179,7 @@ class FailoverWorld:
                 spec,
                 self.servers,
                 scripts,
-                resolves=lambda server: isinstance(server, FakeServer) and server.named,
+                resolves=lambda server: isinstance(server, FakeServer) and server.is_resolvable,
             )
         for tool in self.tools.values():
             tool.process.start()

@@ -40,7 +40,9 @@ class FakeRedis(Entity):
 
 
 class NamesWorld:
-    """Hosts with a Consul agent each, the first ``servers`` of them servers, plus db01 and db02.
+    """A Consul agent on each of ``hosts``, plus the hosts db01 and db02 without agents.
+
+    The first ``servers`` agents are servers.
 
     ``services`` gives the hosts of each HTTP-checked service. ``redis`` gives the hosts that run
     Redis under the three-condition check; the first is the master. The hosts a, b, c... have the
@@ -139,7 +141,7 @@ class NamesWorld:
         ]
 
     def follow(self, read, label: str) -> list[tuple[float, object]]:
-        """Return a list that fills with (seconds, reading) whenever the reading changes."""
+        """Return a list to which (seconds, reading) is appended whenever the reading changes."""
         history: list[tuple[float, object]] = [(0.0, read())]
         Watch(
             self.kernel,
@@ -152,7 +154,10 @@ class NamesWorld:
 
 
 def make_names_spec(hosts: Sequence[str], overrides: Mapping[str, object]) -> NamesSpec:
-    """Return a spec as if parsed from a file; by default, unsupervised programs as in the talk."""
+    """Return a spec as if parsed from a file. By default, the programs have no supervisor.
+
+    This matches the setup of the talk.
+    """
     programs = {"dnsmasq": {"init": "bare"}, "consul-template": {"version": "0.10"}}
     blocks = {"hosts": list(hosts), **programs, **overrides}
     return NamesSpec.model_validate_json(json.dumps(blocks))

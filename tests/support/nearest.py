@@ -15,7 +15,7 @@ from tests.support.paths import ROOT, TESTS
 
 
 def changed_files() -> list[str]:
-    """Return the files that differ from the main branch, new ones included; none without Git."""
+    """Return the files that are new or differ from the main branch; empty outside a repository."""
 
     def git(*arguments: str) -> list[str]:
         result = subprocess.run(

@@ -9,7 +9,7 @@ import pytest
 
 
 def slow_unless(quick: Callable[[Any], bool], values: Iterable[Any]) -> list[Any]:
-    """Return the values as test parameters; those that are not ``quick`` are slow."""
+    """Return the values as test parameters; those that fail ``quick`` are marked slow."""
     return [
         pytest.param(value, marks=[] if quick(value) else [pytest.mark.slow]) for value in values
     ]
@@ -21,7 +21,10 @@ def slow_if(condition: bool) -> Callable[[Any], Any]:
 
 
 def one_in(count: int, values: Iterable[Any]) -> list[Any]:
-    """Return the values as test parameters; all but the first of every ``count`` are slow."""
+    """Return the values as test parameters, of which only one in ``count`` runs by default.
+
+    The others are marked slow.
+    """
     return [
         pytest.param(
             *(value if isinstance(value, tuple) else (value,)),

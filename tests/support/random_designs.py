@@ -40,7 +40,7 @@ _PLACEMENT_KEYS: Final = frozenset(
         *("haproxy", "backup", "reads", "resolver", "client", "address", "site", "runtime"),
     }
 )
-"""The keys for placement and references, which are chosen here instead of from the schema."""
+"""The keys for placement and references. Their values are not drawn from the schema."""
 
 
 def drawn(seed: int) -> tuple[Block, Block]:

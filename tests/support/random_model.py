@@ -83,7 +83,7 @@ class RandomModel:
             self._add_watch(n)
         self._schedule_changes(seed)
 
-    def turn_from_outside(self) -> None:
+    def change_outside_events(self) -> None:
         """Change and read state outside any event, as building a world does."""
         for _ in range(self.draw.between(0, 4)):
             knob = self._choose_knob()
@@ -139,7 +139,7 @@ class RandomModel:
         def act() -> None:
             self._log(f"tick/{n}", self.upper.chosen)
             target.value = (target.value + 1) % modulus
-            # In the middle of the event: cells that have just become out of date are read.
+            # Read cells in the middle of the event, just after they have become stale.
             self._log("middle", self.upper.chosen + self.lower[1].smallest)
             after(target)
 
@@ -226,8 +226,8 @@ def run_model(seed: int, engine: Engine) -> Log:
     """Return the log of the random model ``seed`` under ``engine``."""
     kernel = Kernel(engine=engine, seed=seed)
     model = RandomModel(kernel, seed)
-    model.turn_from_outside()
+    model.change_outside_events()
     kernel.run_until(80)
-    model.turn_from_outside()
+    model.change_outside_events()
     kernel.run_until(160)
     return model.log

@@ -1,6 +1,6 @@
 """Small Compose, Helm, Kustomize and Ansible projects, to compare with the real tools' output.
 
-The outputs are stored in ``tests/models/assembly/data/rendered``. To renew them, put
+The outputs are stored in ``tests/models/assembly/data/rendered``. To regenerate them, put
 ``docker-compose``, ``helm``, ``kubectl`` and ``ansible-inventory`` on the path, and run
 ``python -m tests.support.rendered_pairs``.
 """
@@ -22,7 +22,8 @@ class Pair(NamedTuple):
     """The files of a deployment, and the command that renders them.
 
     Attributes:
-        gap: a fragment of the guess that sengu must report; empty if it must match exactly.
+        gap: a fragment of the guess that sengu must report, or empty if sengu's reading must match
+            the rendered output exactly.
         arguments: the paths to pass to sengu.
     """
 
@@ -36,7 +37,7 @@ DOWN: Final = "REDIS_SENTINEL_DOWN_AFTER_MILLISECONDS"
 
 
 def compose_file(sentinel: str = "", down: str = "20000", third: str = "", top: str = "") -> str:
-    """Return a Compose file of three Redis servers and Sentinels, with further keys."""
+    """Return a Compose file of three Redis servers and Sentinels, plus the given keys."""
     replica = 'image: "redis:7.2.5", command: "redis-server --replicaof redis-1 6379"'
     variable = f'\n      - "{DOWN}{down and "="}{down}"' * (down != "-")
     return f"""{top}

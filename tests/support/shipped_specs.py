@@ -1,4 +1,4 @@
-"""Cached shipped designs and profiles. Loading one takes as long as a trial."""
+"""Cached shipped designs and profiles. Loading one takes as long as running a trial."""
 
 from __future__ import annotations
 

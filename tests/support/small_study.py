@@ -1,4 +1,4 @@
-"""A study that takes a fraction of a second, complete or interrupted."""
+"""A study that takes a fraction of a second, and a way to interrupt it."""
 
 from __future__ import annotations
 

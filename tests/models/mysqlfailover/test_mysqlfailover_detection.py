@@ -216,8 +216,8 @@ def test_a_name_that_is_not_found_fails_over_from_a_healthy_master(
 ) -> None:
     """If this fails, a getaddrinfo error would not count as a failed connect."""
     world = FailoverWorld(settled=SLEEP, candidates=candidates)
-    world.servers["db01"].named = False
-    world.servers["db03"].named = False
+    world.servers["db01"].is_resolvable = False
+    world.servers["db03"].is_resolvable = False
     world.run(60)
     # ping fails at once. The replicas' connections stay open, but a candidate is looked up again.
     assert world.time_of(FAILED_OVER) == pytest.approx(8.046 + 21, abs=0.01)

@@ -55,7 +55,7 @@ def _effect(world: FailoverWorld, kind: str, draw: Stream) -> tuple[Callable[[],
         "slow": (setter(host, "slow_factor", 7.0), setter(host, "slow_factor", 1.0)),
         "recovering": (setter(server, "recovering", True), setter(server, "recovering", False)),
         "denied": (setter(server, "refuses_logins", True), setter(server, "refuses_logins", False)),
-        "errant": (setter(server, "holds", (name,)), setter(server, "holds", ())),
+        "errant": (setter(server, "sources", (name,)), setter(server, "sources", ())),
         "lag": (setter(server, "relay_s", 40.0), setter(server, "relay_s", None)),
         "master": (point(other), point(world.servers["db01"])),
     }

@@ -83,13 +83,13 @@ def test_the_tool_exits_if_no_replica_is_left() -> None:
 def test_the_first_listed_replica_is_promoted_not_the_most_advanced() -> None:
     """Like the real tool, the model does not look for the most advanced replica."""
     world = FailoverWorld(settled=BEGIN)
-    world.servers["db03"].holds = ("db01",)
+    world.servers["db03"].sources = ("db01",)
     world.servers["db01"].process.kill()
     world.run(200)
     assert new_master(world) == "db02"
     # It first fetches the missing transactions from the other replica.
     assert world.servers["db02"].statements[:3] == ("stop", "fetch mysql@db03", "stop")
-    assert world.servers["db02"].holds == ("db01",)
+    assert world.servers["db02"].sources == ("db01",)
 
 
 def test_candidates_come_before_slaves() -> None:
@@ -194,7 +194,7 @@ def test_a_catch_up_timeout_is_ignored() -> None:
     """If this fails, a slow catch-up would abort the promotion instead of losing data."""
     world = FailoverWorld(settled=BEGIN, timeout=30 * NS_PER_S)
     ahead, behind = world.servers["db03"], world.servers["db02"]
-    ahead.holds, ahead.relay_s = ("db00", "db01"), 400.0
+    ahead.sources, ahead.relay_s = ("db00", "db01"), 400.0
     behind.fetch_s = 1000.0
     world.servers["db01"].process.kill()
     world.run(400)
@@ -244,7 +244,7 @@ def test_a_new_master_that_dies_in_the_middle_leaves_half_a_topology() -> None:
     world.run(200)
     assert world.reason() == "reset-slave-all-failed"
     assert world.servers["db03"].master is world.servers["db02"]
-    assert world.servers["db03"].running_slave is False
+    assert world.servers["db03"].is_replicating is False
 
 
 def test_a_slave_that_cannot_reach_the_new_master_costs_ping_seconds() -> None:
@@ -274,7 +274,7 @@ def test_pedantic_exits_instead_of_promoting(problem: str) -> None:
 def test_errant_transactions_end_a_pedantic_tool() -> None:
     """With --pedantic, errant transactions end the tool at the expected time."""
     world = FailoverWorld(settled=0.0, pedantic=True)
-    world.at(20.0, lambda: setattr(world.servers["db03"], "holds", ("db03",)))
+    world.at(20.0, lambda: setattr(world.servers["db03"], "sources", ("db03",)))
     world.run(100)
     assert world.reason() == "errant-transactions"
     # At the end of the errant check of the second cycle.
@@ -284,7 +284,7 @@ def test_errant_transactions_end_a_pedantic_tool() -> None:
 def test_errant_transactions_are_a_warning_otherwise() -> None:
     """Without --pedantic the tool keeps running, and warns even while it runs step by step."""
     world = FailoverWorld(settled=0.0)
-    world.servers["db03"].holds = ("db03",)
+    world.servers["db03"].sources = ("db03",)
     world.run(55)
     assert not world.events("errant-transactions")
     # A restart during the ping forces a reconnect, so the cycle runs step by step.
@@ -298,7 +298,7 @@ def test_errant_transactions_are_a_warning_otherwise() -> None:
 def test_a_single_slave_is_never_errant() -> None:
     """A pedantic tool with one replica keeps running, as it only compares replicas."""
     world = FailoverWorld(settled=0.0, slaves=1, pedantic=True)
-    world.servers["db02"].holds = ("db02",)
+    world.servers["db02"].sources = ("db02",)
     world.run(100)
     assert world.reason() == ""
 
