@@ -32,7 +32,7 @@ from sengu.experiments.spec.catalogue import restore_profile_prefix, split_overr
 from sengu.experiments.study.analysis.sweep import Variation, read_variation
 from sengu.experiments.study.decision import DECIDABLE, DEFAULT_MARGIN, MIN_YEARS, Decision, Goal
 from sengu.experiments.study.plan import Study, StudyPoint
-from sengu.experiments.study.precision import STOPPABLE, Precision
+from sengu.experiments.study.precision import PRECISION_ESTIMATORS, Precision
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import YEAR_NS
@@ -197,9 +197,13 @@ def read_variations(vary: Varied, name: str = "vary") -> list[Variation]:
 
 def _read_precision(error_share: float, metrics: Sequence[str], years: int) -> Precision:
     wanted = tuple(dict.fromkeys(as_list(metrics)))
-    if not wanted or not {*wanted} <= {*STOPPABLE}:
-        unknown = ", ".join(str(metric)[:60] for metric in wanted if metric not in STOPPABLE)
-        raise ArgumentError("metrics", f"expected one of {', '.join(STOPPABLE)}; got '{unknown}'")
+    if not wanted or not {*wanted} <= {*PRECISION_ESTIMATORS}:
+        unknown = ", ".join(
+            str(metric)[:60] for metric in wanted if metric not in PRECISION_ESTIMATORS
+        )
+        raise ArgumentError(
+            "metrics", f"expected one of {', '.join(PRECISION_ESTIMATORS)}; got '{unknown}'"
+        )
     try:
         return Precision(error_share, wanted, max(years, FIRST_CHECK_SIZE))
     except ValueError as error:

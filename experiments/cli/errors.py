@@ -93,12 +93,12 @@ def _suggest_profile(design: str | None) -> str:
 
 def _suggest_fault(design: str | None) -> str:
     """Suggest a fault to inject. If the design can be loaded, target one of its hosts."""
-    from sengu.experiments.simulation.world.faults import first_store
+    from sengu.experiments.simulation.world.faults import first_store_host
     from sengu.experiments.spec.catalogue import load_design
     from sengu.models.base.files.errors import SpecError
 
     try:
-        host = first_store(load_design(design)[1]) if design else ""
+        host = first_store_host(load_design(design)[1]) if design else ""
     except SpecError:
         host = ""
     return f' Name the fault to inject: try --fault "down {host or "a01"} at 60s for 5min".'

@@ -87,7 +87,7 @@ def convergence_table(
     import pyarrow as pa
 
     from sengu.experiments.results.sample import NEEDED, read_sample
-    from sengu.experiments.study.precision import STOPPABLE
+    from sengu.experiments.study.precision import PRECISION_ESTIMATORS
 
     rows = []
     for (design, profile), point_runs in runs[runs["status"] == "ok"].groupby(
@@ -105,7 +105,7 @@ def convergence_table(
             sample = read_sample(
                 [pa.Table.from_pandas(first_runs)], [pa.Table.from_pandas(first_incidents)]
             )
-            value = STOPPABLE[metric](sample)
+            value = PRECISION_ESTIMATORS[metric](sample)
             rows.append(
                 (design, profile, size, value.estimate, value.low, value.high, value.thin, metric,
                  value.p_any_high is None)

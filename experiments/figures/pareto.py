@@ -23,7 +23,7 @@ from sengu.experiments.figures.size import em, is_narrow
 from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, Metric
 from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.pareto import TRADED
+from sengu.experiments.study.analysis.pareto import PARETO_METRICS
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -100,7 +100,7 @@ def plot_pareto(
             )
         ax.set_xlabel("downtime a year")
         ax.set_ylabel("split brain a year")
-        for axis, name, metric in zip((ax.xaxis, ax.yaxis), AXES, TRADED, strict=True):
+        for axis, name, metric in zip((ax.xaxis, ax.yaxis), AXES, PARETO_METRICS, strict=True):
             _set_ticks(axis, metric, any(getattr(design, name)[0] == 0 for design in designs))
         ax.grid(True)
         set_heading(ax, title or _default_title(designs), describe_summaries(summaries, seed))
@@ -142,7 +142,7 @@ def build_design_points(
     for name, point in zip(summary_names(summaries), summaries, strict=True):
         downtime, split_brain = (
             (mean.estimate, None, None) if mean.needed else (mean.estimate, mean.low, mean.high)
-            for metric in TRADED
+            for metric in PARETO_METRICS
             for mean in collect_intervals([point], metric.number)
         )
         is_dominated = (point.design, point.profile) in dominated

@@ -129,7 +129,7 @@ def change_headline(changed: Sequence[Change], now: str, before: str) -> str:
     parts = (
         (len(changed) - better - mixed - after, "{are} worse"),
         (mixed, "{are} worse in one way and better in another"),
-        (after, "{are} as harmful as before, but an operator must act before the next"),
+        (after, "{are} as harmful as before, but an operator must act before the next fault"),
         (better, "{are} better"),
     )
     (first, first_text), *others = (

@@ -14,7 +14,12 @@ from sengu.experiments.results.metrics import HARM, Metric
 from sengu.experiments.results.sample import Sample
 from sengu.experiments.results.statistics.decision import decision_distance, distance_of_means
 from sengu.experiments.results.statistics.stopping import interim_sample_sizes
-from sengu.experiments.study.precision import STOPPABLE, GoalDistance, PointMetric, Precision
+from sengu.experiments.study.precision import (
+    PRECISION_ESTIMATORS,
+    GoalDistance,
+    PointMetric,
+    Precision,
+)
 
 if TYPE_CHECKING:
     from sengu.experiments.study.estimators.importance_sampling.yearly_mean import Estimate
@@ -98,7 +103,10 @@ class Decision:
                     GoalDistance(name, profile, self.metric, math.inf, 0) for name in [*values][1:]
                 )
                 continue
-            means = {design: STOPPABLE[self.metric](sample) for design, sample in by_design.items()}
+            means = {
+                design: PRECISION_ESTIMATORS[self.metric](sample)
+                for design, sample in by_design.items()
+            }
             best = min(values, key=lambda name: (values[name].sum(), name))
             for design, own_values in values.items():
                 if design != best:

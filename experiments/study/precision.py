@@ -26,7 +26,7 @@ from sengu.experiments.results.statistics.stopping import (
 if TYPE_CHECKING:
     from sengu.experiments.study.estimators.importance_sampling.yearly_mean import Estimate
 
-STOPPABLE: Final[Mapping[str, Callable[[Sample], Interval]]] = {
+PRECISION_ESTIMATORS: Final[Mapping[str, Callable[[Sample], Interval]]] = {
     "downtime": unserved_minutes,
     "split-brain": split_brain_s,
     "writes-lost": writes_lost,
@@ -82,7 +82,7 @@ class Precision:
 
     Attributes:
         error_share: the relative error that the estimates may have, such as 0.05.
-        metrics: keys of `STOPPABLE`.
+        metrics: keys of `PRECISION_ESTIMATORS`.
         first_look: the number of replications before the first interim check.
         incidents: whether incident mode may replace further years.
 
@@ -95,9 +95,9 @@ class Precision:
     incidents: bool = False
 
     def __post_init__(self) -> None:
-        unknown = [name for name in self.metrics if name not in STOPPABLE]
+        unknown = [name for name in self.metrics if name not in PRECISION_ESTIMATORS]
         if unknown or not self.metrics:
-            known = ", ".join(STOPPABLE)
+            known = ", ".join(PRECISION_ESTIMATORS)
             raise ValueError(f"expected one of {known}; got '{', '.join(unknown)}'")
         if not 0 < self.error_share < 1:
             raise ValueError(
@@ -124,7 +124,7 @@ class Precision:
                 if not sample.runs:
                     yield GoalDistance(design, profile, metric, math.inf, None)
                     continue
-                interval = STOPPABLE[metric](sample)
+                interval = PRECISION_ESTIMATORS[metric](sample)
                 yield GoalDistance(
                     design, profile, metric, relative_half_width(interval), interval.events
                 )

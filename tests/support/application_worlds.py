@@ -93,7 +93,7 @@ class PoolWorld:
         self.application = Application(self.kernel, "web", process, application_spec)
         self.pool = Pool(self.kernel, process, "s", spec, self.network, self._resolve)
         self.application.by_store = ((self.pool,),)
-        self.leads_to(self.servers[0])
+        self.resolve_to(self.servers[0])
         self.pool.settle(self.servers[0])
         self.kernel.settle()
         self.trace.records.clear()
@@ -113,7 +113,7 @@ class PoolWorld:
         self.lookups += 1
         return self.names.answer
 
-    def leads_to(self, *servers: Server, shares: tuple[float, ...] = (), **more: object) -> None:
+    def resolve_to(self, *servers: Server, shares: tuple[float, ...] = (), **more: object) -> None:
         """Make the name resolve to these servers."""
         self.names.answer = Resolution(servers, shares=shares)._replace(**more)  # type: ignore[arg-type]
 

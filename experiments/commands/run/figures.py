@@ -25,7 +25,7 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.study.analysis.sweep_metrics import SWEPT
 from sengu.experiments.study.decision import Decision
-from sengu.experiments.study.precision import STOPPABLE, Precision
+from sengu.experiments.study.precision import PRECISION_ESTIMATORS, Precision
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -41,7 +41,7 @@ METRICS: Final[Mapping[str, Mapping[str, str]]] = {
         "needless-failovers": FAILOVERS_NEEDLESS.number,
     },
     "paired": HARM_COLUMNS,
-    "convergence": {word: word for word in STOPPABLE},
+    "convergence": {word: word for word in PRECISION_ESTIMATORS},
 }
 """The accepted values of ``metric`` for each figure, and the column or metric behind each."""
 
@@ -185,12 +185,15 @@ def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
 def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.pareto import plot_pareto
     from sengu.experiments.figures.stored_study import count_hosts
-    from sengu.experiments.study.analysis.pareto import TRADED, dominated_designs
+    from sengu.experiments.study.analysis.pareto import PARETO_METRICS, dominated_designs
 
     hosts = count_hosts(study.document)
-    runs = study.runs(*(metric.column for metric in TRADED))
+    runs = study.runs(*(metric.column for metric in PARETO_METRICS))
     summaries = study.finished_summaries
-    dominated, title = dominated_designs(runs, summaries, hosts), _describe_leaders(study, TRADED)
+    dominated, title = (
+        dominated_designs(runs, summaries, hosts),
+        _describe_leaders(study, PARETO_METRICS),
+    )
     if len({summary.profile for summary in summaries}) > 1:
         title = "Downtime and split brain by design and profile"
     return plot_pareto(summaries, hosts, target.axes(), dominated, title=title, seed=study.seed)

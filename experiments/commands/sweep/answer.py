@@ -24,7 +24,11 @@ from sengu.experiments.study.analysis.loads import is_load_notable, read_balance
 from sengu.experiments.study.analysis.no_effect import describe_ineffective
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
 from sengu.experiments.study.analysis.sweep import combinations, label, render_sweep
-from sengu.experiments.study.analysis.sweep_conclusion import CONCLUDED, PAIRED_BY, conclude
+from sengu.experiments.study.analysis.sweep_conclusion import (
+    CONCLUSION_METRICS,
+    PAIRED_BY,
+    conclude,
+)
 from sengu.experiments.study.analysis.sweep_metrics import add_sweep_metrics
 from sengu.experiments.study.execution import Execution
 
@@ -89,7 +93,7 @@ class Sweep(Results):
     @cached_property
     def conclusion(self) -> str:
         """One sentence on the significant effects of a varied value; empty if there are none."""
-        columns = [metric.column for metric in CONCLUDED if metric.column]
+        columns = [metric.column for metric in CONCLUSION_METRICS if metric.column]
         return conclude(
             self._stored.load_columns("runs", [*PAIRED_BY, *columns]).runs, self._points
         )

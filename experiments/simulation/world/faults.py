@@ -179,7 +179,7 @@ def resolve_targets(spec: FaultSpec | PlannedSpec, design: DesignSpec) -> tuple[
     raise ValueError(f"unknown group of targets '{spec.on}'")
 
 
-def first_store(design: DesignSpec) -> str:
+def first_store_host(design: DesignSpec) -> str:
     """Return the host of the first server of a data store, or any host if there is no store."""
     stores = (system for system in SYSTEMS if system.stores_data)
     servers = (process for system in stores for process in design.processes_of(system))

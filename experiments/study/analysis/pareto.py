@@ -32,7 +32,7 @@ def pareto_front(rankings: Sequence[Ranking], profile: str, hosts: Mapping[str, 
     return find_undominated(points)
 
 
-TRADED: Final = (DOWNTIME, SPLIT_BRAIN)
+PARETO_METRICS: Final = (DOWNTIME, SPLIT_BRAIN)
 """The metrics of the Pareto plot, in the order of its axes."""
 
 
@@ -41,9 +41,9 @@ def dominated_designs(
 ) -> frozenset[tuple[str, str]]:
     """Return the (design, profile) pairs that another design significantly dominates.
 
-    The other design has no more hosts, is worse in no metric of `TRADED`, and is better in at least
-    one respect. ``runs`` needs the columns design, profile, replication, status and horizon_s, and
-    the columns of those metrics.
+    The other design has no more hosts, is worse in no metric of `PARETO_METRICS`, and is better in
+    at least one respect. ``runs`` needs the columns design, profile, replication, status and
+    horizon_s, and the columns of those metrics.
     """
     dominated = set()
     for profile in dict.fromkeys(summary.profile for summary in summaries if summary.runs):
@@ -56,14 +56,14 @@ def dominated_designs(
 
 
 class _ProfileComparison:
-    """The designs under one profile. ``means`` are by design, in the order of `TRADED`."""
+    """The designs under one profile. ``means`` are by design, in the order of `PARETO_METRICS`."""
 
     def __init__(
         self, runs: pd.DataFrame, summaries: Sequence[DesignSummary], hosts: Mapping[str, int]
     ) -> None:
         self.runs, self.summaries, self.hosts = runs, summaries, hosts
         self.means = {
-            summary.design: [summary.numbers[metric.number].estimate for metric in TRADED]
+            summary.design: [summary.numbers[metric.number].estimate for metric in PARETO_METRICS]
             for summary in summaries
         }
         points = {design: (hosts[design], *means) for design, means in self.means.items()}
@@ -82,7 +82,9 @@ class _ProfileComparison:
         """Return whether a design on the front significantly dominates this one."""
         for other in self.front:
             if other != design and self.hosts[other] <= self.hosts[design]:
-                comparisons = [self.compare_metric(metric, design, other) for metric in TRADED]
+                comparisons = [
+                    self.compare_metric(metric, design, other) for metric in PARETO_METRICS
+                ]
                 fewer_hosts = self.hosts[other] < self.hosts[design]
                 if min(comparisons) >= 0 and (max(comparisons) > 0 or fewer_hosts):
                     return True

@@ -41,14 +41,14 @@ from sengu.experiments.study.analysis.sweep_metrics import (
     PEAK_LOAD,
     display_value,
 )
-from sengu.experiments.study.analysis.verdict import YearsApart
+from sengu.experiments.study.analysis.verdict import SignTestCounts
 
 if TYPE_CHECKING:
     import pandas as pd
 
     from sengu.experiments.results.summary import DesignSummary
 
-CONCLUDED: Final = (
+CONCLUSION_METRICS: Final = (
     *(DOWNTIME, DETECTION_TIME, FAILOVERS_FALSE, SPLIT_BRAIN, WRITES_LOST, FAILOVERS_TRUE),
     *(BUSIEST_SHARE, PEAK_LOAD, OVERLOAD),
 )
@@ -77,7 +77,7 @@ class Effect(NamedTuple):
     metric: Metric
     before: Interval
     after: Interval
-    years: YearsApart | None = None
+    years: SignTestCounts | None = None
 
     @property
     def is_increase(self) -> bool:
@@ -102,7 +102,7 @@ class Step(NamedTuple):
 def conclude(
     runs: pd.DataFrame,
     summaries: Sequence[DesignSummary],
-    metrics: Sequence[Metric] = CONCLUDED,
+    metrics: Sequence[Metric] = CONCLUSION_METRICS,
     names: Sequence[str] = (),
 ) -> str:
     """Return the conclusion for the first parameter that has a significant effect, or "".
@@ -207,7 +207,7 @@ def _significant_effect(
     if values is None or len(values) < 2:
         return None
     changes = subtract_paired(values[end.design], values[start.design])
-    years = YearsApart(int((changes < 0).sum()), int((changes > 0).sum()), changes.size)
+    years = SignTestCounts(int((changes < 0).sum()), int((changes > 0).sum()), changes.size)
     is_consistent = (
         years.is_significant(error_rate) and (years.more > years.less) == effect.is_increase
     )

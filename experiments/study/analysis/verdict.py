@@ -23,7 +23,7 @@ _CLOSE: Final = 0.5
 """Heuristic: an upper bound on a difference is reported if it is below this share of the mean."""
 
 
-class YearsApart(NamedTuple):
+class SignTestCounts(NamedTuple):
     """The number of paired years in which a design did better, and worse, than another.
 
     ``less`` and ``more`` count the years with a lower and a higher value; ``years`` is the total.
@@ -61,7 +61,7 @@ class Verdict(NamedTuple):
     best: str
     other: str
     more: Interval
-    apart: YearsApart
+    apart: SignTestCounts
     period: str = "year"
     best_mean: float = 0.0
 
@@ -144,7 +144,7 @@ def verdicts(ranking: Ranking, name: str = "{}") -> list[Verdict]:
                 name.format(best.design),
                 name.format(standing.design),
                 standing.difference,
-                YearsApart(less, more, ranking.runs),
+                SignTestCounts(less, more, ranking.runs),
                 ranking.period,
                 best.value.estimate,
             )

@@ -136,7 +136,10 @@ def test_irregular_files_are_rejected(tmp_path: Path) -> None:
     """If this fails, a directory would cause a traceback; a pipe would block the command
     forever.
     """
-    assert catch_load_error(tmp_path).message == "this is a directory; name one YAML file in it"
+    assert (
+        catch_load_error(tmp_path).message
+        == "this is a directory; pass one of the YAML files in it"
+    )
     pipe = tmp_path / "pipe.yaml"
     os.mkfifo(pipe)
     assert catch_load_error(pipe).message == "not a regular file"

@@ -41,7 +41,7 @@ from sengu.experiments.results.statistics.interval import KNOWN_LONGEST, Interva
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.tables import table_from_rows
 from sengu.experiments.study.analysis.sweep import swept_values
-from sengu.experiments.study.analysis.verdict import Verdict, YearsApart
+from sengu.experiments.study.analysis.verdict import SignTestCounts, Verdict
 from tests.support.parameters import slow_unless
 
 YEAR_S = 365.25 * 86_400
@@ -126,7 +126,7 @@ def difference(estimate: float, low: float, high: float, events: int = 40) -> In
 def verdict(estimate: float, low: float, high: float, events: int = 40) -> Verdict:
     """Return the verdict on design a, which has less downtime than b on average."""
     more = difference(estimate, low, high, events)
-    return Verdict(DOWNTIME, "a", "b", more, YearsApart(2, 1, events))
+    return Verdict(DOWNTIME, "a", "b", more, SignTestCounts(2, 1, events))
 
 
 def make_runs(design: str, minutes: list[float], **columns: list[float]) -> pd.DataFrame:

@@ -88,7 +88,7 @@ def precise_from_142(sample: Sample) -> Interval:
 @pytest.fixture
 def use_fake_precision(monkeypatch: pytest.MonkeyPatch) -> None:
     """Make studies stop by `precise_from_142`."""
-    monkeypatch.setitem(precision.STOPPABLE, "downtime", precise_from_142)  # type: ignore[arg-type]
+    monkeypatch.setitem(precision.PRECISION_ESTIMATORS, "downtime", precise_from_142)  # type: ignore[arg-type]
 
 
 @pytest.fixture(scope="module")
@@ -96,7 +96,7 @@ def uninterrupted(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The uninterrupted study that stops by `precise_from_142`."""
     directory = tmp_path_factory.mktemp("whole")
     with pytest.MonkeyPatch.context() as patch:
-        patch.setitem(precision.STOPPABLE, "downtime", precise_from_142)  # type: ignore[arg-type]
+        patch.setitem(precision.PRECISION_ESTIMATORS, "downtime", precise_from_142)  # type: ignore[arg-type]
         run_study(study(), directory=directory)
     return directory
 
@@ -218,7 +218,7 @@ def test_a_check_uses_the_printed_interval(tmp_path: Path) -> None:
     interval = summary.numbers["unserved_minutes_per_year"]
     assert (reach.share, reach.events) == (relative_half_width(interval), interval.events)
     assert math.isfinite(reach.share)
-    assert precision.STOPPABLE["downtime"] is unserved_minutes
+    assert precision.PRECISION_ESTIMATORS["downtime"] is unserved_minutes
 
 
 def test_the_time_limit_stops_a_study_at_a_check(tmp_path: Path) -> None:
@@ -248,7 +248,7 @@ def test_all_points_stop_together(monkeypatch: pytest.MonkeyPatch, tmp_path: Pat
         reach = 0.9 if len(calls) == 2 else 0.1
         return Interval(1.0, 1 - reach, 1 + reach, "known", 100, 100)
 
-    monkeypatch.setitem(precision.STOPPABLE, "downtime", staggered_estimate)  # type: ignore[arg-type]
+    monkeypatch.setitem(precision.PRECISION_ESTIMATORS, "downtime", staggered_estimate)  # type: ignore[arg-type]
     result = run_study(both, directory=tmp_path)
     assert result.tables.runs.groupby("design").size().to_dict() == {
         POINT[0]: 142,

@@ -28,7 +28,7 @@ def test_a_name_is_looked_up_only_without_a_connection() -> None:
     """If this fails, a pool follows a name at once, and never writes to a demoted master."""
     world = PoolWorld()
     before = world.lookups
-    world.at(1.0, lambda: world.leads_to(world.servers[1]))
+    world.at(1.0, lambda: world.resolve_to(world.servers[1]))
     world.run_until(30.0)
     assert world.pool.write_target is world.servers[0]
     assert world.lookups == before
@@ -42,7 +42,7 @@ def test_a_name_is_looked_up_only_without_a_connection() -> None:
 def test_an_error_reply_keeps_the_connection(condition: str) -> None:
     """If this fails, READONLY makes a pool find the new master by itself."""
     world = PoolWorld()
-    world.leads_to(world.servers[1])
+    world.resolve_to(world.servers[1])
 
     def turn() -> None:
         world.servers[0].accepts = False
@@ -59,7 +59,7 @@ def test_an_error_reply_keeps_the_connection(condition: str) -> None:
 def test_an_unanswered_write_drops_the_connection() -> None:
     """If this fails, clients stay connected to a primary for as long as it has no quorum."""
     world = PoolWorld()
-    world.leads_to(world.servers[1])
+    world.resolve_to(world.servers[1])
 
     def hold() -> None:
         world.servers[0].accepts, world.servers[0].blocks_writes = False, True
@@ -158,10 +158,10 @@ def test_open_connections_survive_too_many_connections() -> None:
 def test_a_slow_failed_lookup_delays_the_next_attempt() -> None:
     """If this fails, an unresponsive name server (2 x 5 s) does not delay a client."""
     world = PoolWorld()
-    world.at(9.0, lambda: world.leads_to(wait_ns=from_seconds(10.0)))
+    world.at(9.0, lambda: world.resolve_to(wait_ns=from_seconds(10.0)))
     world.at(10.0, world.servers[0].process.kill)
     world.at(10.5, world.servers[0].process.start)
-    world.at(15.0, lambda: world.leads_to(world.servers[0]))
+    world.at(15.0, lambda: world.resolve_to(world.servers[0]))
     world.run_until(60.0)
     # The lookup that started at 11 s ends at 21 s, and the next attempt follows a second later.
     assert connection_events(world) == [(pytest.approx(22.0, abs=FEW_NS), "program@db1")]
@@ -170,9 +170,9 @@ def test_a_slow_failed_lookup_delays_the_next_attempt() -> None:
 def test_an_empty_name_is_retried_each_interval() -> None:
     """If this fails, a name that was missing for a while is not found when it returns."""
     world = PoolWorld()
-    world.at(9.0, world.leads_to)
+    world.at(9.0, world.resolve_to)
     world.at(10.0, world.servers[0].process.kill)
-    world.at(20.25, lambda: world.leads_to(world.servers[1]))
+    world.at(20.25, lambda: world.resolve_to(world.servers[1]))
     world.run_until(60.0)
     assert connection_events(world) == [(pytest.approx(21.0, abs=FEW_NS), "program@db2")]
 
@@ -180,7 +180,7 @@ def test_an_empty_name_is_retried_each_interval() -> None:
 def test_a_role_check_rejects_a_replica() -> None:
     """If this fails, a Sentinel client writes to a server that reports being a replica."""
     world = PoolWorld()
-    world.leads_to(world.servers[1], checks_role=True)
+    world.resolve_to(world.servers[1], checks_role=True)
     world.servers[1].is_master = False
     world.at(10.0, world.servers[0].process.kill)
     world.at(20.25, lambda: setattr(world.servers[1], "is_master", True))
@@ -194,7 +194,7 @@ def test_addresses_are_chosen_with_their_probabilities() -> None:
     """If this fails, the records of a name are not chosen with the resolver's probabilities."""
     world = PoolWorld(servers=3)
     shares = (0.5, 0.3, 0.2)
-    world.leads_to(*world.servers, shares=shares)
+    world.resolve_to(*world.servers, shares=shares)
 
     def reject_clients() -> None:
         for server in world.servers:
@@ -214,7 +214,7 @@ def test_addresses_are_chosen_with_their_probabilities() -> None:
 def test_without_shares_all_addresses_are_equal() -> None:
     """If this fails, an answer without probabilities is not a round robin."""
     world = PoolWorld(servers=2)
-    world.leads_to(*world.servers)
+    world.resolve_to(*world.servers)
 
     def reject_clients() -> None:
         for server in world.servers:
@@ -231,7 +231,7 @@ def test_a_dead_instance_loses_its_connection_and_finds_the_new_master() -> None
     """If this fails, restarting an application does not free a stuck pool."""
     world = PoolWorld()
     world.servers[0].accepts = False
-    world.leads_to(world.servers[1])
+    world.resolve_to(world.servers[1])
     process = world.application.process
     world.at(10.0, process.kill)
     world.at(15.0, process.start)
@@ -250,7 +250,7 @@ def test_engines_agree_about_a_pool(engine: str) -> None:
 
     def run_and_trace(engine_name: str) -> list[str]:
         world = PoolWorld(servers=3, engine=engine_name)  # type: ignore[arg-type]
-        world.leads_to(*world.servers, shares=(0.2, 0.3, 0.5))
+        world.resolve_to(*world.servers, shares=(0.2, 0.3, 0.5))
         processes = [server.process for server in world.servers]
         world.at(10.0, processes[0].kill)
         world.at(12.3, processes[2].hang)
@@ -275,7 +275,7 @@ def test_a_pool_leaves_a_read_only_server_if_configured() -> None:
 
         def demote(world: PoolWorld = world, old: FakeServer = old, new: FakeServer = new) -> None:
             old.accepts, old.is_master, old.read_only = False, False, True
-            world.leads_to(new)
+            world.resolve_to(new)
 
         world.at(10.0, demote)
         world.run_until(13.0)
@@ -288,7 +288,7 @@ def test_a_pool_replaces_old_connections() -> None:
     departures = []
     for seed in range(20):
         world = PoolWorld(options={"max_lifetime": from_seconds(100.0)}, seed=seed)
-        world.at(50.0, lambda world=world: world.leads_to(world.servers[1]))
+        world.at(50.0, lambda world=world: world.resolve_to(world.servers[1]))
         world.run_until(300.0)
         assert world.pool.server is world.servers[1]
         (moved,) = [record for record in world.trace.records if record.event == "connected"]
@@ -368,7 +368,7 @@ def test_an_attempt_does_not_follow_a_name() -> None:
     options = {"connect_timeout": from_seconds(30.0), "read_timeout": 1, "retry_interval": 1}
     world = PoolWorld(options=options)
     world.at(10.0, world.hosts["db1"].pause)
-    world.at(15.0, lambda: world.leads_to(world.servers[1]))
+    world.at(15.0, lambda: world.resolve_to(world.servers[1]))
     world.run_until(60.0)
     assert connection_events(world) == [(pytest.approx(40.0, abs=0.001), "program@db2")]
 
@@ -379,7 +379,7 @@ def recovery_time_s(
     """Return how long the pool takes to move to the new server after the old one goes silent."""
     world = PoolWorld(options=options)
     world.at(10.0, world.hosts["db1"].pause)
-    world.at(10.0 + moved_s, lambda: world.leads_to(world.servers[1]))
+    world.at(10.0 + moved_s, lambda: world.resolve_to(world.servers[1]))
     world.run_until(10.0 + watched_s)
     return next((at_s - 10.0 for at_s, _ in connection_events(world)), float("inf"))
 
@@ -399,7 +399,7 @@ def test_only_a_read_timeout_helps_against_a_hung_process(
     world = PoolWorld(options={"write_rate": 2.0, **options})
     process = world.servers[0].process
     world.at(10.0, process.hang)
-    world.at(15.0, lambda: world.leads_to(world.servers[1]))
+    world.at(15.0, lambda: world.resolve_to(world.servers[1]))
     world.run_until(3600.0)
     times = [at_s - 10.0 for at_s, _ in connection_events(world)]
     assert (times or [float("inf")])[0] == pytest.approx(back_s, abs=1.0)
@@ -468,10 +468,10 @@ def test_engines_agree_about_clients(engine: str, client: str) -> None:
         world = PoolWorld(engine=engine_name, options={"client": client, "write_rate": 2.0})  # type: ignore[arg-type]
         old, new = world.servers
         world.at(10.0, world.hosts["db1"].pause)
-        world.at(15.0, lambda: world.leads_to(new))
+        world.at(15.0, lambda: world.resolve_to(new))
         world.at(40.0, world.hosts["db1"].resume)
         world.at(50.0, new.process.kill)
-        world.at(53.0, lambda: world.leads_to(old))
+        world.at(53.0, lambda: world.resolve_to(old))
         world.run_until(90.0)
         return [str(record) for record in world.trace.records]
 
@@ -487,7 +487,7 @@ def test_blocked_connections_are_reused_when_the_server_replies(
     world = PoolWorld(options=options)
     old, new = world.servers
     world.at(10.0, old.process.hang)
-    world.at(14.0, lambda: world.leads_to(new))
+    world.at(14.0, lambda: world.resolve_to(new))
 
     def come_back() -> None:
         old.accepts, old.read_only = False, True
@@ -525,7 +525,7 @@ def test_a_client_that_connects_for_each_request_writes_to_both_masters(
 ) -> None:
     """If this fails, it stays on one of two masters, and loses no writes in a split brain."""
     world = PoolWorld(options={"max-lifetime": max_lifetime})
-    world.at(1.0, lambda: world.leads_to(*world.servers[:2]))
+    world.at(1.0, lambda: world.resolve_to(*world.servers[:2]))
     world.run_until(2.0)
     rates = [world.pool.offered_per_s(server) for server in world.servers[:2]]
     assert rates == [share * world.pool.spec.write_rate for share in shares]

@@ -577,7 +577,7 @@ def test_two_sentinels_on_one_host_are_both_counted() -> None:
 def test_assumed_hosts_are_marked_in_the_design() -> None:
     """A reader of the YAML can distinguish real hosts from those that sengu added."""
     lines = sengu.draft(DATA / "one-proxy").splitlines()
-    marked = [line.split(":")[0].strip() for line in lines if "no file names this host" in line]
+    marked = [line.split(":")[0].strip() for line in lines if "not mentioned in any file" in line]
     assert marked == ["app1", "app2"]
 
 

@@ -131,7 +131,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("CloudNativePG needs Kubernetes", ("kubernetes=null",)),
     # Consul, its services and names.
     (
-        "names needs a consul block",
+        "the names block needs a consul block",
         (*("consul=null", "mysqlfailover={}", "mysql.shop-db.published=null"),),
     ),
     ("unknown host 'y'", ("consul.external-nodes={shop-db-master: y}",)),

@@ -177,7 +177,7 @@ def measured() -> dict[Case, list[dict[str, str]]]:
 def _demote(world: PoolWorld) -> None:
     old, new = world.servers
     old.accepts, old.is_master, old.read_only = False, False, True
-    world.leads_to(new)
+    world.resolve_to(new)
 
 
 def _schedule_demotion(world: PoolWorld) -> None:
@@ -195,7 +195,7 @@ def _schedule_proxy_switch(world: PoolWorld) -> None:
 def _schedule_shutdown(world: PoolWorld) -> None:
     old, new = world.servers
     world.at(_FAULT_S, old.process.kill)
-    world.at(_FAULT_S + 3.0, lambda: world.leads_to(new))
+    world.at(_FAULT_S + 3.0, lambda: world.resolve_to(new))
 
 
 def _schedule_silence(world: PoolWorld) -> None:
@@ -203,7 +203,7 @@ def _schedule_silence(world: PoolWorld) -> None:
     world.at(_FAULT_S, world.hosts["db1"].pause)
     world.at(
         _FAULT_S + 5.0,
-        lambda: world.leads_to(world.servers[1], silent_first=int(tries_hosts_in_turn)),
+        lambda: world.resolve_to(world.servers[1], silent_first=int(tries_hosts_in_turn)),
     )
 
 
