@@ -29,13 +29,18 @@ def propose_track_script(design: DesignSpec, system: System) -> Iterator[Propose
 
 
 def propose_probe(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose a track script that sends a request, and so also detects a hung program."""
+    """Propose a track script that detects a hung program, and whose failure moves the address."""
     for name, instance in design.keepalived.items():
+        highest, second, *_ = sorted(instance.priority.values(), reverse=True)
         for script, spec in instance.track_script.items():
+            path, goals = f"keepalived.{name}.track-script.{script}", dict[str, str]()
             if spec.asks == "alive":
-                text = f"Make keepalived's track_script check that {spec.of} answers"
-                setting = f"keepalived.{name}.track-script.{script}.asks=answers"
-                yield ProposedChange(text, (setting,))
+                goals[f"{path}.asks=answers"] = f"check that {spec.of} answers"
+            if spec.weight and (instance.nopreempt or abs(spec.weight) <= highest - second):
+                goals[f"{path}.weight=0"] = "release the address if it fails (weight 0)"
+            if goals:
+                text = f"Make keepalived's track_script {' and '.join(goals.values())}"
+                yield ProposedChange(text, tuple(goals))
 
 
 def propose_reannouncement(design: DesignSpec, system: System) -> Iterator[ProposedChange]:

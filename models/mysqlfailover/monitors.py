@@ -82,7 +82,8 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         """The reason why no monitor can fail over, or an empty string if one can."""
         modes = {tool.mode for tool in self.programs if tool.process.alive}
         if not modes:
-            return "mysqlfailover is not running"
+            hosts = ", ".join(tool.process.host.name for tool in self.programs)
+            return f"mysqlfailover on {hosts} is not running"
         return (
             "mysqlfailover is in mode fail, so it promotes no replica" if modes == {"fail"} else ""
         )

@@ -97,6 +97,7 @@ hosts: [web, api1, api2]
 hosts-file: {entries: {api: [api1, api2]}}
 applications: {web: {instances: [web], calls: {api: system}}, api: [api1, api2]}
 """)
+MONITOR_ON_MASTER = Design.of("deck-mysql", ["mysqlfailover.monitor.host=db01"])
 SHORT_SESSIONS = Design.of("innodb-cluster", ["applications.web.stores.db.max-lifetime=3min"])
 NO_SESSION_SHUTDOWN = parse_design("""
 hosts: [a, b, c, web1, web2]
@@ -148,6 +149,7 @@ def ranked(design, outcomes, profile="two-regions"):
         (SHARD_AT_ONE_SITE, "down north", "all hosts of db-3 are down"),
         (ORCHESTRATED, "hang a", "to detect the failure (slave-net-timeout"),
         ("patroni-haproxy", "logins postgresql@a", "refuses logins, and Patroni considers it"),
+        (MONITOR_ON_MASTER, "down db01", "mysqlfailover on db01 is not running"),
         (SHORT_SESSIONS, "logins mysql@a", "the master on a refuses logins"),
         (ONE_CONSUL_SERVER, "hang api1", "its callers cannot reach a Consul leader"),
         (ONE_CONSUL_SERVER, "isolate api1", "its callers cannot reach a Consul leader"),
@@ -287,6 +289,16 @@ def test_a_new_member_is_a_backup_if_haproxy_has_one_writer():
     (change,) = (fix for fix in candidate_fixes(design.spec, ()) if "a member" in fix.text)
     changed = Design.of(design, change.settings).spec
     assert changed.haproxy["front"].listen["orders"].backup == changed.galera["orders"].members[1:]
+
+
+def test_a_weight_that_moves_no_address_is_fixed_with_the_script():
+    """If this fails, a hung HAProxy behind the common ``weight 2`` would have no fix."""
+    vip = "{priority: {lb1: 150, lb2: 100}, track-script: {proxy: {of: front, weight: 2}}}"
+    design = Design.of(PROXY_PAIR, [f"keepalived.vip={vip}"])
+    outcomes = survey(design, "hang haproxy@lb1")
+    (finding,) = add_remedies(ranked(design, outcomes), design, outcomes, map)
+    assert "keepalived.vip.track-script.proxy.weight=0" in finding.remedy.change.settings
+    assert "until" not in finding.remedy.result
 
 
 def test_a_fix_is_simulated():
