@@ -86,7 +86,9 @@ _Trials = Annotated[
 _Data = Annotated[
     Path | None,
     typer.Option(
-        "--data", metavar="DIR", help="A directory of other measurements, for redis-sentinel."
+        "--data",
+        metavar="DIR",
+        help="Use the measurements in this directory (redis-sentinel only).",
     ),
 ]
 _Seed = Annotated[

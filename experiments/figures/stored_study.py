@@ -131,9 +131,9 @@ class StoredStudy:
     @cached_property
     def stopping(self) -> Stopping | None:
         """The outcome of the study's stopping rule, if it has one."""
-        from sengu.experiments.study.storage import read_stopping
+        from sengu.experiments.study.storage import read_stopping_outcome
 
-        return read_stopping(self.directory)
+        return read_stopping_outcome(self.directory)
 
     @property
     def finished_summaries(self) -> list[DesignSummary]:

@@ -142,7 +142,7 @@ def _weakens(change: ProposedChange, block: StrictModel) -> bool:
 
 
 def _list_defaults(block: StrictModel) -> Iterator[Mapping[str, object]]:
-    """Yield the default of each switch, count or keyword that the design has changed."""
+    """Yield the default of each boolean, integer or enum option that the design overrides."""
     written = block.model_dump(mode="json")  # Durations are strings here, and so are skipped.
     for name, field in type(block).model_fields.items():
         value, default = written.get(name), field.default

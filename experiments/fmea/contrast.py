@@ -260,7 +260,7 @@ def _contrast_split_brains(sides: Sides, until: str, absent: Sequence[str]) -> F
     split = [
         name
         for name, outcome in sides.items()
-        if _in_most_trials(outcome, lambda trial: trial.one_master in lasting)
+        if _is_true_of_most_trials(outcome, lambda trial: trial.one_master in lasting)
     ]
     others = [name for name in sides if name not in split]
     if not split or not (others or absent):
@@ -302,7 +302,7 @@ def _contrast_redundancy(sides: Sides, until: str, absent: Sequence[str]) -> Fau
     exposed = [
         name
         for name, outcome in sides.items()
-        if _in_most_trials(outcome, lambda trial: trial.protection == "by a person")
+        if _is_true_of_most_trials(outcome, lambda trial: trial.protection == "by a person")
     ]
     others = [name for name in sides if name not in exposed]
     if not exposed or not others:
@@ -325,6 +325,8 @@ def _describe_end(ends: int, until: str) -> str:
     return "an operator acts" if ends == PERSON else until
 
 
-def _in_most_trials(outcome: FaultOutcome, predicate: Callable[[Consequences], bool]) -> bool:
+def _is_true_of_most_trials(
+    outcome: FaultOutcome, predicate: Callable[[Consequences], bool]
+) -> bool:
     """Return whether a predicate is true of most trials; a single trial may be chance."""
     return sum(map(predicate, outcome.trials)) > len(outcome.trials) / 2

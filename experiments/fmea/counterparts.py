@@ -35,7 +35,7 @@ def match_faults(designs: Sequence[SurveyedDesign]) -> list[MatchedFault]:
     first = designs[0][0]
     parts = [Counterparts(design, first) for design, _ in designs]
     known = [
-        mapping.by_common_name(outcomes)
+        mapping.index_by_common_name(outcomes)
         for mapping, (_, outcomes) in zip(parts, designs, strict=True)
     ]
     names = dict.fromkeys(name for of_design, _ in known for name in of_design)
@@ -85,7 +85,7 @@ class Counterparts:
             same = _match_programs(self._processes[host], processes[other])
             self._names |= {f"{own}@{host}": f"{theirs}@{other}" for own, theirs in same.items()}
 
-    def by_common_name(
+    def index_by_common_name(
         self, outcomes: Iterable[FaultOutcome]
     ) -> tuple[dict[str, FaultOutcome], dict[str, FaultOutcome]]:
         """Return the simulated outcomes and the implied ones, by the first design's fault names.

@@ -24,7 +24,7 @@ from sengu.experiments.study.storage import (
     count_failed_runs,
     read_document,
     read_json_object,
-    read_stopping,
+    read_stopping_outcome,
 )
 from sengu.experiments.study.version_check import verify_complete_study
 
@@ -70,7 +70,7 @@ class StudyResult:
     @cached_property
     def stopping(self) -> Stopping | None:
         """The outcome of the stopping rule; None for a study without one."""
-        return read_stopping(self.directory)
+        return read_stopping_outcome(self.directory)
 
     @cached_property
     def tables(self) -> Tables:
@@ -104,7 +104,7 @@ def read_summaries(
     Means from incident mode replace the means from whole years. A summary is marked if it has too
     few years for a rare cause.
     """
-    stopping = read_stopping(directory)
+    stopping = read_stopping_outcome(directory)
     overrides: dict[tuple[str, str], dict[str, Interval]] = {}
     if stopping is not None:
         for mean in stopping.means:
@@ -133,7 +133,7 @@ def load_if_complete(directory: Path, study: Study) -> StudyResult | None:
     failed = count_failed_runs(directory)
     if failed is None or describe_changes(read_document(directory), study, directory):
         return None
-    stopping = read_stopping(directory)
+    stopping = read_stopping_outcome(directory)
     if stopping is not None and stopping.limit == "time":
         return None
     years = study.replications if stopping is None else stopping.looks[-1].years

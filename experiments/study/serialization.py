@@ -94,12 +94,12 @@ def _decode_distribution(values: dict[str, Any]) -> Distribution:
     return distribution
 
 
-def differences(old: Any, new: Any, path: str = "") -> Iterator[str]:
+def iter_differences(old: Any, new: Any, path: str = "") -> Iterator[str]:
     """Yield ``path: was x, now y`` for each value in which two documents differ."""
     if isinstance(old, dict) and isinstance(new, dict) and DISTRIBUTION_KEY not in {*old, *new}:
         for key in dict.fromkeys([*old, *new]):
             inner = f"{path}.{key}" if path else str(key)
-            yield from differences(old.get(key), new.get(key), inner)
+            yield from iter_differences(old.get(key), new.get(key), inner)
     elif old != new:
         yield f"{path}: was {_format_value(old)}, now {_format_value(new)}"
 

@@ -19,7 +19,7 @@ from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.decision import goal_from_json
 from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.plan import Study, StudyPoint
-from sengu.experiments.study.serialization import differences, from_json, to_json
+from sengu.experiments.study.serialization import from_json, iter_differences, to_json
 from sengu.experiments.study.version import program_version, source_digest
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.base import StrictModel
@@ -246,7 +246,7 @@ def _drop_descriptions(value: Any) -> Any:
 def summarise_differences(old: Document, new: Document) -> str:
     """Describe the first few differences between two documents, or return "" if equal."""
     named = (_prepare_for_comparison(old, new), _prepare_for_comparison(new, old))
-    remaining = differences(*(named if named[0] != named[1] else (old, new)))
+    remaining = iter_differences(*(named if named[0] != named[1] else (old, new)))
     listed = list(islice(remaining, _DIFFERENCES_SHOWN))
     omitted = sum(1 for _ in remaining)
     return "; ".join(listed) + (f"; and {omitted} more" if omitted else "")

@@ -264,7 +264,7 @@ def require_complete(directory: Path) -> int:
     return failed
 
 
-def read_stopping(directory: Path) -> Stopping | None:
+def read_stopping_outcome(directory: Path) -> Stopping | None:
     """Read the outcome of a complete study's stopping rule; None if it has none."""
     with suppress(OSError, ValueError, KeyError, TypeError):
         return Stopping.from_json(json.loads((directory / COMPLETE).read_bytes())["stopping"])

@@ -148,10 +148,10 @@ class Application(Entity):
 
     # Process lifecycle -------------------------------------------------------------------------
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Do nothing: a new process has no connections."""
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Drop all connections and buffered requests."""
         for pool in self.pools:
             pool.disconnect("stopped")
@@ -160,5 +160,5 @@ class Application(Entity):
             if pool.buffer is not None:
                 pool.buffer.drop()
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Do nothing: a connection either survives the pause, or fails at its next use."""

@@ -92,10 +92,10 @@ class Instance(Entity):
         """The node of the instance's pod."""
         return self.process.host.name
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Do nothing: the next task follows from the cluster status."""
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Handle the exit of the container, which kills PostgreSQL too."""
         if self.server.process.alive and self.cluster.lease == self.host:
             self.cluster.is_lease_orphaned = True
@@ -122,7 +122,7 @@ class Instance(Entity):
             self.in_smart_shutdown = True
             self.server.process.logins_refused += 1
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Do nothing: the next task follows from the cluster status."""
 
     @property

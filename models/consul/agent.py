@@ -275,38 +275,38 @@ class Agent(Entity):
 
     # Process lifecycle -----------------------------------------------------------------------
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Register the checks with their initial status, and sync at once (``AddCheck``).
 
         A healthy instance therefore leaves DNS until its check has run, unless its definition has
         ``status: passing``.
         """
         if self.own_server is not None:
-            self.own_server.started()
+            self.own_server.on_start()
         else:
             self.server = self._pick_random_server(self.reachable_servers())
         for check in self.checks:
             check.register()
-        self.anti_entropy.started()
+        self.anti_entropy.on_start()
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Stop without leaving the cluster."""
         if self.own_server is not None:
-            self.own_server.stopped()
+            self.own_server.on_stop()
         for check in self.checks:
             check.stop()
-        self.anti_entropy.stopped()
+        self.anti_entropy.on_stop()
         self.switch_timer.clear()
         self._drop_lost_servers()
         self.leave_timer.clear()
         self.leaving = False
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Continue after the process was paused."""
         if self.own_server is not None:
-            self.own_server.resumed(paused_ns)
+            self.own_server.on_resume(paused_ns)
         for check in self.checks:
-            check.resumed(paused_ns)
+            check.on_resume(paused_ns)
 
     def reload(self) -> None:
         """Handle SIGHUP: keep the statuses, and give each check a new random phase."""

@@ -291,13 +291,13 @@ class AntiEntropy(Entity):
 
     # Agent lifecycle -------------------------------------------------------------------------
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Run a full sync and restart the timers. The servers have just joined the member list."""
         self.failing, self.has_buffered_event = False, True
         self.full.regrid(self._full_grid())
         self.sync()
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Drop all pending syncs."""
         self.failing = self.retrying = False
         self.blocked = self.queued = None

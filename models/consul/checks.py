@@ -191,7 +191,7 @@ class Check(Entity):
         self.end_timer.clear()
         self.hanging, self.unread_result = False, None
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Continue after a pause of the agent. An overdue run starts at once."""
         if self.unread_result is not None:
             status, self.unread_result = self.unread_result, None

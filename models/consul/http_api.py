@@ -58,7 +58,11 @@ class HttpApi(Entity):
         self.commit_ns = commit_ns
         self.rank = kernel.claim_rank(self.path)
         Watch(
-            kernel, f"{self.path}/outlook", self._blocking_state, self._retry_waiting, initial=None
+            kernel,
+            f"{self.path}/outlook",
+            self._blocking_state,
+            self._retry_pending_requests,
+            initial=None,
         )
 
     @property
@@ -173,7 +177,7 @@ class HttpApi(Entity):
         connection = self.agent.connection
         return self._call_state(), connection.silent_server, connection.last_failed_hang
 
-    def _retry_waiting(self, blocking_state: object) -> None:
+    def _retry_pending_requests(self, blocking_state: object) -> None:
         if blocking_state is not None:
             self._release(self.waiting)
 

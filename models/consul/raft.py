@@ -395,7 +395,7 @@ class Server(Entity):
 
     # Process lifecycle -----------------------------------------------------------------------
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Start as a follower, with the log on disk and no known leader."""
         self.has_seen_leader = False
         self.heartbeat_timeout.arm(self.kernel.now)
@@ -424,16 +424,16 @@ class Server(Entity):
         if incarnation == self.process.incarnation:
             self.awaited_leader = None
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Stop. The term and the log stay on disk."""
         self.stopped_at_ns = self.kernel.now
         self._count_failed_elections()
         self.step_down("stopped")
         self.role, self.known_leader = "follower", None
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Continue after the process was paused."""
-        self.lease.resumed(paused_ns)
+        self.lease.on_resume(paused_ns)
 
     def record(self, event: str, **fields: object) -> None:
         """Trace an event of this server."""
@@ -525,7 +525,7 @@ class Lease(Entity):
         if self.server.process.running:
             self.server.step_down("lease")
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Step down if the lease expired while the process was paused."""
         if paused_ns >= self.length_ns:
             self.server.step_down("lease")

@@ -256,8 +256,8 @@ class ConsulSpec(StrictModel):
     other_names: ClassVar[Mapping[str, str]] = {
         "allow-stale": "it belongs in dns-config",
         "max-stale": "it belongs in dns-config",
-        "bootstrap-expect": "the cluster is assumed to be complete; remove this key",
-        "retry-join": "the cluster is assumed to be complete; remove this key",
+        "bootstrap-expect": "all servers are assumed to have joined; remove this key",
+        "retry-join": "all servers are assumed to have joined; remove this key",
         "leave-on-terminate": "the default is assumed (clients leave since 0.7); remove this key",
         "performance": "put raft-multiplier directly in the consul block",
     }

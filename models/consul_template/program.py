@@ -352,17 +352,17 @@ class ConsulTemplate(Entity):
         self.results = dict(self._current_results)
         self.write(self.current_lines())
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Start all queries. Nothing is rendered until each has been answered."""
         self._reset()
         if self.quiescence is not None:
             self.quiescence.mark_rendered(self.kernel.now)
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Drop all state. The file remains."""
         self._reset()
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Run the calls that were deferred during a pause."""
         deferred, self.deferred = self.deferred, ()
         for call in deferred:

@@ -164,18 +164,18 @@ class Dnsmasq(Entity):
 
     # Process lifecycle -----------------------------------------------------------------------
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Read the hosts file."""
         self.loaded = self.hosts.address_table
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Drop the loaded file, and continue a restart that waited for the process to end."""
         self.loaded = None
         if self.stopping and not self.process.host.down:
             self.next_step.clear()
             self._stop()
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Handle a SIGTERM that arrived during the pause."""
         if self.stopping:
             self.next_step.clear()

@@ -316,7 +316,7 @@ class Member(Entity):
 
     # Process lifecycle -------------------------------------------------------------------------
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Start as a follower, with the term and the log from disk."""
         self.known_leader = None
         self._start_election_timer(0)
@@ -348,14 +348,14 @@ class Member(Entity):
             successor.term = self.term + 1
             successor.lead()
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Handle the death of the process; the term and the log stay on disk."""
         self.exit_timer.clear()
         self._count_failed_elections()
         self.step_down("stopped")
         self.role, self.known_leader = "follower", None
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Continue after a suspension; a leader that was suspended for too long steps down."""
         if self._lacks_quorum() and paused_ns >= 2 * self.spec.election_timeout:
             self.step_down("no-quorum")

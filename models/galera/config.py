@@ -62,13 +62,13 @@ def provider_options(server: Directive) -> Iterator[Directive]:
                 yield Directive((key, _period_to_seconds(value.strip())), line.mark)
 
 
-def provider_name(key: str) -> str:
+def provider_option_name(key: str) -> str:
     """Convert a design key to Galera's name, such as ``evs.suspect_timeout``."""
     return key.replace("-", ".", 1).replace("-", "_")
 
 
 def _format_option(key: str, value: str) -> str:
-    return f"{provider_name(key)}=PT{format_like(value, '1s', 's').upper()}"
+    return f"{provider_option_name(key)}=PT{format_like(value, '1s', 's').upper()}"
 
 
 def _period_to_seconds(value: str) -> str:
@@ -132,7 +132,7 @@ def _add(draft: Draft) -> None:
         for option in provider_options(server):
             key = option.words[0]
             if not (_KNOWN.is_harmless(key) or is_placeholder(key) or key in PROVIDER):
-                draft.left_out.setdefault(option.mark.source, []).append(provider_name(key))
+                draft.left_out.setdefault(option.mark.source, []).append(provider_option_name(key))
         draft.origin(*server.each(_OPTIONS))
     names = dict.fromkeys(
         line.value
@@ -206,7 +206,7 @@ def _locate(inventory: Inventory) -> None:
 
 def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     """Yield edits of each node's provider options, adding the line if it is missing."""
-    name, wanted = provider_name(path[-1]), _format_option(path[-1], value)
+    name, wanted = provider_option_name(path[-1]), _format_option(path[-1], value)
     for node in nodes(deployment):
         line = node.last(_OPTIONS)
         if line is not None:

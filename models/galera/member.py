@@ -207,7 +207,7 @@ class Member(Entity):
         if view is not None:
             self.cluster.remove_member(self, view)
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Reset the protocol state after the process has ended."""
         self.view = None
         self.timer.clear()
@@ -216,7 +216,7 @@ class Member(Entity):
         if not self.cluster.spec.pc_recovery:
             self.last_primary = None
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Continue after a pause, during which the member received no messages."""
         self.heard_until_ns = self.kernel.now - paused_ns
 
@@ -228,7 +228,7 @@ class Arbitrator:
         self.member = member
         member.process.program = self
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Connect at once: there is no data to recover."""
         self.member.connect()
 
@@ -237,10 +237,10 @@ class Arbitrator:
         self.member.leave()
         self.member.process.finished()
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Reset the protocol state after the process has ended."""
-        self.member.stopped()
+        self.member.on_stop()
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Continue after a pause."""
-        self.member.resumed(paused_ns)
+        self.member.on_resume(paused_ns)

@@ -162,7 +162,7 @@ class GaleraNode(ConsensusData):
         self.change.clear()
         self.phase, self.synced = "open", True
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Recover the position of its data, and then connect to the other nodes."""
         self.phase = "starting"
         self.schedule_transition(self.spec.start_time, self._connect)
@@ -186,14 +186,14 @@ class GaleraNode(ConsensusData):
         self.notify_role_listeners()
         self.schedule_transition(_EXIT_DELAY, self.process.finished)
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Reset the state after the process has ended. Committed transactions are on disk."""
         self.change.clear()
         self.receive(None)
         self.phase, self.synced, self.desynced = "down", False, False
-        self.member.stopped()
+        self.member.on_stop()
         self.notify_role_listeners()
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Continue after a pause."""
-        self.member.resumed(paused_ns)
+        self.member.on_resume(paused_ns)

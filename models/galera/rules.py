@@ -12,7 +12,7 @@ from sengu.models.galera.config import (
     bootstrap_line,
     cluster_address_hosts,
     nodes,
-    provider_name,
+    provider_option_name,
     provider_options,
 )
 from sengu.models.mysql.config import is_mariadb
@@ -100,7 +100,7 @@ def both_parts_go_on(deployment: Deployment) -> Iterator[Breach]:
     for node in nodes(deployment):
         for option in provider_options(node):
             if option.words[0] in ("pc-ignore-sb", "pc-ignore-quorum") and is_enabled(option):
-                name = provider_name(option.words[0])
+                name = provider_option_name(option.words[0])
                 yield Breach(
                     option.mark,
                     f"{name}={option.value}",

@@ -168,7 +168,7 @@ class Detector(Entity):
         return self.member.view is not None and not self.member.sees_majority
 
     def _track_majority(self, is_minority: bool) -> None:
-        """Leave the group after ``group_replication_unreachable_majority_timeout``."""
+        """Leave the group if no majority is reachable within the unreachable-majority timeout."""
         self.leave_timer.clear()
         limit_ns = self.member.spec.group_replication_unreachable_majority_timeout
         if not is_minority:

@@ -232,7 +232,7 @@ class GroupMember(ConsensusData):
 
     # Process lifecycle -------------------------------------------------------------------------
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Run crash recovery if necessary, and open the port."""
         self.phase, self.super_read_only, self.offline_mode = "starting", True, False
         if self.group is not None:
@@ -265,7 +265,7 @@ class GroupMember(ConsensusData):
         if self.group is not None:
             self.group.shutdowns[self.address].begin()
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Reset the state after the process has ended. Committed transactions are on disk."""
         self.change.clear()
         self.receive(None)

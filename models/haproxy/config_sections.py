@@ -103,7 +103,7 @@ def route_clients(draft: Draft, sections: Iterable[Section]) -> None:
 
 
 def _can_route_writes(draft: Draft, section: Section) -> bool:
-    """Return whether a section is checked and can route to the primary."""
+    """Return whether a section has health checks and can route to the primary."""
     _, store, backend, _ = section
     if not backend.checked_servers or backend.check.passes == "readers":
         return False

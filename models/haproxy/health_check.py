@@ -271,7 +271,7 @@ class HealthCheck(Entity):
 
     # Process lifecycle -------------------------------------------------------------------------
 
-    def started(self, after_ns: int) -> None:
+    def on_start(self, after_ns: int) -> None:
         """Reset the server to its ``init-state``, and run the first check after ``after_ns``.
 
         Source: HAProxy 3.1, ``enum srv_init_state`` in ``include/haproxy/server-t.h``. In earlier
@@ -287,11 +287,11 @@ class HealthCheck(Entity):
         self.health, self.weight = initial_health[self.spec.init_state], 1.0
         self._schedule(self.kernel.now + after_ns)
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Abandon the check in progress."""
         self._clear_pending()
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Read a reply that arrived during the pause, or time the check out."""
         now = self.kernel.now
         if self.in_progress:

@@ -111,11 +111,11 @@ class Haproxy:
     def _checks(self) -> list[HealthCheck]:
         return [line.check for section in self.sections.values() for line in section.lines]
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Stagger the first checks over their ``inter`` (``start_check_task`` in check.c)."""
         checks = self._checks
         for index, check in enumerate(checks):
-            check.started(check.spec.inter * index // len(checks) + 1)
+            check.on_start(check.spec.inter * index // len(checks) + 1)
 
     def reload(self) -> None:
         """Handle SIGUSR2: a new process takes new connections before it has checked any server.
@@ -124,15 +124,15 @@ class Haproxy:
         restarting HAProxy").
         """
         for check in self._checks:
-            check.stopped()
-        self.started()
+            check.on_stop()
+        self.on_start()
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Abandon the checks in progress. All connections end with the process."""
         for check in self._checks:
-            check.stopped()
+            check.on_stop()
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Continue the checks. Connections survive the pause."""
         for check in self._checks:
-            check.resumed(paused_ns)
+            check.on_resume(paused_ns)

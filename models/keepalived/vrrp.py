@@ -234,12 +234,12 @@ class VrrpInstance(Entity):
         )
         self.role, self.has_address = "MASTER", True
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Remove a leftover address and start as a backup, whatever ``state`` says."""
         self._enter("FAULT" if self.in_fault else "BACKUP")
         self._reset_master_down()
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Release the address on SIGTERM (``vrrp_restore_interface``).
 
         After SIGKILL the address stays on the interface, unless the host is down too.
@@ -249,7 +249,7 @@ class VrrpInstance(Entity):
         self.role, self.resigned = "BACKUP", not self.process.enabled
         self.has_address = self.has_address and not self.resigned and not self.process.host.down
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Read the queued advertisements, and send an advertisement if one is overdue.
 
         Advertisements are queued only for a suspended process (SIGSTOP). When a paused machine

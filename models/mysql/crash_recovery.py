@@ -34,7 +34,7 @@ class CrashRecovery(Entity):
         self.server = server
         self.timer = Timer(self.kernel, self.path)
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Record whether the process crashed, and truncate the logs accordingly."""
         self.timer.clear()
         process = self.server.process
@@ -64,7 +64,7 @@ class CrashRecovery(Entity):
     def _draw_uniform(self, purpose: str) -> float:
         return self.kernel.stream(self.server.path, purpose).uniform()
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Start recovery if the last run crashed; otherwise open the port at once."""
         if not self.crashed:
             self.server.finish_startup()

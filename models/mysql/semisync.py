@@ -138,7 +138,7 @@ class SemiSync(Entity):
         if applies:
             self.on = False
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Turn semi-sync on after a start, except on a replica, where it would time out."""
         self.on = self.enabled and not self._logs_replicated_writes
 

@@ -318,13 +318,13 @@ class MySqlServer(Transactions):
 
     # Lifecycle ---------------------------------------------------------------------------------
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Start with the configured read_only and the recorded master."""
         persisted = self.persisted_read_only
         self.read_only = self.spec.starts_read_only if persisted is None else persisted
-        self.semisync.started()
+        self.semisync.on_start()
         self._record_role()
-        self.recovery.started()
+        self.recovery.on_start()
 
     def finish_startup(self) -> None:
         """Open the port and start the replication threads, unless ``skip_slave_start`` is set.
@@ -338,7 +338,7 @@ class MySqlServer(Transactions):
             return
         self._start_threads()
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Handle the end of the process. Replicas keep what they have received."""
         waiting = self.semisync.count_unacked()
         for other in self.group:
@@ -347,7 +347,7 @@ class MySqlServer(Transactions):
         self.set_write_rate(0.0)
         self.io_thread.stop()
         self.sql_thread.stop(self.received, self.kernel.now)
-        self.recovery.stopped()
+        self.recovery.on_stop()
         if self.recovery.crashed and waiting > 0.0:
             self._keep_unacked(waiting)
         self.acked_writes.count_losses()

@@ -167,11 +167,11 @@ class Router(RoutingProxy):
         """Start in the steady state, routing to the initial primary."""
         self.routed_to = self.last_primary = self.store.first_master.address
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Start without a route until the first refresh."""
         self.routed_to = ""
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Cancel any pending refresh."""
         self.is_refreshing = False
         self.refresh_timer.clear()

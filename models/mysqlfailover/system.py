@@ -27,7 +27,7 @@ MYSQLFAILOVER: Final = System(
     ),
     unit="mysqlfailover",
     package="mysql-utilities",
-    omits="Missing privileges, and mixing host names with IP addresses, are left out.",
+    omits="Missing privileges and a mix of host names and IP addresses are left out.",
     selector="mysqlfailover",
     lanes={
         "monitor": {

@@ -356,7 +356,7 @@ class MysqlFailover(Entity):
         self.process.enabled = True
         self.process.start()
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Start with the configured command line, even if the master has changed since."""
         self._configure()
         self.phase, self.busy = "starting", True
@@ -366,7 +366,7 @@ class MysqlFailover(Entity):
         yield from start_up(self)
         yield from self.loop.begin()
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Handle process exit.
 
         On a clean exit, the tool unregisters itself if it is connected to the master. Before 1.6.5,
@@ -389,10 +389,10 @@ class MysqlFailover(Entity):
             connected = grid.step_at(self.kernel.now) < len(grid.offsets_ns) - 1
         return connected and self.connections.is_responsive(self.master_link)
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Continue after a pause, handling any missed tick at once."""
         if self.busy:
-            self.thread.resumed()
+            self.thread.on_resume()
             return
         missed_ns = self.ticker.grid.first_tick_after(self.kernel.now - paused_ns)
         if missed_ns <= self.kernel.now:

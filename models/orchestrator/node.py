@@ -354,18 +354,18 @@ class Orchestrator(Entity):
         """Start in the steady state, past the warm-up."""
         self.warmed_up.arm(0)
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Probe all servers, and take no action for three poll intervals."""
         self.probe_all()
         self.warmed_up.arm(self.kernel.now + 3 * self.spec.instance_poll_seconds)
         self.grace_period.arm(0)
         self.restart_cooldown.arm(0)
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Abandon any failover; without Raft, the next leader starts it again."""
         self.thread.stop()
         self.operation = ""
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Continue any failover after a suspension."""
-        self.thread.resumed()
+        self.thread.on_resume()

@@ -129,15 +129,15 @@ class Dcs(Entity):
         for key, value in (others or {}).items():
             self.keys.put(key, value)
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Connect after Patroni has started."""
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Stop renewing the lease after Patroni has died."""
         self.stop_renewing()
         self.session, self.refreshed_ns, self.last_read = 0, -1, ()
 
-    def resumed(self) -> None:
+    def on_resume(self) -> None:
         """Continue after Patroni was suspended."""
 
     # The lease ---------------------------------------------------------------------------------

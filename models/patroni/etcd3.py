@@ -78,10 +78,10 @@ class Etcd3(Dcs):
 
     # Process lifecycle -------------------------------------------------------------------------
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Start the client and the key cache."""
-        self.client.started()
-        self.cache.started()
+        self.client.on_start()
+        self.cache.on_start()
 
     def settle(
         self, member: object, others: Mapping[str, object] | None = None, *, is_leader: bool
@@ -91,14 +91,14 @@ class Etcd3(Dcs):
         super().settle(member, others, is_leader=is_leader)
         self.cache.settle()
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Stop renewing the lease, and clear the key cache."""
-        super().stopped()
-        self.cache.stopped()
+        super().on_stop()
+        self.cache.on_stop()
 
-    def resumed(self) -> None:
+    def on_resume(self) -> None:
         """Continue after Patroni was suspended."""
-        self.cache.thread.resumed()
+        self.cache.thread.on_resume()
 
     # Errors ------------------------------------------------------------------------------------
 

@@ -87,7 +87,7 @@ class EtcdClient(Entity):
         self.version = version
         self.retry_timeout_ns = retry_timeout_ns
         self.draws = self.kernel.stream(self.path, "client")
-        self.started()
+        self.on_start()
 
     @property
     def endpoint(self) -> EtcdConnection:
@@ -107,7 +107,7 @@ class EtcdClient(Entity):
             for member in self.members
         )
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Start with a random member: Patroni shuffles its list, and set order is arbitrary."""
         self._close()
         self.shuffled = self.draws.shuffled(self.members)

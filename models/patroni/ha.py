@@ -210,7 +210,7 @@ class Ha:
             return "no action. I am the leader with the lock"
         if patroni.control.role in ("promoted", "primary"):
             return "no action. I am the leader with the lock"
-        if not (yield from patroni.synchronous.before_promotion(self.cluster)):
+        if not (yield from patroni.synchronous.prepare_promotion(self.cluster)):
             return "Postponing promotion because synchronous replication state was updated"
         patroni.executor.try_run("promote", self._promote())
         return message

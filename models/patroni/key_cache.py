@@ -56,7 +56,7 @@ class KeyCache(Entity):
         member = self.watched_member
         return member is not None and member.process.running and member.is_reachable
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Start the watch."""
         self.thread.run(self._run())
 
@@ -65,7 +65,7 @@ class KeyCache(Entity):
         self.watched_member, self.stale_items = self.client.endpoint, None
         self._watch(self._make_end_check())
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Clear the cache."""
         self.thread.stop()
         self.watched_member = self.stale_items = None

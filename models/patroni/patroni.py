@@ -366,14 +366,14 @@ class Patroni(Entity):
 
     # Process lifecycle -------------------------------------------------------------------------
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Start with a clean state."""
         self.ha.reset()
         self.failsafe.reset()
         self.synchronous.opted_out = False
         self.rewind.reset()
         self.busy, self.last_message = True, ""
-        self.dcs.started()
+        self.dcs.on_start()
         self.thread.run(self._run())
 
     def terminate(self) -> None:
@@ -385,23 +385,23 @@ class Patroni(Entity):
         self.busy = True
         self.thread.run(self.ha.shut_down())
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Handle the death of the process. PostgreSQL and an active watchdog keep running."""
         self.busy, self.is_api_up, self.woken = True, False, False
         self.thread.stop()
         self.requests.thread.stop()
         self.executor.stop()
         self.lose_lock()
-        self.dcs.stopped()
+        self.dcs.on_stop()
         if not self.process.enabled:
             self.watchdog.disable()
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Continue after a suspension; an overdue cycle starts immediately."""
-        self.dcs.resumed()
-        self.executor.thread.resumed()
+        self.dcs.on_resume()
+        self.executor.thread.on_resume()
         if self.busy:
-            self.thread.resumed()
+            self.thread.on_resume()
             return
         missed_ns = self.ticker.grid.first_tick_after(self.kernel.now - paused_ns)
         if missed_ns <= self.kernel.now or self.woken:

@@ -124,7 +124,7 @@ class SynchronousMode:
         item = dcs.keys.get("sync") if (yield from dcs.put("sync", sync, revision)) else None
         return item.revision if item is not None and item.value == sync else 0
 
-    def before_promotion(self, cluster: Cluster) -> Work[bool]:
+    def prepare_promotion(self, cluster: Cluster) -> Work[bool]:
         """Make this member the only one in the ``sync`` key; return False on a conflict."""
         patroni = self.patroni
         if not patroni.spec.synchronous_mode:
@@ -219,11 +219,11 @@ class QuorumCommit(SynchronousMode):
             return
         self._apply(wanted)
 
-    def before_promotion(self, cluster: Cluster) -> Work[bool]:
+    def prepare_promotion(self, cluster: Cluster) -> Work[bool]:
         """Keep the number of members that commits wait for, counting the old leader."""
         sync, name = cluster.sync, self.patroni.name
         if not sync.leader:
-            return (yield from super().before_promotion(cluster))
+            return (yield from super().prepare_promotion(cluster))
         others = tuple(member for member in (sync.leader, *sync.standbys) if member != name)
         number = len(sync.standbys) - sync.quorum
         self.patroni.server.set_synchronous_standby_names(self._standby_names(others), number or 1)

@@ -433,7 +433,7 @@ class PostgresqlServer(ReplicatedData):
 
     # Process lifecycle -------------------------------------------------------------------------
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Read the control file, run crash recovery if needed, and open the port."""
         self.phase, self.checkpointed, self.is_promotion_pending = "starting", False, False
         duration = self.spec.start_time if self.clean else self.spec.crash_recovery
@@ -457,11 +457,11 @@ class PostgresqlServer(ReplicatedData):
         if self.is_promotion_pending:
             self.promote()
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Read the WAL that has arrived meanwhile."""
         self.socket.drain()
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Handle the death of the process: flushed WAL survives, and the socket buffer is lost."""
         self.change.clear()
         self.stop_receiving()

@@ -171,7 +171,7 @@ class ProxySql(RoutingProxy):
 
     # Process lifecycle -------------------------------------------------------------------------
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Assume that Galera nodes are online until the first check; check other servers now."""
         others = (
             server for server in self.store.servers.values() if not isinstance(server, GaleraNode)
@@ -182,7 +182,7 @@ class ProxySql(RoutingProxy):
         self.timeout_counts = ()
         self.writers = self._choose_writers()
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Cancel any pending check."""
         self.check_timeout.clear()
 

@@ -52,7 +52,7 @@ class Snapshots:
 
         ``due_ns`` is when a snapshot would start if no other were scheduled or in progress.
         """
-        self._forget_ended(now_ns)
+        self._drop_finished_snapshots(now_ns)
         last = self._snapshots[-1] if self._snapshots else None
         if last is None or last.begins_ns <= now_ns:
             begins_ns = max(now_ns, due_ns, last.ends_ns if last is not None else 0)
@@ -67,5 +67,5 @@ class Snapshots:
             snapshot.readers.discard(reader)
         self._snapshots = [snapshot for snapshot in self._snapshots if snapshot.readers]
 
-    def _forget_ended(self, now_ns: int) -> None:
+    def _drop_finished_snapshots(self, now_ns: int) -> None:
         self._snapshots = [snapshot for snapshot in self._snapshots if snapshot.ends_ns > now_ns]

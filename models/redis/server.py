@@ -294,7 +294,7 @@ class RedisServer(ReplicatedData):
 
     # Lifecycle -------------------------------------------------------------------------------
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Start with the role in the configuration file and the data on disk."""
         self.role, self.master = self.saved_role, self.saved_master
         self.resumable, self.fenced = self.saved_id, False
@@ -315,7 +315,7 @@ class RedisServer(ReplicatedData):
     def _on_loaded(self) -> None:
         self.loading = False
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Read the replication stream that has arrived meanwhile."""
         self.socket.drain()
 
@@ -336,7 +336,7 @@ class RedisServer(ReplicatedData):
         last_s = max(stream.uniform() for _ in replicas)
         self.stop_timer.set(self.kernel.now + from_seconds(last_s), self.process.finished)
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Discard the data in memory. Replicas keep what they have received."""
         # A process that is still enabled was killed; a deliberate stop disables it.
         graceful = self.stopping or not self.process.enabled

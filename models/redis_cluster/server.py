@@ -45,10 +45,10 @@ class ClusterServer(RedisServer):
         """The reason why a running master acknowledges no writes, and the option responsible."""
         return super().refusal if self.is_cluster_ok else ("replies with CLUSTERDOWN", "")
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Start with the cluster state down, until it has seen the other nodes."""
         self.is_cluster_ok = False
-        super().started()
+        super().on_start()
 
     def discard_data(self, history: History) -> None:
         """Drop all data before replicating another shard, and adopt that shard's ``history``."""

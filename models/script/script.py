@@ -75,7 +75,7 @@ class Script(Entity):
         )
         process.program = self
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Execute the code from the top, after the interpreter's start-up delay."""
         self.over = False
         self.environment = environment = ScriptEnvironment(self)
@@ -92,13 +92,13 @@ class Script(Entity):
             raise TypeError("the script never waits; add a statement such as yield host.timeout(1)")
         environment.start_generator(main, function.__globals__).callbacks.append(self._on_return)
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Discard the script's state."""
         if self.environment is not None:
             self.environment.end()
             self.environment = None
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Process the events that became due during the pause."""
         if self.environment is not None:
             self.environment.catch_up()

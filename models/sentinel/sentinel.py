@@ -343,11 +343,11 @@ class Sentinel(Entity):
             self.tilt_timeout.arm(phase_ns + TILT_NS)
             self.record("+tilt")
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Fire the overdue timer immediately."""
         self._restart_timer(self.kernel.now, paused_ns)
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Discard the in-memory state: SDOWN flags, delays and any attempt in progress.
 
         From +promoted-slave on, the configuration file names the promoted master
@@ -363,7 +363,7 @@ class Sentinel(Entity):
         for peer in self.peers:
             peer.reset()
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Start from the configuration file: epochs, vote, master and known instances."""
         self._restart_timer(self.kernel.now, 0)
         for view in self.views:

@@ -68,7 +68,7 @@ class Checker(Protocol):
     def is_blocked(self) -> bool:
         """Whether the checker is blocked on a request, and so sees no changes. Observable."""
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Restart the checker with new connections."""
 
     @property
@@ -101,7 +101,7 @@ class PollingChecker:
     read_timeout_ns: int | None = None
     is_blocked = False
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Do nothing: a polling checker has no state."""
 
 
@@ -166,9 +166,9 @@ class EtcdPoller(Entity):
 
     def _on_unblock_due(self, unblock: bool) -> None:
         if unblock:
-            self.started()
+            self.on_start()
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Resume polling the responsive members, over new connections."""
         self.unblock.disarm()
         self.timed_out, self.is_blocked = frozenset(self._silent_members), False
@@ -199,10 +199,10 @@ class EtcdChecker:
         """Whether the checker is blocked on a request."""
         return self.poller is not None and self.poller.is_blocked
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Restart the checker with new connections."""
         if self.poller is not None:
-            self.poller.started()
+            self.poller.on_start()
 
     @property
     def reading(self) -> Reading:

@@ -143,9 +143,9 @@ class VipManager(Entity):
         if should_hold:
             self.announce(self)
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Check the leader, and remove the address if this host should not have it."""
-        self.checker.started()
+        self.checker.on_start()
         self.last_reading, self.connectivity_changed_ns, self.reconnect_ns = (
             self.checker.reading,
             self.kernel.now,
@@ -156,10 +156,10 @@ class VipManager(Entity):
             self._start_read()
         self._set_address(self.last_reading.answer == self.value)
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Leave the address on the interface, unless the host is down too."""
         self.decision.disarm()
         self.has_address = self.has_address and not self.process.host.down
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Do nothing: the daemon acts on the latest result of its check."""

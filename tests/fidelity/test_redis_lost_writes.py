@@ -1,6 +1,6 @@
 """Test that Redis loses 100 writes for each second of unreplicated data, at 100 writes a second.
 
-The code is in ``RedisServer.stopped`` and ``discard``. Measured (M15 in ``data/own``): at that
+The code is in ``RedisServer.on_stop`` and ``discard``. Measured (M15 in ``data/own``): at that
 rate, a 4 s partition followed by a kill 1.5 s later lost 550 writes.
 """
 

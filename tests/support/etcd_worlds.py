@@ -34,20 +34,20 @@ class Caller:
         self.work: Callable[[], Work[None]] = client.connect
         process.program = self
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Start the client and the work."""
-        self.client.started()
+        self.client.on_start()
         self.thread.run(self.work())
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Stop the work and the client."""
         self.thread.stop()
-        self.client.stopped()
+        self.client.on_stop()
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Continue after a suspension."""
-        self.client.resumed()
-        self.thread.resumed()
+        self.client.on_resume()
+        self.thread.on_resume()
 
     def begin(self, call: Callable[[], Work[T]]) -> list[tuple[float, T | str]]:
         """Start a call, and return an empty list.

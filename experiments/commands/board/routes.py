@@ -26,7 +26,7 @@ from sengu.experiments.commands.board.year import (
     list_main_rates,
 )
 from sengu.experiments.commands.compare.commits import describe_commit_latency
-from sengu.experiments.commands.review.differences import differences
+from sengu.experiments.commands.review.differences import list_differences
 from sengu.experiments.commands.review.question import review
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
@@ -93,7 +93,10 @@ def _handle_view(board: BoardState, body: Body, send: Send) -> None:
     send(
         describe_design(*board.parse(text))
         | {"text": text, "saved": text == board.saved, "file": board.file.name}
-        | {"changes": differences(before.spec, design.spec), "diff": board.diff(before.text, text)}
+        | {
+            "changes": list_differences(before.spec, design.spec),
+            "diff": board.diff(before.text, text),
+        }
         | {"costs": [*_describe_side_effects(before.spec, design.spec)]}
         | {"profile": board.select_profile(design).name}
         | {"site_kind": board.select_site_kind(design), "site_kinds": kinds}
@@ -159,7 +162,7 @@ def _handle_year(board: BoardState, body: Body, send: Send) -> None:
     rates, current = [], None
     for estimate in board.simulator.estimate_year(design.spec, profile.spec):
         rates = [*list_main_rates(estimate, profile.spec, body["rates"])]
-        current = estimate.at_rates_of(list_sources(design.spec, edited_profile))
+        current = estimate.rescale_to(list_sources(design.spec, edited_profile))
         send({"columns": [build_yearly_rows(design.spec, current, prices)], "rates": rates})
     if edited_profile != profile.spec:
         *_, current = board.simulator.estimate_year(design.spec, edited_profile)

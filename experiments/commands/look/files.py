@@ -12,7 +12,7 @@ from sengu.experiments.api.arguments import report_write_errors
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.progress import print_status
 from sengu.experiments.commands.check.documents import document_of, kind_of
-from sengu.experiments.commands.review.differences import differences
+from sengu.experiments.commands.review.differences import list_differences
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.spec.configs.drafts.build import describe_site_source, draft_yaml
 from sengu.experiments.spec.configs.file_set import FileSet, read_files
@@ -77,7 +77,7 @@ def write_draft(
 
 
 def _choose_directory(arguments: Sequence[str]) -> Path:
-    """Return the directory for a draft: the current one, or a temporary one if that is an input.
+    """Return the current directory or, if it is an input, a temporary directory.
 
     A draft must not be saved among the inputs, because Patroni reads all YAML files in its
     directory.
@@ -103,7 +103,7 @@ def _unused_path(first: Path, text: str) -> Path:
 def _describe_conflict(first: Path, design: Design) -> str:
     """Explain why an existing draft was not replaced, and how to replace it."""
     try:
-        changes = differences(Design(document_of(str(first))).spec, design.spec)
+        changes = list_differences(Design(document_of(str(first))).spec, design.spec)
     except SpecError:
         changes = []  # the existing draft is invalid
     examples = ", ".join([*changes[:3], *(["and more"] if len(changes) > 3 else [])])

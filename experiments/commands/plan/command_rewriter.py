@@ -203,7 +203,8 @@ class CommandRewriter:
             if program == "patroni":  # "Upgrading" in its manual
                 pip = "pip3" if str(file.parent) == "/usr/local/bin" else file.parent / "pip"
                 return f"ssh {host} {mark_remote_word(str(pip))} install --upgrade patroni"
-            self.prerequisites[f"{file} is not packaged: replace INSTALL with your command."] = None
+            note = f"{file} is not from a package: replace INSTALL with its upgrade command."
+            self.prerequisites[note] = None
             restart = "" if program == "consul" else f" && systemctl restart {program}"
             command = f"ssh {host} 'INSTALL{restart}'"
 

@@ -24,14 +24,14 @@ def describe_differences(first: DesignSpec, other: DesignSpec) -> str:
 
     The result is empty if the designs are identical or have too many differences.
     """
-    changes = differences(first, other)
+    changes = list_differences(first, other)
     if not 0 < len(changes) <= MAX_DIFFERENCES:
         return ""
     *leading, last = changes
     return f"{', '.join(leading)}, and {last}" if leading else last
 
 
-def differences(first: DesignSpec, other: DesignSpec) -> list[str]:
+def list_differences(first: DesignSpec, other: DesignSpec) -> list[str]:
     """List how ``other`` differs from ``first``: hosts, then programs, then options."""
     return [
         *_compare_hosts(first, other),

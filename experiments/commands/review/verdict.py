@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 _SLO_VERDICTS: Final = {
     "yes": "meets the SLO of {share}.",
     "no": "misses the SLO of {share} in {rate}.",
-    "not sure yet": "may or may not meet the SLO of {share}: the simulation cannot decide it yet.",
+    "not sure yet": "may or may not meet the SLO of {share}: the result is inconclusive so far.",
 }
 
 

@@ -57,7 +57,7 @@ from sengu.experiments.study.result import StudyResult, read_provenance
 from sengu.experiments.study.storage import (
     count_failed_runs,
     read_document,
-    read_stopping,
+    read_stopping_outcome,
     require_complete,
 )
 from sengu.models.base.spec.remarks import user_stacklevel
@@ -452,7 +452,7 @@ def resume_results(
     document, failed, stopping = (
         read_document(directory),
         count_failed_runs(directory),
-        read_stopping(directory),
+        read_stopping_outcome(directory),
     )
     more_time = execution.max_time_s is not None
     if more_time and "precision" not in document:

@@ -52,8 +52,8 @@ def sensitivity(
     Args:
         base: a name from ``sengu list``, or a YAML file.
         profile: the failure rates and repair times.
-        vary: a setting and the two ends of its range: ``sentinel.foo.quorum=1,3``. Settings of the
-            profile begin with ``profile.``
+        vary: a setting and the two ends of its range: ``sentinel.foo.quorum=1,3``. For a setting
+            of the profile, add a prefix: ``profile.people.crew=1,2``.
         metric: the metric to analyse: downtime, split-brain, writes-lost, false-failovers,
             missed-failovers, needless-failovers or pages.
         method: one-at-a-time or, to vary all settings together, morris (few runs) or

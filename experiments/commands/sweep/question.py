@@ -46,8 +46,8 @@ def sweep(
     Args:
         base: the design: a name from ``sengu list``, or a YAML file.
         profile: the failure profile.
-        vary: a setting and its values: ``sentinel.foo.quorum=1,2,3``. Settings of the profile begin
-            with ``profile.``, as in ``profile.people.crew=1,2``.
+        vary: a setting and its values: ``sentinel.foo.quorum=1,2,3``. For a setting of the
+            profile, add a prefix: ``profile.people.crew=1,2``.
         years: see :func:`run` for this and the remaining arguments, and for the errors.
     """
     from sengu.experiments.api.arguments import read_long_split_brain

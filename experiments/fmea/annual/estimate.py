@@ -229,7 +229,7 @@ class YearlyTotal:
         excess = other.reduction(harm, self)
         return excess if abs(excess.estimate) >= NEGLIGIBLE.get(harm, 0.01) else None
 
-    def at_rates_of(self, sources: Sequence[IncidentSource]) -> YearlyTotal:
+    def rescale_to(self, sources: Sequence[IncidentSource]) -> YearlyTotal:
         """Return an approximation for other fault rates, in which the states keep their shares."""
         rates = {source.name: source for source in sources}
         faults = (
@@ -246,7 +246,7 @@ class YearlyTotal:
 
     # Released names ------------------------------------------------------------------------------
 
-    as_often_as = at_rates_of
+    as_often_as = rescale_to
 
     def range_of(self, harm: str) -> Interval:
         """Return a mean with its range under uncertain rates; downtime is in minutes."""

@@ -24,7 +24,7 @@ class IncidentSource(NamedTuple):
         every: the distribution of the time between faults; None for planned work.
         duration: the distribution of its duration or repair; None if that is constant.
         number: its index in `World.sources`.
-        exposed_hosts: of a fault that affects only a share of a site, the site's hosts.
+        exposed_hosts: the hosts of the site, if the fault affects only some of them.
         p_affected: the probability that it affects each of these.
     """
 
@@ -55,17 +55,17 @@ class IncidentSource(NamedTuple):
 
     @property
     def a_year(self) -> float:
-        """The released name of `per_year`."""
+        """A backward-compatible alias of `per_year`."""
         return self.per_year
 
     @property
     def is_silence(self) -> bool:
-        """The released name of `is_transient`."""
+        """A backward-compatible alias of `is_transient`."""
         return self.is_transient
 
     @property
     def length(self) -> Distribution | None:
-        """The released name of `duration`."""
+        """A backward-compatible alias of `duration`."""
         return self.duration
 
     @property

@@ -150,7 +150,7 @@ def read_files(inputs: Iterable[str | Path]) -> FileSet:
     arguments = ["/dev/stdin" if argument == "-" else argument for argument in map(str, inputs)]
     with collect_gaps() as log, allow_streams(arguments):
         file_set = FileSet()
-        _read_listed(file_set, _list_files(file_set, arguments))
+        _read_listed_files(file_set, _list_files(file_set, arguments))
     file_set.errors[:0] = log.refusals
     file_set.gaps = [*log.gaps, *_report_outside_files(file_set.configs, arguments)]
     return file_set
@@ -190,7 +190,7 @@ def _list_files(file_set: FileSet, arguments: Sequence[str]) -> dict[str, bool]:
     return listed
 
 
-def _read_listed(file_set: FileSet, listed: dict[str, bool]) -> None:
+def _read_listed_files(file_set: FileSet, listed: dict[str, bool]) -> None:
     compose = find_compose_projects(listed)
     overlays = read_overlays([*listed])
     roles = read_project([*listed], parse_configs)

@@ -29,13 +29,13 @@ START_LIMIT_INTERVAL_NS: Final = 10 * NS_PER_S
 class Program(Protocol):
     """The callbacks through which a process notifies its program."""
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Handle the start of the process, whose memory is empty."""
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Handle the end of the process. Memory is lost, but files remain."""
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Handle the end of a pause of ``paused_ns``. Memory and sockets are intact."""
 
 
@@ -182,7 +182,7 @@ class Process(Entity):
         self._update_running()
         self.record("started")
         if self.program is not None:
-            self.program.started()
+            self.program.on_start()
 
     def reveal_latent_faults(self) -> None:
         """Expose any latent faults, because the process has been promoted."""
@@ -289,7 +289,7 @@ class Process(Entity):
         self.frozen_since_ns = -1
         self.record(event)
         if self.program is not None:
-            self.program.stopped()
+            self.program.on_stop()
 
     def _on_power(self, on: bool) -> None:
         if on:
@@ -327,7 +327,7 @@ class Process(Entity):
         self.record("resumed")
         queued, self.inbox = self.inbox, ()
         if self.program is not None:
-            self.program.resumed(frozen_ns)
+            self.program.on_resume(frozen_ns)
         for handle in queued:
             handle()
 

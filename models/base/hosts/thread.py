@@ -82,7 +82,7 @@ class Thread(Entity):
         self.work = self.begin = None
         self._clear_wait()
 
-    def resumed(self) -> None:
+    def on_resume(self) -> None:
         """Continue after a freeze, if the current wait ended in the meantime."""
         overdue = self.until_ns is not None and self.until_ns <= self.kernel.now
         is_waiting = self.work is not None or self.begin is not None

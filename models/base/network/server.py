@@ -107,7 +107,7 @@ class Server(Entity):
         drawn_ns = duration.sample_ns(self.kernel.stream(self.path, "work"))
         return round(drawn_ns * self.process.host.slow_factor)
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Handle the end of a pause. By default nothing needs to be done."""
 
     def record(self, event: str, **fields: object) -> None:

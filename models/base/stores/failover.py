@@ -57,7 +57,7 @@ class ManagerOf(Entity, Generic[D_co]):
         self.has_manual_failover = operator is not None and store.name in operator.promote_by_hand
 
     @classmethod
-    def for_each_store(
+    def create_for_each_store(
         cls, infra: Infrastructure, stores: Mapping[str, D_co], clusters: Clusters
     ) -> list[Self]:
         """Create an independent manager for each store."""

@@ -85,15 +85,15 @@ class RoutingProxy(Entity):
     def settle(self) -> None:
         """Initialise the steady state."""
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         """Start without routes, until the first poll is answered."""
         raise NotImplementedError
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         """Drop all connections."""
         raise NotImplementedError
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         """Resume after a pause, with all connections intact."""
 
 

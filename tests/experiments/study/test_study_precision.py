@@ -36,7 +36,7 @@ from sengu.experiments.study.spec_json import (
     study_to_document,
 )
 from sengu.experiments.study.stopping import Look, Stopping
-from sengu.experiments.study.storage import begin_study, read_stopping, reopen
+from sengu.experiments.study.storage import begin_study, read_stopping_outcome, reopen
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import NS_PER_S
 from tests.support.lone_design import LONE
@@ -198,7 +198,7 @@ def test_an_interruption_does_not_change_the_stopping_point(
 def test_reaching_the_year_limit_is_recorded(tmp_path: Path) -> None:
     """If this fails, a study that hit its limit would look as if it had reached its goal."""
     result = run_study(study(120, metrics=("downtime", "split-brain")), directory=tmp_path)
-    stopping = read_stopping(tmp_path)
+    stopping = read_stopping_outcome(tmp_path)
     assert stopping is not None and not stopping.is_goal_reached
     assert (stopping.limit, [look.years for look in stopping.looks]) == ("years", [100, 120])
     assert [reach.metric for reach in stopping.looks[0].reaches] == ["downtime", "split-brain"]

@@ -27,13 +27,13 @@ class Memory:
     def __init__(self) -> None:
         self.events: list[str] = []
 
-    def started(self) -> None:
+    def on_start(self) -> None:
         self.events.append("started")
 
-    def stopped(self) -> None:
+    def on_stop(self) -> None:
         self.events.append("stopped")
 
-    def resumed(self, paused_ns: int) -> None:
+    def on_resume(self, paused_ns: int) -> None:
         self.events.append(f"resumed after {to_seconds(paused_ns):g}s")
 
 

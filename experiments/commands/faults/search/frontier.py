@@ -84,7 +84,7 @@ class Frontier:
         ends_ns = [phase.start_ns for phase in run.phases[1:]]
         ends_ns.append(run.phases[-1].start_ns + space.detection_ns)
         for phase, end_ns in zip(run.phases, ends_ns, strict=True):
-            if phase.start_ns < chain.steps[-1].at_ns or not _ticks(
+            if phase.start_ns < chain.steps[-1].at_ns or not _tick_range(
                 phase.start_ns, end_ns, TICK_NS
             ):
                 continue
@@ -163,7 +163,7 @@ class Frontier:
     def _draw_time(self, opening: Opening) -> int:
         """Draw a time just after the state begins, just before it ends, or in between."""
         span = opening.phase.start_ns, opening.end_ns
-        ticks = _ticks(*span, NS_PER_S) or _ticks(*span, TICK_NS)
+        ticks = _tick_range(*span, NS_PER_S) or _tick_range(*span, TICK_NS)
         return self._random.choice((ticks[0], ticks[-1], *(self._random.choice(ticks),) * 2))
 
     def _follow_master(self, run: Run) -> None:
@@ -229,6 +229,6 @@ def _with_repair_at(chain: Chain, index: int, at_ns: int) -> Chain:
     return chain.with_step(index, step._replace(lasts_ns=at_ns - step.at_ns))
 
 
-def _ticks(start_ns: int, end_ns: int, tick_ns: int) -> range:
+def _tick_range(start_ns: int, end_ns: int, tick_ns: int) -> range:
     """Return the multiples of a tick strictly between two times."""
     return range((start_ns // tick_ns + 1) * tick_ns, end_ns, tick_ns)
