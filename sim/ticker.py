@@ -63,7 +63,7 @@ class Ticker:
         kernel.sleepers[self] = None
         self._request_check()
 
-    def regrid(self, grid: Grid) -> None:
+    def reschedule_ticks(self, grid: Grid) -> None:
         """Switch to another grid, for example after a restart or a change of period."""
         self.grid = grid
         # A sleeping ticker stays asleep, because its guard does not depend on the grid.

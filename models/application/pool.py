@@ -300,7 +300,7 @@ class Pool(Entity):
     def _replace(self) -> None:
         """Replace a connection that has reached its maximum lifetime."""
         self.disconnect("lifetime")
-        self.retry.regrid(Regular(self.kernel.now + 1, self.spec.retry_interval))
+        self.retry.reschedule_ticks(Regular(self.kernel.now + 1, self.spec.retry_interval))
 
     # Bypassing an unresponsive server ----------------------------------------------------------
 
@@ -314,7 +314,7 @@ class Pool(Entity):
         abandoned = self.connection
         self.disconnect("silent")
         self.abandoned = abandoned
-        self.retry.regrid(Regular(self.kernel.now + 1, self.spec.retry_interval))
+        self.retry.reschedule_ticks(Regular(self.kernel.now + 1, self.spec.retry_interval))
 
     def _recovered_connection(self) -> Connection | None:
         """Return the abandoned connection if its server replies before the requests time out."""
@@ -387,14 +387,14 @@ class Pool(Entity):
         if attempt.succeeds and attempt.takes_ns and not self.waited_for_silent:
             self.waited_for_silent = True
             next_ns = self.kernel.now + attempt.takes_ns
-            self.retry.regrid(Regular(next_ns, self.spec.retry_interval))
+            self.retry.reschedule_ticks(Regular(next_ns, self.spec.retry_interval))
         elif attempt.succeeds:
             self.waited_for_silent = False
             relay = resolution.relays[index] if resolution.relays else None
             self._connect(resolution.servers[index], relay, resolution.address)
         elif attempt.takes_ns:
             next_ns = self.kernel.now + attempt.takes_ns + self.spec.retry_interval
-            self.retry.regrid(Regular(next_ns, self.spec.retry_interval))
+            self.retry.reschedule_ticks(Regular(next_ns, self.spec.retry_interval))
 
     def _draw_server(self, resolution: Resolution) -> int:
         """Draw the index of the server to try.
@@ -417,7 +417,7 @@ class Pool(Entity):
         self.connection = Connection.open(server, relay, address)
         if self.expiry_ticker is not None and self.spec.max_lifetime is not None and self.attempts:
             first_ns = self.kernel.now + self.spec.max_lifetime
-            self.expiry_ticker.regrid(Regular(first_ns, self.spec.max_lifetime))
+            self.expiry_ticker.reschedule_ticks(Regular(first_ns, self.spec.max_lifetime))
         through = {} if relay is None else {"through": relay.process.path}
         self._record("connected", server=server.address, **through)
 
@@ -436,11 +436,13 @@ class Pool(Entity):
             # The first request that finds no connection triggers an attempt.
             self.trying_since_ns = min(next_ns, now + self.spec.request_interval_ns)
         if prediction.attempt.succeeds or not prediction.attempt.takes_ns:
-            self.retry.regrid(self.spec.attempt_times(next_ns, next_ns - self.trying_since_ns))
+            self.retry.reschedule_ticks(
+                self.spec.attempt_times(next_ns, next_ns - self.trying_since_ns)
+            )
         else:
             cycle_ns = self.spec.next_attempt_ns(prediction.attempt.takes_ns)
             period_ns = max(self.spec.retry_interval, cycle_ns // self.spec.concurrent_attempts)
-            self.retry.regrid(Regular(next_ns, period_ns))
+            self.retry.reschedule_ticks(Regular(next_ns, period_ns))
 
     def _next_attempt_at(
         self, previous: NextAttempt, prediction: NextAttempt, started_ns: int
@@ -497,7 +499,9 @@ class Pool(Entity):
         """Delay reconnecting until the old master of a swap has answered the blocked request."""
         held_ns = min(self.held_ns(self.spec.request_interval_ns), self.spec.answer_timeout_ns)
         if held_ns:
-            self.retry.regrid(Regular(self.kernel.now + held_ns, self.spec.retry_interval))
+            self.retry.reschedule_ticks(
+                Regular(self.kernel.now + held_ns, self.spec.retry_interval)
+            )
 
     def _on_silence(self, reply_timeout_ns: int) -> None:
         if reply_timeout_ns:
@@ -516,7 +520,7 @@ class Pool(Entity):
             self._record("disconnected", server=self.connection.server.address, reason=reason)
         self.connection = None
         next_ns = self.kernel.now + self.spec.first_retry_ns(reason)
-        self.retry.regrid(Regular(next_ns, self.spec.retry_interval))
+        self.retry.reschedule_ticks(Regular(next_ns, self.spec.retry_interval))
 
     def settle(
         self, server: Server, relay: Relay | None = None, address: Address | None = None

@@ -107,4 +107,4 @@ class WaitingRequests:
         """Start the timeout of the blocked requests, and schedule the new connections."""
         now = self.kernel.now
         self.timed_out.arm(now + silence.ends_ns)
-        self.opening.regrid(silence.connection_times(now))
+        self.opening.reschedule_ticks(silence.connection_times(now))

@@ -79,7 +79,7 @@ class SlotMap(Entity):
     def _on_cluster_down(self, is_cluster_down: bool) -> None:
         if is_cluster_down:
             self.down_since_ns = self.kernel.now
-            self.fetching.regrid(Regular(self.kernel.now + _SLEEP_NS, _SLEEP_NS))
+            self.fetching.reschedule_ticks(Regular(self.kernel.now + _SLEEP_NS, _SLEEP_NS))
 
     def _should_fetch(self) -> bool:
         """Return whether all workers could end up waiting for an unresponsive node."""

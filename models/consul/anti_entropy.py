@@ -256,14 +256,14 @@ class AntiEntropy(Entity):
         if self.can_push and self.push():
             if self.failing:
                 self.failing = False
-                self.full.regrid(self._full_grid())
+                self.full.reschedule_ticks(self._full_grid())
         else:
             self._fail_full_sync()
 
     def _fail_full_sync(self) -> None:
         if not self.failing:
             self.failing = True
-            self.retry.regrid(self._retry_grid())
+            self.retry.reschedule_ticks(self._retry_grid())
             if self.has_buffered_event:
                 self.has_buffered_event = False
                 self._sync_soon()
@@ -294,7 +294,7 @@ class AntiEntropy(Entity):
     def on_start(self) -> None:
         """Run a full sync and restart the timers. The servers have just joined the member list."""
         self.failing, self.has_buffered_event = False, True
-        self.full.regrid(self._full_grid())
+        self.full.reschedule_ticks(self._full_grid())
         self.sync()
 
     def on_stop(self) -> None:

@@ -92,7 +92,7 @@ class Autopilot(Entity):
     def _restart_timer(self, is_elected: bool) -> None:
         """Start the ticker with the leadership (``Autopilot.run`` in Consul 1.7.3)."""
         if is_elected:
-            self.ticker.regrid(
+            self.ticker.reschedule_ticks(
                 Regular(self.kernel.now + AUTOPILOT_INTERVAL_NS, AUTOPILOT_INTERVAL_NS)
             )
 

@@ -129,10 +129,10 @@ class Check(Entity):
         outcome = self._outcome()
         if self.hanging:
             self.hanging = False
-            self.ticker.regrid(Regular(now, self._period_ns))
+            self.ticker.reschedule_ticks(Regular(now, self._period_ns))
         if outcome == "hung":
             self.hanging, self.hanging_since_ns = True, now
-            self.ticker.regrid(Regular(now, self._hanging_period_ns))
+            self.ticker.reschedule_ticks(Regular(now, self._hanging_period_ns))
             self._end_at(now + self.timeout_ns + self.commit_ns, "critical")
         elif outcome != self.status:
             self._end_at(now + self._run_ns + self.commit_ns, outcome)
@@ -155,7 +155,7 @@ class Check(Entity):
             result = self.body.resumed_result()
             if result != self.status:
                 self._end_at(now + self._run_ns + self.commit_ns, result)
-        self.ticker.regrid(Regular(next_ns, self._period_ns))
+        self.ticker.reschedule_ticks(Regular(next_ns, self._period_ns))
 
     def _end_at(self, at_ns: int, status: Status) -> None:
         self.end_timer.set(at_ns, lambda: self._end(status))
@@ -184,7 +184,7 @@ class Check(Entity):
         """Draw a new phase, as on a start or reload. A run in progress is dropped."""
         self.end_timer.clear()
         self.hanging, self.unread_result = False, None
-        self.ticker.regrid(self._first_grid())
+        self.ticker.reschedule_ticks(self._first_grid())
 
     def stop(self) -> None:
         """Drop the run in progress, because the agent has stopped."""
@@ -200,7 +200,7 @@ class Check(Entity):
         due = self.ticker.grid.last_tick_at_or_before(now)
         if not self.hanging and due is not None and due > now - paused_ns:
             # Add a nanosecond, because the tick of this instant may have passed.
-            self.ticker.regrid(Regular(now + 1, self._period_ns))
+            self.ticker.reschedule_ticks(Regular(now + 1, self._period_ns))
 
 
 HttpProbe = Callable[[], Literal["passing", "warning", "critical", "hung"]]

@@ -359,7 +359,7 @@ class Server(Entity):
             self.record("leader-lost", reason=reason)
             self._lose_contact()
             # ``runFollower`` starts a new timer.
-            self.election_timer.regrid(self._election_grid("deposed", str(self.term)))
+            self.election_timer.reschedule_ticks(self._election_grid("deposed", str(self.term)))
 
     # Suffrage --------------------------------------------------------------------------------
 
@@ -400,7 +400,7 @@ class Server(Entity):
         self.has_seen_leader = False
         self.heartbeat_timeout.arm(self.kernel.now)
         self._await_leader_contact()
-        self.election_timer.regrid(self._election_grid())
+        self.election_timer.reschedule_ticks(self._election_grid())
 
     def _await_leader_contact(self) -> None:
         """Wait for the leader's next retry. Before Consul 0.7, retries back off in a long outage.

@@ -237,7 +237,7 @@ class ConsulTemplate(Entity):
         self.phase = "retrying"
         now = self.kernel.now
         if self.spec.version == "0.10":
-            self.retry.regrid(Regular(now + RETRY_NS, RETRY_NS))
+            self.retry.reschedule_ticks(Regular(now + RETRY_NS, RETRY_NS))
         elif self.attempts == ATTEMPTS:
             self._exit("consul")
         else:

@@ -190,7 +190,7 @@ class Member(Entity):
         # All members received the same last heartbeat.
         age = self.kernel.stream(self.keys.path, "last-heartbeat").uniform_at(self.kernel.now)
         self.heard_at_ns = self.kernel.now - round(age * longest_ago_ns)
-        self.timer.regrid(self._election_times(self.heard_at_ns))
+        self.timer.reschedule_ticks(self._election_times(self.heard_at_ns))
 
     def _may_win(self) -> bool:
         voters = [
@@ -252,7 +252,7 @@ class Member(Entity):
             self.lead()
             return
         for voter in behind:
-            voter.timer.regrid(voter._election_times(self.kernel.now))
+            voter.timer.reschedule_ticks(voter._election_times(self.kernel.now))
 
     def _is_up_to_date(self, voter: Member) -> bool:
         return self._end_of_log() >= voter._end_of_log()

@@ -261,7 +261,7 @@ class HealthCheck(Entity):
 
     def _schedule(self, next_ns: int) -> None:
         """Schedule the next check at ``next_ns``, and later ones at the current interval."""
-        self.ticker.regrid(
+        self.ticker.reschedule_ticks(
             Regular(next_ns, self._interval_ns() + self._duration_ns(self.current_result))
         )
 

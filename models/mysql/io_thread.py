@@ -201,9 +201,9 @@ class IoThread(Entity):
             self._connect()
         elif attempt == "silent":
             # The first SYN of the attempt has just been lost.
-            self.retry.regrid(self._build_grid(self.kernel.now, attempt))
+            self.retry.reschedule_ticks(self._build_grid(self.kernel.now, attempt))
         else:
-            self.retry.regrid(
+            self.retry.reschedule_ticks(
                 self._build_grid(self.kernel.now + spec.master_connect_retry, attempt)
             )
 
@@ -221,7 +221,7 @@ class IoThread(Entity):
         """Recompute the retry schedule, starting after the current attempt or wait."""
         if attempt not in ("idle", self.scheduled_outcome):
             self.scheduled_outcome = attempt
-            self.retry.regrid(
+            self.retry.reschedule_ticks(
                 self._build_grid(self.retry.grid.first_tick_after(self.kernel.now), attempt)
             )
 

@@ -292,8 +292,10 @@ class MysqlFailover(Entity):
         self.phase, self.busy = "calm", False
         self.cycle, self.began_ns = self.current_cycle(), began_ns
         grid = self._build_grid()
-        self.ticker.regrid(grid)
-        self.errant_check.regrid(Regular(began_ns + self.cycle.slaves_checked_ns, grid.period_ns))
+        self.ticker.reschedule_ticks(grid)
+        self.errant_check.reschedule_ticks(
+            Regular(began_ns + self.cycle.slaves_checked_ns, grid.period_ns)
+        )
 
     def _build_grid(self) -> Stepped:
         """Return the ticks of the current or most recent cycle."""

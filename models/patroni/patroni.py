@@ -313,7 +313,7 @@ class Patroni(Entity):
     def _start_skipping(self) -> None:
         """Start skipping cycles, beginning with the current one."""
         self.grid = Regular(self.kernel.now, self.spec.timers.loop_wait_ns)
-        self.ticker.regrid(self.grid)
+        self.ticker.reschedule_ticks(self.grid)
         self.busy = False
 
     def _needs_cycle(self) -> bool:
@@ -359,7 +359,7 @@ class Patroni(Entity):
         self.dcs.settle(self.as_member(), others, is_leader=self.holds_lock)
         period_ns = self.spec.timers.loop_wait_ns
         self.grid = Regular(next_run_ns - period_ns, period_ns)
-        self.ticker.regrid(self.grid)
+        self.ticker.reschedule_ticks(self.grid)
         if self.holds_lock and not self.paused:
             self.watchdog.activate()
         self.busy = False

@@ -121,7 +121,7 @@ class WalReceiver(Entity):
         self.primary_incarnation, self.diverged_from = 0, None
         self.silence.disarm()
         self.stream.renew()
-        self.attempts.regrid(self._retry_schedule())
+        self.attempts.reschedule_ticks(self._retry_schedule())
 
     def _would_connect(self) -> bool:
         server, primary = self.server, self.server.primary

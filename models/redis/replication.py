@@ -358,7 +358,7 @@ class Replication(Entity):
         """
         if not is_ready or self.server.process.incarnation == 1:
             return
-        self.cron.regrid(Regular(self.kernel.now + FIRST_CRON_NS, REPLICATION_CRON_NS))
+        self.cron.reschedule_ticks(Regular(self.kernel.now + FIRST_CRON_NS, REPLICATION_CRON_NS))
         if self._should_connect():
             self._connect()
 

@@ -46,7 +46,7 @@ class Nscd(Entity):
         if missing and not self.is_negative:
             self.is_negative = True
             now = self.kernel.now
-            self.expiry.regrid(Regular(now + NEGATIVE_NS, NEGATIVE_NS))
+            self.expiry.reschedule_ticks(Regular(now + NEGATIVE_NS, NEGATIVE_NS))
 
     def _is_stale(self) -> bool:
         return self.is_negative and not self._is_missing()

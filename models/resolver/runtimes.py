@@ -81,7 +81,7 @@ class GoName(CachedName):
 
     def _on_start(self, _: int) -> None:
         self.file = self._current_lines()
-        self.ticker.regrid(Regular(self.kernel.now + GO_HOSTS_NS, GO_HOSTS_NS))
+        self.ticker.reschedule_ticks(Regular(self.kernel.now + GO_HOSTS_NS, GO_HOSTS_NS))
 
 
 class JvmName(CachedName):
@@ -116,7 +116,9 @@ class JvmName(CachedName):
 
     def _refresh(self, _: int = 0) -> None:
         self.cached = self._look_up()
-        self.ticker.regrid(Regular(self.kernel.now + self._lifetime_ns, self._lifetime_ns))
+        self.ticker.reschedule_ticks(
+            Regular(self.kernel.now + self._lifetime_ns, self._lifetime_ns)
+        )
 
 
 class NginxName(CachedName):

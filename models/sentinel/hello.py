@@ -114,13 +114,13 @@ class HelloChannel(Entity):
     def restart_schedule(self, published_ns: int) -> None:
         """Restart the periodic schedule, with the next hello one period after ``published_ns``."""
         self._start_period(published_ns)
-        self.publish.regrid(self._build_grid(self.sentinel.ticks))
+        self.publish.reschedule_ticks(self._build_grid(self.sentinel.ticks))
 
     def publish_soon(self) -> None:
         """Publish at the next tick, because the master's address has changed."""
         self.published_ns = self.last_published_ns()
         self.phase_ns = self.kernel.now
-        self.publish.regrid(self._build_grid(self.sentinel.ticks))
+        self.publish.reschedule_ticks(self._build_grid(self.sentinel.ticks))
 
     def _start_period(self, published_ns: int) -> None:
         self.published_ns = published_ns
@@ -132,10 +132,10 @@ class HelloChannel(Entity):
         """Start mid-cycle, in phase with the Sentinel's other hellos, as in the steady state."""
         self.restart_schedule(self.sentinel.phases.hello_ns - HELLO_NS - TURNAROUND_NS)
 
-    def regrid(self, ticks: Ticks) -> None:
+    def reschedule_ticks(self, ticks: Ticks) -> None:
         """Switch to the ticks of the Sentinel's restarted timer."""
         self.published_ns = self.last_published_ns()
-        self.publish.regrid(self._build_grid(ticks))
+        self.publish.reschedule_ticks(self._build_grid(ticks))
 
     def retire(self) -> None:
         """Stop publishing permanently."""

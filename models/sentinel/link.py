@@ -207,11 +207,11 @@ class Link(Entity):
         self.overdue.disarm()
         self._stop_repeating_info()
 
-    def regrid(self, ticks: Ticks) -> None:
+    def reschedule_ticks(self, ticks: Ticks) -> None:
         """Switch to the ticks of the Sentinel's restarted timer."""
         self.ticks = ticks
-        self.ping.regrid(self._ping_grid(ticks))
-        self.reconnect.regrid(self._reconnect_grid(ticks))
+        self.ping.reschedule_ticks(self._ping_grid(ticks))
+        self.reconnect.reschedule_ticks(self._reconnect_grid(ticks))
 
     def _ping_grid(self, ticks: Ticks) -> Grid:
         return periodic_ticks(self.ping_period_ns + self.ping_drift_ns, self.ping_phase_ns, ticks)
@@ -331,7 +331,7 @@ class Link(Entity):
         """Schedule the next PING one period after the reply that has just arrived."""
         self.ping_drift_ns = self._draw_drift_ns("ping-drift")
         self.ping_phase_ns = self.kernel.now + self.ping_period_ns + TURNAROUND_NS
-        self.ping.regrid(self._ping_grid(self._current_ticks()))
+        self.ping.reschedule_ticks(self._ping_grid(self._current_ticks()))
 
     def _draw_drift_ns(self, purpose: str) -> int:
         """Draw the deviation of the following cycles from their mean length, in ns."""
@@ -346,7 +346,7 @@ class Link(Entity):
     def _restart_reconnect_timer(self) -> None:
         self._reset_reconnect_phase()
         if not self.every_tick:
-            self.reconnect.regrid(self._reconnect_grid(self._current_ticks()))
+            self.reconnect.reschedule_ticks(self._reconnect_grid(self._current_ticks()))
 
 
 # The TCP connection of a link ---------------------------------------------------------------------

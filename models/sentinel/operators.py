@@ -59,13 +59,15 @@ class SentinelMover(Entity):
         self.network = infra.network
         self.table = infra.table
         self.operator = Operator(kernel, f"sentinel-mover/{store.name}", infra.trace)
-        Watch(kernel, f"{self.path}/sees", self._overloaded_host, self._schedule_move, initial="")
+        Watch(
+            kernel, f"{self.path}/sees", self._crowded_master_host, self._schedule_move, initial=""
+        )
         Watch(kernel, f"{self.path}/may-reset", self._may_reset, self._reset, initial=False)
 
     def _running_sentinels(self) -> list[Sentinel]:
         return [sentinel for sentinel in self.group.members if sentinel.process.running]
 
-    def _overloaded_host(self) -> str:
+    def _crowded_master_host(self) -> str:
         """Return the master's host if the Sentinels agree on the master and most run on that host.
 
         A Sentinel that is down still counts, since it returns with its host.
@@ -84,7 +86,7 @@ class SentinelMover(Entity):
             self.operator.do_after(self.spec.after, self._move)
 
     def _move(self) -> bool:
-        host = self._overloaded_host()
+        host = self._crowded_master_host()
         others = [name for name in self.store.spec.hosts if name != host]
         targets = [name for name in others if not self.table.hosts[name].down]
         if not host:
@@ -109,7 +111,7 @@ class SentinelMover(Entity):
         added = self.group.add(process, self.sentinel_spec, self.network, master)
         self.operator.record("sentinel-moved", stopped=leaving.name, started=added.name)
         self.reset_wanted = self.spec.reset
-        if self._overloaded_host() == host:
+        if self._crowded_master_host() == host:
             self.operator.do_after(self.spec.after, self._move)
 
     def _may_reset(self) -> bool:

@@ -169,7 +169,7 @@ class PeerView(Entity):
 
     def _restart_request_period(self) -> None:
         self.ask_phase_ns = self.kernel.now + ASK_NS
-        self.ask.regrid(self._build_grid(self.sentinel.ticks))
+        self.ask.reschedule_ticks(self._build_grid(self.sentinel.ticks))
 
     def _on_polling_changed(self, is_polling: bool) -> None:
         """Keep the reply valid while polling, and expire it 5 s after the last request."""
@@ -201,10 +201,10 @@ class PeerView(Entity):
         round_trip_ns = route.forward.delay_ns + route.back.delay_ns
         return round_trip_ns + max(0, round_trip_ns - MEAN_WAIT_NS)
 
-    def regrid(self, ticks: Ticks) -> None:
+    def reschedule_ticks(self, ticks: Ticks) -> None:
         """Switch to the ticks of the Sentinel's restarted timer."""
-        self.link.regrid(ticks)
-        self.ask.regrid(self._build_grid(ticks))
+        self.link.reschedule_ticks(ticks)
+        self.ask.reschedule_ticks(self._build_grid(ticks))
 
     def retire(self) -> None:
         """Drop the record, after SENTINEL RESET or the removal of its owner."""

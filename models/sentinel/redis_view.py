@@ -314,12 +314,12 @@ class RedisView(Entity):
     def reschedule_info(self, phase_ns: int) -> None:
         """Schedule INFO at the absolute time ``phase_ns``, and periodically after that."""
         self.info_phase_ns = phase_ns
-        self.info.regrid(self._build_grid(self.sentinel.ticks))
+        self.info.reschedule_ticks(self._build_grid(self.sentinel.ticks))
 
-    def regrid(self, ticks: Ticks) -> None:
+    def reschedule_ticks(self, ticks: Ticks) -> None:
         """Switch to the ticks of the Sentinel's restarted timer."""
-        self.link.regrid(ticks)
-        self.info.regrid(self._build_grid(ticks))
+        self.link.reschedule_ticks(ticks)
+        self.info.reschedule_ticks(self._build_grid(ticks))
 
     # Handling of INFO replies ------------------------------------------------------------------
 

@@ -335,9 +335,9 @@ class Sentinel(Entity):
         which is up to 0.1 s earlier.
         """
         self.ticks = self._new_ticks(phase_ns)
-        self.timer.regrid(self.ticks)
+        self.timer.reschedule_ticks(self.ticks)
         for record in self._records():
-            record.regrid(self.ticks)
+            record.reschedule_ticks(self.ticks)
         if gap_ns > TILT_TRIGGER_NS:
             self.tilt = True
             self.tilt_timeout.arm(phase_ns + TILT_NS)

@@ -28,7 +28,7 @@ def make_world_with_two_masters(
     assert isinstance(first.grid, Regular)
     assert isinstance(second.grid, Regular)
     if lockstep:
-        second.regrid(Regular(first.grid.phase_ns, first.grid.period_ns))
+        second.reschedule_ticks(Regular(first.grid.phase_ns, first.grid.period_ns))
     gap_s = abs(to_seconds(first.grid.phase_ns - second.grid.phase_ns))
     world.redis["e"].role = "master"
     world.run(10 * PERIOD_S)

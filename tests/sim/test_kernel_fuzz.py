@@ -26,7 +26,18 @@ TRIED_ON_BROKEN_KERNELS = 300
 
 EXERCISED = (
     *("grid Regular", "grid Shuffled", "grid Paired", "grid RoundedUp"),
-    *("tick", "middle", "watch", "turn", "soon", "arm", "disarm", "regrid", "retire", "outside"),
+    *(
+        "tick",
+        "middle",
+        "watch",
+        "turn",
+        "soon",
+        "arm",
+        "disarm",
+        "reschedule_ticks",
+        "retire",
+        "outside",
+    ),
 )
 
 

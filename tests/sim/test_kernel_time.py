@@ -75,7 +75,7 @@ def test_regrid_and_retire(engine: Engine) -> None:
     """
     ticking = Ticking(engine)
     ticking.kernel.run_until(5)
-    ticking.ticker.regrid(Regular(8, 10))
+    ticking.ticker.reschedule_ticks(Regular(8, 10))
     ticking.knob.value = 1
     ticking.kernel.run_until(20)
     assert ticking.ticks == [8]

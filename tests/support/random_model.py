@@ -163,9 +163,9 @@ class RandomModel:
         def turn(target: Knob) -> None:
             target.other = (target.other + 1) % modulus
 
-        def regrid(_: Knob) -> None:
-            self._log("regrid", modulus)
-            ticker().regrid(Regular(self.kernel.now + modulus - 2, modulus))
+        def reschedule_ticks(_: Knob) -> None:
+            self._log("reschedule_ticks", modulus)
+            ticker().reschedule_ticks(Regular(self.kernel.now + modulus - 2, modulus))
 
         def retire(_: Knob) -> None:
             self._log("retire", modulus)
@@ -173,7 +173,9 @@ class RandomModel:
             if self.watches:
                 self.watches[0].retire()
 
-        return self.draw.choice((arm, arm, disarm, turn, turn, soon, soon, regrid, retire))
+        return self.draw.choice(
+            (arm, arm, disarm, turn, turn, soon, soon, reschedule_ticks, retire)
+        )
 
     def _make_cascade(self, path: str, turned: Callable[[int], int]) -> Callable[[Knob], None]:
         """Return a zero-delay cascade: an event of another rank at this very instant."""

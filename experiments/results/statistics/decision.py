@@ -65,17 +65,17 @@ def decision_distance(
         if means
         else difference(gap, confidence)
     )
-    return _distance(interval, margin)
+    return _distance_to_decision(interval, margin)
 
 
 def distance_of_means(higher: Interval, lower: Interval, margin_share: float) -> float:
     """Like `decision_distance`, for two independent means with 95 % intervals."""
-    return _distance(
+    return _distance_to_decision(
         difference_of_means(higher, lower, confidence=CONFIDENCE), margin_share * lower.estimate
     )
 
 
-def _distance(interval: Interval, margin: float) -> float:
+def _distance_to_decision(interval: Interval, margin: float) -> float:
     """Return how far an interval is from showing either superiority or equivalence."""
     if interval.low is None or interval.high is None:
         return math.inf

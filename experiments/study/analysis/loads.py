@@ -61,11 +61,13 @@ def read_balances(directory: Path, summaries: Sequence[DesignSummary]) -> list[B
         balance
         for summary in summaries
         if (row_range := row_ranges.get((summary.design, summary.profile))) is not None
-        for balance in _point_balances(summary, read_rows(directory, "loads", _COLUMNS, row_range))
+        for balance in _summarise_load_balance(
+            summary, read_rows(directory, "loads", _COLUMNS, row_range)
+        )
     ]
 
 
-def _point_balances(summary: DesignSummary, rows: Any) -> Iterator[Balance]:
+def _summarise_load_balance(summary: DesignSummary, rows: Any) -> Iterator[Balance]:
     applications, backends = (np.array(rows[name].to_pylist()) for name in _COLUMNS[:2])
     columns = [np.array(rows[name].to_pylist(), dtype=np.float64) for name in _COLUMNS[2:]]
     for application in dict.fromkeys(applications.tolist()):

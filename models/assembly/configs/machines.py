@@ -68,20 +68,20 @@ class Machines:
             self._words[word.lower()] = [*merged]
             self._short.setdefault(_first_label(word), set()).add(word.lower())
 
-    def words(self, alias: str) -> list[str]:
+    def words(self, word: str) -> list[str]:
         """Return all aliases of the machine with this name or address."""
-        if (known := self._words.get(alias.lower())) is not None:
+        if (known := self._words.get(word.lower())) is not None:
             return known
         # db1 matches db1.example, unless another domain also has a db1.
-        label = _first_label(alias)
+        label = _first_label(word)
         candidates = {tuple(self._words[full]) for full in self._short.get(label, ())}
         if (
             len(candidates) == 1
-            and not is_address(alias)
-            and ("." not in alias or label in self._words)
+            and not is_address(word)
+            and ("." not in word or label in self._words)
         ):
-            return [*min(candidates), alias]
-        return [alias]
+            return [*min(candidates), word]
+        return [word]
 
     def same(self, first: str, other: str) -> bool | None:
         """Return whether two aliases refer to the same machine, or None if that is unknown."""
@@ -105,9 +105,9 @@ class Machines:
         plain = next((word for word in aliases.addresses if not is_placeholder(word)), "")
         return self.name(known or plain) if known or plain else ""
 
-    def name(self, alias: str) -> str:
+    def name(self, word: str) -> str:
         """Return a machine's name in the design, which is its first non-placeholder alias."""
-        words = self.words(alias)
+        words = self.words(word)
         return next((alias for alias in words if not is_placeholder(alias)), words[0])
 
 

@@ -119,7 +119,7 @@ class ConfiguredProgram:
     store: str = ""
     listens: Callable[[Deployment], Iterator[Address]] = lambda deployment: iter(())
     groups: Callable[[Deployment], Iterator[Mapping[str, Address]]] = lambda deployment: iter(())
-    before: Callable[[Deployment, str], Iterator[Iterable[Server]]] = lambda *args: iter(())
+    before: Callable[[Deployment, str], Iterator[Iterable[Server]]] = lambda *asked: iter(())
     tuned: tuple[str, ...] = ()
     edits: Callable[[Deployment, Sequence[str], str], Iterator[Edit]] = lambda *args: iter(())
     commands: Callable[[Values, Deployment | None], Iterator[str]] = lambda *args: iter(())

@@ -230,7 +230,7 @@ def back_s(
     lifetime_ns, expiry_ticker = world.pool.spec.max_lifetime, world.pool.expiry_ticker
     if open_for_s is not None and expiry_ticker is not None and lifetime_ns is not None:
         opened_ns = from_seconds(_FAULT_S) - from_seconds(open_for_s)
-        expiry_ticker.regrid(Regular(opened_ns + lifetime_ns, lifetime_ns))
+        expiry_ticker.reschedule_ticks(Regular(opened_ns + lifetime_ns, lifetime_ns))
     reached: list[float] = []
 
     def on_change(is_connected: bool) -> None:
