@@ -56,11 +56,15 @@ def _describe_group(group: Sequence[FaultOutcome], design: DesignSpec) -> str:
         targets.setdefault(template, []).append(target)
     sentences = []
     for template, names in targets.items():
-        others = len(names) - MAX_TARGETS
-        named = join_words(
-            [*names[:MAX_TARGETS], f"one of {others} others"] if others > 1 else names, "or"
-        )
-        sentences.append(template.format(f"host {named}" if names[0] in design.hosts else named))
+        # In a list of hosts, only the first one is called a host.
+        are_hosts = design.hosts.keys() >= {*names}
+        labels = [
+            f"host {name}" if name in design.hosts and not (are_hosts and index) else name
+            for index, name in enumerate(names)
+        ]
+        if (others := len(names) - MAX_TARGETS) > 1:
+            labels[MAX_TARGETS:] = [f"one of {others} others"]
+        sentences.append(template.format(join_words(labels, "or")))
     text = "; ".join(sentences)
     # The name of a process or site keeps its case.
     return capitalise_first(text) if text.startswith(("host ", "the ", "all ")) else text
