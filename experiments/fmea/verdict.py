@@ -66,7 +66,8 @@ def _describe_survival(
         for outcome in (finding.outcome, *finding.others)
     }
     hosts = [host for host in design.hosts if host in always or host in after_failover]
-    sites = [site for site in design.sites if site in always or site in after_failover]
+    fatal = {*always, *after_failover} - design.hosts.keys()
+    sites = [site for site in design.sites if site in fatal]
     if len(hosts) == len(design.hosts):
         return "The design does not survive the loss of any host."
     has_sites = len(design.sites) > 1
