@@ -167,14 +167,14 @@ class MySqlServer(Transactions):
     def change_master(self, master: MySqlServer) -> None:
         """Handle STOP SLAVE and CHANGE MASTER with auto-position, which purges the relay log.
 
-        If this server was authoritative, the root of its new replication chain takes over. Raises
-        ValueError if ``master`` is this server.
+        If this server was authoritative, the root of its new replication chain takes over. A ring
+        has no root, so the server stays authoritative. Raises ValueError if ``master`` is itself.
         """
         if master is self:
             raise ValueError(f"{self.address} cannot be its own master")
         was_authoritative = self.acked_writes.authoritative is self
         if was_authoritative:
-            self.acked_writes.make_authoritative(master._root_master())
+            self.acked_writes.make_authoritative(master._root_master() or self)
         self.stop_slave()
         self.purge_relay_log()
         was_master = self.master is None
@@ -188,13 +188,13 @@ class MySqlServer(Transactions):
         if was_authoritative:
             self.notify_role_listeners()
 
-    def _root_master(self) -> MySqlServer:
-        """Return the master at the top of the chain, or this server if the chain is a ring."""
+    def _root_master(self) -> MySqlServer | None:
+        """Return the root of the server's replication chain, or None if the chain is a ring."""
         seen, upstream = [self], self.master
         while upstream is not None and upstream not in seen:
             seen.append(upstream)
             upstream = upstream.master
-        return self if upstream is not None else seen[-1]
+        return None if upstream is not None else seen[-1]
 
     def reset_slave_all(self) -> None:
         """Handle STOP SLAVE and RESET SLAVE ALL: become a master with the applied data."""

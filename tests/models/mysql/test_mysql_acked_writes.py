@@ -95,10 +95,7 @@ def test_every_acknowledged_write_survives_or_is_lost(
         assert min(balance) > -1e-6
         assert balance.lost_writes >= lost_before - 1e-6 or reverted.call_count > reverts_before
         assert abs(world.acked_writes.lost_count - balance.lost_writes) < 1e-6
-        # In a replication ring, the count includes writes that are still on their way.
-        if not ledger.authoritative.receiving:
-            lost_before = balance.lost_writes
-        lost_before = min(lost_before, balance.lost_writes)
+        lost_before = balance.lost_writes
     world.group.close()
     unreported = world.acked_writes.lost_count - world.reported_lost()
     # Losses that were already traced stay in the log when the writes reappear.
