@@ -247,8 +247,9 @@ def rank_findings(
     firsts: dict[tuple[str, bool], int] = {}
     for index in by_need:
         firsts.setdefault(_root_cause(findings[index], design), index)
-    distinct = {*required, *firsts.values()}
-    order = sorted(by_need, key=lambda index: (findings[index].assumed, index not in distinct))
+    others = by_need[len(required) :]
+    others.sort(key=lambda index: (findings[index].assumed, index not in firsts.values()))
+    order = [*required, *others]
     return [findings[index] for index in (*sorted(order[:SHOWN]), *order[SHOWN:])]
 
 

@@ -243,6 +243,20 @@ def test_a_repeated_root_cause_ranks_after_distinct_ones():
     assert sum(unfenced[:SHOWN]) == 1 < sum(unfenced)
 
 
+def test_a_split_brain_of_an_assumed_host_is_still_printed(monkeypatch):
+    """If this fails, findings of known hosts would push the only split brain off the screen."""
+    design = Design.of(UNANIMOUS, ["sentinel.shop.quorum=2", "redis.shop.save=''"])
+    faults = ("isolate a", "hang a", "kill redis@a", "cut east-west", "logins redis@a")
+    outcomes = survey(design, *faults)
+    monkeypatch.setattr(
+        "sengu.experiments.fmea.findings.affected_hosts",
+        lambda outcome, design: set() if outcome.fault == "isolate a" else {"b"},
+    )
+    findings = ranked(design, outcomes)
+    assert len(findings) > SHOWN
+    assert [f.assumed for f in findings[:SHOWN] if f.harm == "split brain"] == [True]
+
+
 def test_the_verdict_says_if_a_loss_ends_in_a_split_brain():
     """If this fails, a design whose failover works would seem to have none."""
     design = Design.of(ORCHESTRATED, ["mysql.db.read-only=replicas"])
