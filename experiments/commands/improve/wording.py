@@ -12,6 +12,7 @@ from sengu.experiments.fmea.annual.table import (
     describe_method,
     format_estimate,
     format_mean,
+    format_rate_range,
     formatter_for,
 )
 from sengu.experiments.fmea.evaluator import summarise_regressions
@@ -60,7 +61,9 @@ def describe_year(baseline: Variant) -> str:
     """Describe the annual downtime of the unchanged design."""
     downtime = baseline.interval_of("down_s").text(formatter_for("down_s"))
     reason = f" {describe_method(baseline)}" if baseline.fallback else ""
-    return f"The design has {downtime} of downtime a year.{reason}"
+    rates = format_rate_range(baseline, "down_s")
+    uncertain = f" With uncertain rates: {rates}." if rates else ""
+    return f"The design has {downtime} of downtime a year.{uncertain}{reason}"
 
 
 def describe_result(variant: Variant, baseline: Variant) -> str:

@@ -54,6 +54,7 @@ from sengu.experiments.commands.tune.wording import (
     describe_baseline,
     describe_result,
 )
+from sengu.experiments.fmea.annual.table import bound_columns
 from sengu.experiments.study.analysis.assumed_rates import describe_rates
 from sengu.experiments.study.analysis.sweep import read_variation
 from sengu.experiments.study.worker_map import worker_map
@@ -308,7 +309,11 @@ class Tuning(Rows):
 
     @property
     def rows(self) -> list[dict[str, Any]]:
-        """One row per choice: its values, its results and their confidence intervals."""
+        """One row per choice: its values and its results.
+
+        ``_low`` and ``_high`` are the 95 % confidence interval of a mean. ``_rates_low`` and
+        ``_rates_high`` also allow for uncertain failure rates.
+        """
         return [self._build_row(name, result) for name, result in self.choices.items()]
 
     def _build_row(self, name: str, result: Measured) -> dict[str, object]:
@@ -325,9 +330,7 @@ class Tuning(Rows):
             "writes_lost_per_year": round(result.mean_of("writes_lost"), 1),
         }
         for column, metric in _INTERVAL_COLUMNS.items():
-            mean = result.interval_of(metric)
-            for end, bound in (("low", mean.low), ("high", mean.high)):
-                row[f"{column}_{end}"] = round(bound or 0.0, 4)
+            row |= bound_columns(result, metric, column)
         return row
 
     def json(self) -> object:

@@ -19,6 +19,7 @@ from sengu.experiments.commands.tune.timeouts import Values
 from sengu.experiments.commands.tune.waits import measure_wait_s
 from sengu.experiments.fmea.annual.estimate import YearlyTotal, rank_by_harm
 from sengu.experiments.fmea.annual.estimator import estimate_year
+from sengu.experiments.fmea.annual.released import MeanYear, list_years
 from sengu.experiments.fmea.annual.sources import IncidentSource, list_sources
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
@@ -60,6 +61,11 @@ class Measured(YearlyTotal):
         """Return annual downtime plus split brain; ``silences`` scales the transient fault rate."""
         transient_s = sum(fault.trouble_s for fault in self.faults if fault.source.is_transient)
         return self.in_trouble_s + (silences - 1) * transient_s
+
+    @property
+    def silent_years(self) -> tuple[MeanYear]:
+        """The mean year of the transient faults alone; this is a backward-compatible name."""
+        return list_years(fault for fault in self.faults if fault.source.is_transient)
 
     def yearly(self, of: str) -> float:
         """Return `mean_of`; this is a backward-compatible alias."""

@@ -9,7 +9,7 @@ from sengu.experiments.commands.tune.choices import BEST, CURRENT, UnreachableRa
 from sengu.experiments.commands.tune.measuring import Measured
 from sengu.experiments.commands.tune.timeouts import TunableOption
 from sengu.experiments.commands.tune.waits import FAILURE_DURATION_S
-from sengu.experiments.fmea.annual.table import format_estimate, format_mean
+from sengu.experiments.fmea.annual.table import format_estimate, format_mean, format_rate_range
 from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.results.formatting import format_rate, format_seconds
 from sengu.experiments.results.number_table import number_table
@@ -22,6 +22,13 @@ if TYPE_CHECKING:
 
 _UNTIL_REPAIR_S: Final = 0.95 * FAILURE_DURATION_S
 """The length above which an outage is taken to last until the repair."""
+
+_ANNUAL_ROWS: Final = {
+    "down_s": "downtime a year",
+    "split_brain_s": "split brain a year",
+    "needless_failovers": "needless failovers a year",
+    "writes_lost": "acknowledged writes lost a year",
+}
 
 _NOTE: Final = (
     "A failover is needless if the master would have recovered within 2 min. In brackets: 95 %\n"
@@ -130,14 +137,12 @@ def build_choice_table(timeouts: Sequence[TunableOption], choices: Mapping[str, 
         last = index == len(timeouts) - 1
         values = (result.values[index] for result in choices.values())
         table.add_row(f"{timeout.system} {timeout.key}", *values, end_section=last)
-    rows = {
-        "outage when the master's host dies": lambda result: format_outage(result.wait_s),
-        "  90th percentile": lambda result: format_outage(result.long_wait_s),
-        "downtime a year": lambda result: format_estimate(result, "down_s"),
-        "split brain a year": lambda result: format_estimate(result, "split_brain_s"),
-        "needless failovers a year": lambda result: format_estimate(result, "needless_failovers"),
-        "acknowledged writes lost a year": lambda result: format_estimate(result, "writes_lost"),
-    }
-    for name, cell in rows.items():
-        table.add_row(name, *map(cell, choices.values()))
+    results = choices.values()
+    waits = (format_outage(result.wait_s) for result in results)
+    table.add_row("outage when the master's host dies", *waits)
+    table.add_row("  90th percentile", *(format_outage(result.long_wait_s) for result in results))
+    for harm, label in _ANNUAL_ROWS.items():
+        table.add_row(label, *(format_estimate(result, harm) for result in results))
+        if any(ranges := [format_rate_range(result, harm) for result in results]):
+            table.add_row("  with uncertain rates", *ranges)
     return table

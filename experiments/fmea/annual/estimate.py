@@ -17,6 +17,7 @@ from typing import Final, NamedTuple
 import numpy as np
 
 from sengu.experiments.fmea.annual.harm import NEGLIGIBLE, Floats, coefficients_of
+from sengu.experiments.fmea.annual.released import MeanYear, list_years
 from sengu.experiments.fmea.annual.sources import IncidentSource
 from sengu.experiments.results.assumed_parts import assumed_targets
 from sengu.experiments.results.metrics import (
@@ -102,6 +103,13 @@ class YearlyFault(NamedTuple):
             unseen=factor * self.unseen,
             unseen_variance_s2=factor**2 * self.unseen_variance_s2,
         )
+
+    # Released names ------------------------------------------------------------------------------
+
+    @property
+    def years(self) -> tuple[MeanYear]:
+        """The mean year alone."""
+        return list_years([self])
 
 
 def rank_by_harm(faults: Iterable[YearlyFault]) -> tuple[YearlyFault, ...]:
@@ -252,6 +260,43 @@ class YearlyTotal:
         """Return a mean with its range under uncertain rates; downtime is in minutes."""
         interval = self.rate_range_of(harm) or self.interval_of(harm)
         return interval.scaled(1 / 60) if harm.endswith("down_s") else interval
+
+    def bounds(self, of: str) -> tuple[float, float]:
+        """Return the range of a mean under uncertain rates, in seconds or as a count."""
+        interval = self.rate_range_of(of) or self.interval_of(of)
+        return interval.low or 0.0, interval.high or interval.estimate
+
+    @property
+    def years(self) -> tuple[MeanYear]:
+        """The mean year alone."""
+        return list_years(self.faults)
+
+    def of_store(self, store: str) -> YearlyTotal:
+        """Return the same estimate, in which only the writes to one data store count as lost."""
+
+        def restrict(fault: YearlyFault) -> YearlyFault:
+            total = coefficients_of("writes_lost", fault.stores)
+            own = coefficients_of(f"writes_lost:{store}", fault.stores)
+            swap = np.eye(len(total)) + np.outer(own - total, total)
+            return fault._replace(
+                mean=fault.mean @ swap, errors=fault.errors @ swap, unseen=fault.unseen @ swap
+            )
+
+        return replace(self, faults=tuple(map(restrict, self.faults)))
+
+    def told(self, harm: str) -> str:
+        """Format a mean: ``2.6 min``."""
+        from sengu.experiments.fmea.annual.table import format_mean
+
+        return format_mean(self, harm)
+
+    def ranged(self, harm: str, between: str = " ") -> str:
+        """Format a mean with its range under uncertain rates: ``2.6 min (1.2 to 14 min)``."""
+        from sengu.experiments.fmea.annual.table import format_estimate, format_rate_range
+
+        if rates := format_rate_range(self, harm):
+            return f"{self.told(harm)}{between}({rates})"
+        return format_estimate(self, harm, between) if self.mean_of(harm) else self.told(harm)
 
     def less(self, harm: str, before: YearlyTotal, looks: int = 0) -> Interval:
         """Call `reduction`; ``looks`` is ignored."""

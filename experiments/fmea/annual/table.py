@@ -70,8 +70,10 @@ def format_estimate(year: YearlyTotal, harm: str, separator: str = " ") -> str:
 def format_rate_range(year: YearlyTotal, harm: str) -> str:
     """Format the range that allows for uncertain failure rates; empty if there is none."""
     interval = year.rate_range_of(harm)
-    if interval is None or not is_informative(interval.low, interval.high):
+    if interval is None or interval.high is None:
         return ""
+    if not is_informative(interval.low, interval.high):
+        return f"up to {formatter_for(harm)(interval.high)}"
     return interval.ci(formatter_for(harm), brief=True)
 
 
@@ -136,12 +138,18 @@ def yearly_row(year: YearlyTotal, fault: YearlyFault) -> dict[str, object]:
     }
     alone = year.restrict_to([fault])
     for key, harm in _ROW_KEYS.items():
-        sampled = alone.interval_of(harm)
-        ranged = alone.rate_range_of(harm) or sampled
-        values = {"": sampled.estimate, "_low": sampled.low, "_high": sampled.high}
-        values |= {"_rates_low": ranged.low, "_rates_high": ranged.high}
-        row |= {f"{key}_per_year{end}": round(value or 0.0, 4) for end, value in values.items()}
+        row[f"{key}_per_year"] = round(alone.mean_of(harm), 4)
+        row |= bound_columns(alone, harm, f"{key}_per_year")
     return row
+
+
+def bound_columns(year: YearlyTotal, harm: str, column: str) -> dict[str, float]:
+    """Return the confidence interval of a mean, and its range under uncertain rates, by column."""
+    sampled = year.interval_of(harm)
+    ranged = year.rate_range_of(harm) or sampled
+    bounds = {"low": sampled.low, "high": sampled.high}
+    bounds |= {"rates_low": ranged.low, "rates_high": ranged.high}
+    return {f"{column}_{end}": round(bound or 0.0, 4) for end, bound in bounds.items()}
 
 
 def yearly_table(year: YearlyTotal, title: str) -> Table:

@@ -149,3 +149,24 @@ def test_the_estimate_agrees_with_simulated_years() -> None:
     (years,) = sengu.run("patroni-haproxy", often, years=150, workers=1).summary().designs
     simulated = years.numbers["unserved_minutes_per_year"]
     assert simulated.low < today.mean_of("down_s") / 60 < simulated.high
+
+
+def test_uncertain_rates_get_a_second_range() -> None:
+    """If this fails, a rate that is hardly known would look exact, or a released member be gone."""
+    rate = {"distribution": "exponential", "events": 0, "years": 5}
+    crashes = {"faults": {"crash": {"fault": "down", "on": ["a"], "mtbf": rate, "lasts": "5min"}}}
+    tuning = sengu.tune(TOY, profile=crashes, vary="down-after-milliseconds=5s,10s", workers=1)
+    today, row = tuning.choices["today"], tuning.rows[0]
+    ends = ("rates_low", "low", "high", "rates_high")
+    bounds = [row[f"unserved_s_per_year_{end}"] for end in ends]
+    assert bounds == sorted(bounds)
+    # With no event, the 97.5th percentile of the rate is five times its mean.
+    assert bounds[3] >= 5 * row["unserved_s_per_year"]
+    assert "with uncertain rates" in str(tuning) and "up to" in today.ranged("down_s")
+    assert today.bounds("down_s") == pytest.approx((bounds[0], bounds[3]), abs=1e-4)
+    assert today.ranged("down_s").startswith(today.told("down_s"))
+    assert today.years[0].down_s == today.mean_of("down_s")
+    assert today.faults[0].years[0].times(2).down_s == 2 * today.faults[0].mean_of("down_s")
+    assert today.silent_years[0].down_s == 0
+    lost = today.years[0].writes_lost_of["shop"]
+    assert today.of_store("shop").mean_of("writes_lost") == pytest.approx(lost)
