@@ -1,5 +1,6 @@
 """Settings and fixtures for all tests."""
 
+import math
 import os
 import signal
 import subprocess
@@ -10,8 +11,10 @@ from contextlib import ExitStack, suppress
 import pytest
 from hypothesis import settings
 
+from sengu.experiments.api import progress
 from sengu.experiments.simulation.recording.garbage import collect_between_runs, freeze_modules
 from sengu.sim.state import enforce_rules
+from tests.support.estimates import Command
 from tests.support.few_trials import one_trial_each
 
 # A background job inherits an ignored SIGINT, and tests that interrupt a study would hang.
@@ -45,6 +48,12 @@ def pytest_collection_finish() -> None:
     collect_between_runs()
 
 
+@pytest.fixture(autouse=True)
+def _no_time_estimates(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Keep the speed of the machine out of stderr: only a slow one would print an estimate."""
+    monkeypatch.setattr(progress, "_WARM_UP_S", math.inf)
+
+
 @pytest.fixture
 def few_trials() -> Iterator[None]:
     """Limit the commands in a test to one trial per fault."""
@@ -64,7 +73,7 @@ def in_terminal() -> Iterator[Callable[..., subprocess.Popen[str]]]:
 
         def start(*arguments: str, **options: object) -> subprocess.Popen[str]:
             previous_handler = signal.signal(hangup, signal.SIG_DFL)
-            process = subprocess.Popen(
+            process = Command(
                 [sys.executable, "-m", "sengu", *arguments],
                 stdout=subprocess.PIPE,
                 stderr=subprocess.PIPE,

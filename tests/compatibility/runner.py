@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import multiprocessing
 import os
-import re
 import runpy
 import shlex
 import sys
@@ -20,12 +19,12 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final, NamedTuple, TypeVar
 
+from tests.support.estimates import drop_estimates
+
 T = TypeVar("T")
 
 TIMEOUT_S: Final = 900
 TRACEBACK: Final = "Traceback (most recent call last):"
-PROGRESS: Final = re.compile(r"sengu: [\d,]+ runs, about |sengu: about .* left$")
-"""Estimates of run time: only a slow machine prints them."""
 
 _CONTEXT: Final = multiprocessing.get_context("spawn" if os.name == "nt" else "forkserver")
 _CONTEXT.set_forkserver_preload(["pytest", "tests.compatibility.preload"])
@@ -50,7 +49,7 @@ def run(command: str, directory: Path) -> Output:
             raise TimeoutError(command)
         text = "".join(stream.read_text(encoding="utf-8") for stream in streams)
     text = text.replace(str(directory), ".")
-    lines = [line.rstrip() for line in text.rstrip().splitlines() if not PROGRESS.match(line)]
+    lines = [line.rstrip() for line in drop_estimates(text).rstrip().splitlines()]
     if TRACEBACK in lines:
         lines = [*lines[: lines.index(TRACEBACK)], lines[-1]]
     return Output(process.exitcode, "\n".join(lines))

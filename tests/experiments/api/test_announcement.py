@@ -13,6 +13,11 @@ from sengu.experiments.cli import main
 START_S, EACH_S = 5.0, 0.1
 
 
+@pytest.fixture
+def _no_time_estimates() -> None:
+    """Override the fixture that suppresses estimates: these tests have their own clock."""
+
+
 @pytest.mark.parametrize(("runs", "expected"), [
     (1000, "sengu: 1,000 runs, about 1.6 min\n"), (50, ""),
 ])  # fmt: skip

@@ -19,6 +19,7 @@ from sengu.experiments.commands.sensitivity.question import sensitivity
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.study import execution, worker_map
 from sengu.experiments.study.workers import InlineExecutor
+from tests.support.estimates import drop_estimates
 
 DESIGNS = ["deck-redis", "deck-redis-never-moved"]
 SHORT = ["--profile", "cloud-2015", "--horizon", "5d"]
@@ -158,7 +159,7 @@ def test_a_decision_stays_the_same_when_a_worker_dies(cluster: Cluster, tmp_path
     process = start_on_cluster(cluster, remote)
     cluster.workers[0].kill()
     output, errors = process.communicate(timeout=600)
-    assert (process.returncode, errors) == (0, "")
+    assert (process.returncode, drop_estimates(errors)) == (0, "")
     # Use a subprocess, because this process is limited to one trial per fault.
     local_command = [
         sys.executable,

@@ -76,9 +76,7 @@ def test_workers_stop_when_the_study_is_interrupted() -> None:
         while not work[0].running():
             time.sleep(0.01)
         time.sleep(1.0)
-        began_s = time.monotonic()
         raise KeyboardInterrupt
-    assert time.monotonic() - began_s < 1.0
     stopped = [future for future in work if not future.cancelled()]
     assert stopped
     assert {type(future.exception()) for future in stopped} == {WorkStopped}

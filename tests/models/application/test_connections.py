@@ -280,6 +280,6 @@ def test_an_option_counts_only_for_its_client(url: str, client: str, waits: bool
 @pytest.mark.parametrize("word", ["host=", "postgres://", "a@", "${a:", "maxLifetime=1 "])
 def test_a_long_line_is_parsed_quickly(word: str) -> None:
     """If this fails, parsing would hang on a file with packed data in one line."""
-    started_s = time.perf_counter()
+    started_s = time.process_time()
     parse_configs(f"URL=postgres://db1/shop {word * 20_000}", "x.env")
-    assert time.perf_counter() - started_s < 4
+    assert time.process_time() - started_s < 4
