@@ -15,5 +15,4 @@ remedies.py          selects the fix of a finding; attribution.py: the settings 
 changes.py           the differences between the tables of two designs
 counterparts.py      matches faults across designs
 contrast.py          describes the faults that distinguish designs
-annual/              the annual downtime, split brain and lost writes under a profile
 """

@@ -8,7 +8,7 @@ from itertools import islice
 from statistics import fmean
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.annual.estimator import AnnualEstimator
+from sengu.experiments.annual.estimator import AnnualEstimator
 from sengu.experiments.fmea.attribution import find_decisive_timer, verify_hints
 from sengu.experiments.fmea.candidates import affects, candidate_fixes, combine
 from sengu.experiments.fmea.changes import MANY_WRITES

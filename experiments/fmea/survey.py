@@ -18,11 +18,12 @@ from sengu.experiments.fmea.consequences import (
     UnservedUsers,
 )
 from sengu.experiments.fmea.failure_modes import THEN, FailureMode
-from sengu.experiments.fmea.symmetry import DesignParts, HostSymmetry
+from sengu.experiments.fmea.symmetry import DesignParts, equivalence_key
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.simulation.trials.runner import TrialRunner
 from sengu.experiments.simulation.trials.trial import TrialConfig
+from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.experiments.study.worker_map import worker_map
 from sengu.experiments.study.workers import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec
@@ -265,11 +266,11 @@ def survey_with(
         defaultdict[object, list[FailureMode]](list),
     )
     for fault in faults:
-        classes[symmetry.equivalence_key(fault)].append(fault)
+        classes[equivalence_key(symmetry, fault)].append(fault)
     batches = _batches(design, [members[0] for members in classes.values()], seeds)
     several = len(design.stores) > 1
     for simulated, by_seed in map_over(run_batch, batches):
-        for fault in classes[symmetry.equivalence_key(simulated)]:
+        for fault in classes[equivalence_key(symmetry, simulated)]:
             results[fault.name] |= {
                 seed: _translate(fault, simulated, trial, symmetry)
                 for seed, trial in by_seed.items()

@@ -17,8 +17,8 @@ from random import Random
 from typing import Any, Final, NamedTuple
 
 import sengu
+from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.cli import main
-from sengu.experiments.fmea.annual.estimate import YearlyTotal
 from sengu.experiments.fmea.clauses import describe_fault
 from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.survey import FaultOutcome

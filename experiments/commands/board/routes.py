@@ -10,6 +10,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any, Final
 
+from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.prices import read_prices
 from sengu.experiments.commands.board.edits import apply_edit
@@ -30,7 +31,6 @@ from sengu.experiments.commands.review.differences import list_differences
 from sengu.experiments.commands.review.question import review
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
-from sengu.experiments.fmea.annual.sources import list_sources
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import SHOWN, build_finding, rank_findings
 from sengu.experiments.fmea.remedies import complete_findings, survey_placements

@@ -13,9 +13,9 @@ from concurrent.futures import CancelledError, Future
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
+from sengu.experiments.annual.estimate import YearlyTotal
+from sengu.experiments.annual.estimator import estimate_year
 from sengu.experiments.commands.faults.answer import TRIALS
-from sengu.experiments.fmea.annual.estimate import YearlyTotal
-from sengu.experiments.fmea.annual.estimator import estimate_year
 from sengu.experiments.fmea.survey import TrialBatch
 from sengu.experiments.study.workers import (
     InlineExecutor,

@@ -9,14 +9,14 @@ from collections import defaultdict
 from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.experiments.api.prices import list_paid_hosts
-from sengu.experiments.fmea.annual.estimate import HARM_OF
-from sengu.experiments.fmea.annual.table import (
+from sengu.experiments.annual.estimate import HARM_OF
+from sengu.experiments.api.annual_table import (
     HEADLINE,
     format_rate_range,
     formatter_for,
     recommend_by_year,
 )
+from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.results.formatting import (
     Formatter,
     format_seconds,
@@ -30,8 +30,8 @@ from sengu.experiments.study.analysis.assumed_rates import (
 from sengu.sim.clock import parse_duration, to_seconds
 
 if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.api.prices import Prices
-    from sengu.experiments.fmea.annual.estimate import YearlyTotal
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec
 

@@ -6,6 +6,9 @@ from collections.abc import Collection, Iterable, Sequence
 from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any
 
+from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
+from sengu.experiments.annual.estimator import estimate_year
+from sengu.experiments.api.annual_table import describe_year, yearly_row, yearly_table
 from sengu.experiments.api.answer import ExitStatus, Rows
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike
 from sengu.experiments.api.arguments import read_duration, read_integer, read_workers
@@ -14,9 +17,6 @@ from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.display import Verbatim, format_paragraph
 from sengu.experiments.api.planning import build_study
 from sengu.experiments.api.progress import show_progress
-from sengu.experiments.fmea.annual.estimate import YearlyFault, YearlyTotal
-from sengu.experiments.fmea.annual.estimator import estimate_year
-from sengu.experiments.fmea.annual.table import describe_year, yearly_row, yearly_table
 from sengu.experiments.fmea.changes import OUTAGE, Change, change_headline, find_changes
 from sengu.experiments.fmea.clauses import affected_hosts, hosts_of_masters
 from sengu.experiments.fmea.contrast import contrast_designs

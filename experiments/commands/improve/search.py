@@ -11,9 +11,9 @@ from functools import partial
 from itertools import combinations
 from typing import Final, NamedTuple
 
+from sengu.experiments.annual.estimator import estimate_year
+from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.commands.improve.variant import NOTABLE, Variant, potential_gain
-from sengu.experiments.fmea.annual.estimator import estimate_year
-from sengu.experiments.fmea.annual.harm import NEGLIGIBLE
 from sengu.experiments.fmea.candidates import proposed_changes
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.workers import MapInOrder

@@ -10,10 +10,10 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Final
 
+from sengu.experiments.annual.estimate import HARM_OF, YearlyFault, YearlyTotal
+from sengu.experiments.annual.harm import NEGLIGIBLE
+from sengu.experiments.api.annual_table import recommend_by_year
 from sengu.experiments.api.prices import list_paid_hosts
-from sengu.experiments.fmea.annual.estimate import HARM_OF, YearlyFault, YearlyTotal
-from sengu.experiments.fmea.annual.harm import NEGLIGIBLE
-from sengu.experiments.fmea.annual.table import recommend_by_year
 from sengu.experiments.fmea.candidates import affects
 from sengu.experiments.fmea.evaluator import Regression
 from sengu.models.assembly.design.design import DesignSpec

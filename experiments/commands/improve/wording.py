@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.prices import Prices
-from sengu.experiments.commands.improve.variant import NOTABLE, Variant
-from sengu.experiments.fmea.annual.harm import NEGLIGIBLE
-from sengu.experiments.fmea.annual.table import (
+from sengu.experiments.annual.harm import NEGLIGIBLE
+from sengu.experiments.api.annual_table import (
     describe_method,
     format_estimate,
     format_mean,
     format_rate_range,
     formatter_for,
 )
+from sengu.experiments.api.prices import Prices
+from sengu.experiments.commands.improve.variant import NOTABLE, Variant
 from sengu.experiments.fmea.evaluator import summarise_regressions
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.number_table import number_table

@@ -8,13 +8,13 @@ from itertools import chain
 from shlex import join
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.annual.estimator import AnnualEstimator
 from sengu.experiments.api.arguments import read_workers
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.display import Verbatim, format_notes
 from sengu.experiments.api.evidence import describe_evidence
 from sengu.experiments.api.progress import emit
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
-from sengu.experiments.fmea.annual.estimator import AnnualEstimator
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import SHOWN, Finding, rank_findings
 from sengu.experiments.fmea.remedies import complete_findings, survey_placements
@@ -29,9 +29,9 @@ from sengu.models.script.code import available_files, format_script_args
 if TYPE_CHECKING:
     from rich.table import Table
 
+    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.api.argument_types import ProfileLike
     from sengu.experiments.api.designs import Design
-    from sengu.experiments.fmea.annual.estimate import YearlyTotal
 
 CAPACITY: Final = "Not simulated: whether the remaining hosts can carry the load."
 
@@ -111,8 +111,8 @@ class FirstLook:
         return self._annual.estimate()
 
     def _describe_year(self, everything: bool) -> Iterator[Table | str]:
+        from sengu.experiments.api.annual_table import describe_year, yearly_table
         from sengu.experiments.api.planning import build_study
-        from sengu.experiments.fmea.annual.table import describe_year, yearly_table
 
         notes: list[str] = []
         build_study(self._design, self._profile, years=1, note=notes.append)

@@ -15,8 +15,8 @@ from sengu.experiments.study.analysis.assumed_rates import TARGET_LABELS, descri
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.commands.review.review import Review
-    from sengu.experiments.fmea.annual.estimate import YearlyTotal
     from sengu.experiments.spec.profile import FaultSpec, PeopleSpec, ProfileSpec
     from sengu.sim.distributions import Distribution
 

@@ -10,6 +10,8 @@ from itertools import product
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
+from sengu.experiments.annual.estimator import estimate_year
+from sengu.experiments.api.annual_table import recommend_by_year
 from sengu.experiments.api.designs import Design, get_display_title
 from sengu.experiments.api.progress import print_status
 from sengu.experiments.api.studies import simulate_study
@@ -17,8 +19,6 @@ from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.faults.search.preview import Preview, preview
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
-from sengu.experiments.fmea.annual.estimator import estimate_year
-from sengu.experiments.fmea.annual.table import recommend_by_year
 from sengu.experiments.fmea.contrast import QUOTED
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import SHOWN, Finding, rank_findings
@@ -32,8 +32,8 @@ from sengu.experiments.study.worker_map import worker_map
 from sengu.sim.clock import parse_duration, to_seconds
 
 if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.commands.review.plan import PagePlan
-    from sengu.experiments.fmea.annual.estimate import YearlyTotal
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.spec.profile import ProfileSpec

@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.api.prices import list_paid_hosts
-from sengu.experiments.fmea.annual.harm import NEGLIGIBLE
-from sengu.experiments.fmea.annual.table import (
+from sengu.experiments.annual.harm import NEGLIGIBLE
+from sengu.experiments.api.annual_table import (
     HEADLINE,
     describe_first_year,
     describe_method,
@@ -15,6 +14,7 @@ from sengu.experiments.fmea.annual.table import (
     format_rate_range,
     formatter_for,
 )
+from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK
@@ -24,9 +24,9 @@ from sengu.experiments.study.analysis.promise import format_exact_percent
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.api.prices import Prices
     from sengu.experiments.commands.review.review import Review
-    from sengu.experiments.fmea.annual.estimate import YearlyTotal
     from sengu.models.base.system import ProposedChange
 
 _SLO_VERDICTS: Final = {

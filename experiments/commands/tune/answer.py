@@ -10,6 +10,7 @@ from pathlib import Path
 from shlex import quote
 from typing import TYPE_CHECKING, Any, Final
 
+from sengu.experiments.api.annual_table import bound_columns
 from sengu.experiments.api.answer import ExitStatus, Rows
 from sengu.experiments.api.arguments import (
     ArgumentError,
@@ -54,7 +55,6 @@ from sengu.experiments.commands.tune.wording import (
     describe_baseline,
     describe_result,
 )
-from sengu.experiments.fmea.annual.table import bound_columns
 from sengu.experiments.study.analysis.assumed_rates import describe_rates
 from sengu.experiments.study.analysis.sweep import read_variation
 from sengu.experiments.study.worker_map import worker_map

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.api.annual_table import format_estimate, format_mean, format_rate_range
 from sengu.experiments.commands.tune.choices import BEST, CURRENT, UnreachableRate
 from sengu.experiments.commands.tune.measuring import Measured
 from sengu.experiments.commands.tune.timeouts import TunableOption
 from sengu.experiments.commands.tune.waits import FAILURE_DURATION_S
-from sengu.experiments.fmea.annual.table import format_estimate, format_mean, format_rate_range
 from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.results.formatting import format_rate, format_seconds
 from sengu.experiments.results.number_table import number_table

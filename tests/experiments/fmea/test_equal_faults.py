@@ -5,7 +5,7 @@ from __future__ import annotations
 import sengu
 from sengu.experiments.api.designs import Design
 from sengu.experiments.commands.faults.answer import analyse_design
-from sengu.experiments.fmea.symmetry import HostSymmetry
+from sengu.experiments.spec.symmetry import HostSymmetry
 
 SHOP = """
 hosts: {a: east, b: west, c: west, app1: east, app2: east, app3: east, app4: west}

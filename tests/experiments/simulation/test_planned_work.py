@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 import sengu
+from sengu.experiments.annual.estimator import estimate_year
 from sengu.experiments.commands.review.assumptions import main_cause
-from sengu.experiments.fmea.annual.estimator import estimate_year
 from sengu.experiments.simulation.trials.trial import parse_script
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import ProfileSpec

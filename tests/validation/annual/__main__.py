@@ -16,7 +16,7 @@ from statistics import fmean
 from typing import Final
 
 import sengu
-from sengu.experiments.fmea.annual.estimator import estimate_year
+from sengu.experiments.annual.estimator import estimate_year
 from sengu.experiments.results.statistics.interval import Interval
 
 HERE: Final = Path(__file__).parent

@@ -11,10 +11,10 @@ from functools import partial
 from typing import Any, Final, NamedTuple
 
 import sengu
+from sengu.experiments.annual.estimator import estimate_year
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.commands.improve.answer import build_changed_design
 from sengu.experiments.commands.improve.variant import NOTABLE
-from sengu.experiments.fmea.annual.estimator import estimate_year
 from sengu.experiments.fmea.candidates import proposed_changes
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.worker_map import worker_map

@@ -9,9 +9,9 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.commands.faults.search.chain import Candidate, round_to_seconds
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS
-from sengu.experiments.fmea.symmetry import host_roles
 from sengu.experiments.simulation.trials.trial import no_faults
 from sengu.experiments.simulation.world.building import build_world
+from sengu.experiments.spec.symmetry import host_roles
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.kinds import resolve_target
 from sengu.models.assembly.faults.targets import TargetType

@@ -6,15 +6,15 @@ from pathlib import Path
 import pytest
 
 import sengu
+from sengu.experiments.annual.estimate import YearlyFault, random_signs
+from sengu.experiments.annual.harm import coefficients_of
+from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.prices import read_prices
 from sengu.experiments.cli import main
 from sengu.experiments.commands.improve.answer import build_changed_design
 from sengu.experiments.commands.improve.variant import Variant
 from sengu.experiments.commands.improve.wording import describe_result
-from sengu.experiments.fmea.annual.estimate import YearlyFault, random_signs
-from sengu.experiments.fmea.annual.harm import coefficients_of
-from sengu.experiments.fmea.annual.sources import IncidentSource
 from sengu.experiments.fmea.candidates import proposed_changes
 from tests.support.shipped_specs import design_of
 from tests.support.site_designs import TWO_ROOMS

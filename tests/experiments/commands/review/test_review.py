@@ -4,6 +4,8 @@ import re
 
 import pytest
 
+from sengu.experiments.annual.estimator import estimate_year
+from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.commands.review.assumptions import (
     classify_source,
@@ -12,8 +14,6 @@ from sengu.experiments.commands.review.assumptions import (
 )
 from sengu.experiments.commands.review.differences import describe_differences
 from sengu.experiments.commands.review.plan import plan_page
-from sengu.experiments.fmea.annual.estimator import estimate_year
-from sengu.experiments.fmea.annual.sources import list_sources
 from sengu.experiments.results.formatting import format_clock, format_elapsed
 from sengu.experiments.spec.catalogue import load_design, load_profile
 from sengu.models.assembly.systems import SYSTEMS

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
 if TYPE_CHECKING:
-    from sengu.experiments.fmea.annual.estimate import YearlyFault
+    from sengu.experiments.annual.estimate import YearlyFault
 
 _HARMS: Final = (
     "down_s",

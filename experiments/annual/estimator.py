@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from sengu.experiments.fmea.annual.estimate import YearlyTotal, rank_by_harm
-from sengu.experiments.fmea.annual.incidents import NotIntegrable
-from sengu.experiments.fmea.annual.integration import Effort, Integration
-from sengu.experiments.fmea.annual.sources import IncidentSource, list_sources
-from sengu.experiments.fmea.annual.whole_years import simulate_service_lives
+from sengu.experiments.annual.estimate import YearlyTotal, rank_by_harm
+from sengu.experiments.annual.incidents import NotIntegrable
+from sengu.experiments.annual.integration import Effort, Integration
+from sengu.experiments.annual.sources import IncidentSource, list_sources
+from sengu.experiments.annual.whole_years import simulate_service_lives
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.profile import ProfileSpec

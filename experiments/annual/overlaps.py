@@ -11,11 +11,11 @@ from typing import Final
 
 import numpy as np
 
-from sengu.experiments.fmea.annual.cells import Cell, choose_history
-from sengu.experiments.fmea.annual.harm import Floats
-from sengu.experiments.fmea.annual.incidents import History, IncidentRunner
-from sengu.experiments.fmea.annual.sampling import Injection, PointSequence, select_injection
-from sengu.experiments.fmea.annual.sources import IncidentSource
+from sengu.experiments.annual.cells import Cell, choose_history
+from sengu.experiments.annual.harm import Floats
+from sengu.experiments.annual.incidents import History, IncidentRunner
+from sengu.experiments.annual.sampling import Injection, PointSequence, select_injection
+from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.simulation.recording.rest_state import RestState
 from sengu.sim.clock import YEAR_S, from_seconds
 

@@ -14,18 +14,18 @@ from typing import Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.fmea.annual.cells import Cell
-from sengu.experiments.fmea.annual.estimate import REPLICATES, YearlyFault, random_signs
-from sengu.experiments.fmea.annual.harm import NEGLIGIBLE, Floats
-from sengu.experiments.fmea.annual.incidents import History, IncidentRunner, NotIntegrable, Outcome
-from sengu.experiments.fmea.annual.overlaps import Overlaps
-from sengu.experiments.fmea.annual.sampling import Injection
-from sengu.experiments.fmea.annual.sources import IncidentSource
-from sengu.experiments.fmea.symmetry import HostSymmetry
+from sengu.experiments.annual.cells import Cell
+from sengu.experiments.annual.estimate import REPLICATES, YearlyFault, random_signs
+from sengu.experiments.annual.harm import NEGLIGIBLE, Floats
+from sengu.experiments.annual.incidents import History, IncidentRunner, NotIntegrable, Outcome
+from sengu.experiments.annual.overlaps import Overlaps
+from sengu.experiments.annual.sampling import Injection
+from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.results.statistics.markov_chain import occupancy, occupancy_gradient
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.recording.rest_state import RestState
 from sengu.experiments.spec.profile import ProfileSpec
+from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_S
 

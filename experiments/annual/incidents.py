@@ -5,9 +5,9 @@ from __future__ import annotations
 from functools import partial
 from typing import Final, NamedTuple
 
-from sengu.experiments.fmea.annual.harm import Floats, read_harm
-from sengu.experiments.fmea.annual.sampling import Injection
-from sengu.experiments.fmea.annual.sources import IncidentSource
+from sengu.experiments.annual.harm import Floats, read_harm
+from sengu.experiments.annual.sampling import Injection
+from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.simulation.recording.driven_world import (
     SERVICE_LIFE_YEARS,
     DrivenWorld,

@@ -9,14 +9,14 @@ from typing import Final
 
 import numpy as np
 
-from sengu.experiments.fmea.annual.estimate import (
+from sengu.experiments.annual.estimate import (
     YearlyFault,
     YearlyTotal,
     random_signs,
     rank_by_harm,
 )
-from sengu.experiments.fmea.annual.harm import MEASURED, Floats, split_by_incident
-from sengu.experiments.fmea.annual.sources import IncidentSource
+from sengu.experiments.annual.harm import MEASURED, Floats, split_by_incident
+from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.simulation.recording.driven_world import (
     SERVICE_LIFE_YEARS,
     RunConfig,

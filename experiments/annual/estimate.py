@@ -16,9 +16,9 @@ from typing import Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.fmea.annual.harm import NEGLIGIBLE, Floats, coefficients_of
-from sengu.experiments.fmea.annual.released import MeanYear, list_years
-from sengu.experiments.fmea.annual.sources import IncidentSource
+from sengu.experiments.annual.harm import NEGLIGIBLE, Floats, coefficients_of
+from sengu.experiments.annual.released import MeanYear, list_years
+from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.results.assumed_parts import assumed_targets
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -286,13 +286,13 @@ class YearlyTotal:
 
     def told(self, harm: str) -> str:
         """Format a mean: ``2.6 min``."""
-        from sengu.experiments.fmea.annual.table import format_mean
+        from sengu.experiments.api.annual_table import format_mean
 
         return format_mean(self, harm)
 
     def ranged(self, harm: str, between: str = " ") -> str:
         """Format a mean with its range under uncertain rates: ``2.6 min (1.2 to 14 min)``."""
-        from sengu.experiments.fmea.annual.table import format_estimate, format_rate_range
+        from sengu.experiments.api.annual_table import format_estimate, format_rate_range
 
         if rates := format_rate_range(self, harm):
             return f"{self.told(harm)}{between}({rates})"

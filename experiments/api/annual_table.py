@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.annual.estimate import HARM_OF, YearlyFault, YearlyTotal
 from sengu.experiments.api.display import Verbatim
-from sengu.experiments.fmea.annual.estimate import HARM_OF, YearlyFault, YearlyTotal
 from sengu.experiments.results.formatting import (
     Formatter,
     format_percent,

@@ -6,11 +6,11 @@ from scipy.linalg import expm
 
 import sengu
 from sengu import SpecError
-from sengu.experiments.fmea.annual.estimator import AnnualEstimator, estimate_year
-from sengu.experiments.fmea.annual.incidents import History, IncidentRunner
-from sengu.experiments.fmea.annual.sampling import Injection, PointSequence
-from sengu.experiments.fmea.annual.sources import list_sources
-from sengu.experiments.fmea.annual.table import describe_first_year, describe_method
+from sengu.experiments.annual.estimator import AnnualEstimator, estimate_year
+from sengu.experiments.annual.incidents import History, IncidentRunner
+from sengu.experiments.annual.sampling import Injection, PointSequence
+from sengu.experiments.annual.sources import list_sources
+from sengu.experiments.api.annual_table import describe_first_year, describe_method
 from sengu.experiments.results.statistics.markov_chain import occupancy, occupancy_gradient
 from sengu.experiments.simulation.recording import driven_world
 from sengu.sim.checkpoint import SnapshotError

@@ -8,15 +8,15 @@ from typing import Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.fmea.annual.harm import Floats
-from sengu.experiments.fmea.annual.incidents import History, Outcome
-from sengu.experiments.fmea.annual.sampling import (
+from sengu.experiments.annual.harm import Floats
+from sengu.experiments.annual.incidents import History, Outcome
+from sengu.experiments.annual.sampling import (
     Injection,
     PointSequence,
     select_injection,
     select_probe,
 )
-from sengu.experiments.fmea.annual.sources import IncidentSource
+from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.simulation.recording.rest_state import RestState
 
 FIRST_SIZE: Final = 2

@@ -13,8 +13,8 @@ from typing import Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.fmea.annual.harm import Floats
-from sengu.experiments.fmea.annual.sources import IncidentSource
+from sengu.experiments.annual.harm import Floats
+from sengu.experiments.annual.sources import IncidentSource
 from sengu.sim.streams import Stream, Streams
 
 _QUANTILES: Final[Floats] = 1.0 - 2.0 ** (-np.arange(121) / 4)

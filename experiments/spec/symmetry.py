@@ -1,0 +1,98 @@
+"""Symmetry reduction: find the hosts of a design that are interchangeable."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Mapping
+from typing import Final
+
+from sengu.models.assembly.design.design import DesignSpec
+
+MANY_SHARDS: Final = 7
+"""Heuristic: the number of shards from which symmetry reduction applies to a cluster."""
+
+
+def host_roles(design: DesignSpec, *, by_site: bool = False) -> dict[str, int]:
+    """Number the hosts of a design so that hosts with the same role share a number.
+
+    This is colour refinement: hosts differ if they run different programs, or if their neighbours
+    differ (their masters, their replicas, the other hosts of their site). With ``by_site``, hosts
+    at different sites always differ.
+    """
+    text = design.model_dump_json(by_alias=True)
+    neighbours = {host: list[tuple[str, str]]() for host in design.hosts}
+    runs = {host: list[tuple[str, str]]() for host in design.hosts}
+    for program in design.programs():
+        block = program.place[:2] if program.group else program.place[:1]
+        runs[program.host].append((str(block), program.system.name))
+        if program.copies:
+            neighbours[program.host].append(("master", program.copies))
+            neighbours[program.copies].append(("replica", program.host))
+    colours = {}
+    for name, host in design.hosts.items():
+        settings = host.model_dump_json(exclude=None if by_site else {"site"})
+        # A host that the design mentions more often has its own options, such as a priority.
+        colours[name] = repr((settings, sorted(runs[name]), text.count(f'"{name}"')))
+    roles, count = _number_colours(colours), 0
+    while count < (count := len({*roles.values()})):
+        at_site = defaultdict[str, Counter[int]](Counter)
+        for name, host in design.hosts.items():
+            at_site[host.site][roles[name]] += 1
+        for name, host in design.hosts.items():
+            around = sorted((relation, roles[other]) for relation, other in neighbours[name])
+            colours[name] = repr((roles[name], around, sorted(at_site[host.site].items())))
+        roles = _number_colours(colours)
+    return roles
+
+
+def _number_colours(colours: Mapping[str, str]) -> dict[str, int]:
+    numbers = {colour: number for number, colour in enumerate(sorted({*colours.values()}))}
+    return {host: numbers[colour] for host, colour in colours.items()}
+
+
+class HostSymmetry:
+    """Interchangeable hosts, such as twenty application servers or the nodes of a large cluster.
+
+    Their faults have the same consequences, so only the first host's are simulated. A design with
+    user scripts has no interchangeable hosts.
+    """
+
+    def __init__(self, design: DesignSpec, *, shards: bool = False) -> None:
+        """With ``shards``, also reduce cluster nodes; `name_mapping` renames their shards."""
+        self._first: dict[str, str] = {}
+        self._names: dict[str, list[str]] = {}
+        if design.scripts:
+            return
+        text, on_host = design.model_dump_json(by_alias=True), defaultdict(list)
+        for program in design.programs():
+            on_host[program.host].append(program)
+        sharded = {
+            name
+            for name, cluster in design.redis_cluster.items()
+            if shards and len(cluster.shards) >= MANY_SHARDS
+        }
+        roles = host_roles(design, by_site=True) if sharded else {}
+        firsts: dict[object, list[str]] = {}
+        for host, programs in on_host.items():
+            if text.count(f'"{host}"') != len(programs) + 1 or f"@{host}" in text:
+                continue  # this host has its own options
+            kind: object
+            if all(program.place[0] == "applications" for program in programs):
+                programs.sort(key=lambda program: (program.group, program.process))
+                kind = design.hosts[host].model_dump_json(), *(app.group for app in programs)
+            elif all(program.group and program.place[1] in sharded for program in programs):
+                programs.sort(key=lambda program: roles.get(program.copies, -1))
+                kind = roles[host]
+            else:
+                continue
+            self._names[host] = [host, *(program.group for program in programs)]
+            own = [host, *(f"{program.process}@{host}" for program in programs)]
+            self._first |= zip(own, firsts.setdefault(kind, own), strict=True)
+
+    def representative(self, target: str) -> str:
+        """Return the first target that is interchangeable with ``target``."""
+        return self._first.get(target, target)
+
+    def name_mapping(self, simulated: str, host: str) -> dict[str, str]:
+        """Map the host and store names of the ``simulated`` host to those of its twin ``host``."""
+        return {host: simulated} | dict(zip(self._names[simulated], self._names[host], strict=True))
