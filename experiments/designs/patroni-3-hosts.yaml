@@ -26,6 +26,7 @@ etcd:
 applications:
   app:
     instances: {writer: k}
+    restart: 1s
     traffic: internal
     stores:
       pg:

@@ -27,6 +27,7 @@ kubernetes:
 applications:
   app:
     instances: {writer: clients}
+    restart: 1s
     traffic: internal
     stores:
       pg:

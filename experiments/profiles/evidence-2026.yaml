@@ -90,6 +90,11 @@ faults:
     on: vip-manager
     every: {law: exponential, mean: 1217d, low: 64d, high: 63y}
     source: "assumed: 0.3 a year, as data stores"
+  application-crash:
+    fault: kill
+    on: applications
+    every: {law: exponential, mean: 1217d, low: 64d, high: 63y}
+    source: "assumed: 0.3 a year, as data stores"
   zone-outage:
     fault: down
     on: sites

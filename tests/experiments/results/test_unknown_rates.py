@@ -153,7 +153,7 @@ def test_the_python_api_reports_the_same_range() -> None:
     """If this fails, a notebook would show less than the terminal."""
     results = sengu.run(["sentinel-2-hosts", "sentinel-3-hosts"], "evidence-2026", years=3)
     summary = results.summary().of("sentinel-2-hosts")
-    bounds = "8.5 min to 5 h 25 min"
+    bounds = "8.5 min to 5 h 35 min"
     assert bounds in results.summary().of("sentinel-3-hosts").range_told
     assert f"with uncertain rates - {bounds}" in " ".join(str(results).split())
     interval = summary.estimate("downtime_minutes_per_year")
