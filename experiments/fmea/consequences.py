@@ -71,8 +71,6 @@ class Consequences:
         failover_s: the time from the fault until a replica accepted writes; None if none did.
         causes: the cause of each harm, as a clause.
         new_masters: the host of each store's master at the end, if it has moved.
-        if_balanced: the consequences if the implicit load balancer removed hung application
-            instances; None if they are the same.
     """
 
     unserved_s: float
@@ -92,7 +90,6 @@ class Consequences:
     failover_s: float | None = None
     causes: Mapping[HarmKind, str] = field(default_factory=dict, compare=False)
     new_masters: Mapping[str, str] = field(default_factory=dict, compare=False)
-    if_balanced: Consequences | None = None
 
     @property
     def down_s(self) -> float:
@@ -144,8 +141,8 @@ class ConsequenceRecorder:
         self._unprotected = _ConditionMeter(trial, "unprotected", lambda: not service.is_protected)
         self._causes = CauseRecorder(trial)
         self._stages = trial.recorder.stages.record_intervals()
-        self._unserved = StateMeter[_UnservedPair](
-            trial.world.kernel, "faults/unserved", partial(_read_unserved, service), (None, None)
+        self._unserved = StateMeter[UnservedUsers | None](
+            trial.world.kernel, "faults/unserved", partial(_find_unserved_users, service), None
         )
         self._unserved_history = self._unserved.record_intervals()
 
@@ -178,19 +175,12 @@ class ConsequenceRecorder:
                 and store.writable_masters[0] is not store.first_master
             },
         )
-        actual, balanced = (
-            _add_outage(
-                without_outage,
-                [
-                    (users[side], max(start, trial.fault_ns), end)
-                    for users, start, end in self._unserved_history
-                    if end > trial.fault_ns
-                ],
-                recovery,
-            )
-            for side in (0, 1)
-        )
-        return actual if actual == balanced else replace(actual, if_balanced=balanced)
+        unserved = [
+            (users, max(start, trial.fault_ns), end)
+            for users, start, end in self._unserved_history
+            if end > trial.fault_ns
+        ]
+        return _add_outage(without_outage, unserved, recovery)
 
     def _seconds_in(self, stages: tuple[Stage, ...]) -> float:
         return _seconds((start, end) for stage, start, end in self._stages if stage in stages)
@@ -258,28 +248,16 @@ def _add_outage(
     )
 
 
-_UnservedPair = tuple[UnservedUsers | None, UnservedUsers | None]
-"""The unserved users, and those who would be unserved if hung instances got no requests."""
-
-
-def _read_unserved(service: ServiceState) -> _UnservedPair:
-    if not service.failing_applications:
-        return None, None
-    return _find_unserved_users(service, skip_hung=False), _find_unserved_users(
-        service, skip_hung=True
-    )
-
-
-def _find_unserved_users(service: ServiceState, *, skip_hung: bool) -> UnservedUsers | None:
+def _find_unserved_users(service: ServiceState) -> UnservedUsers | None:
     """Return the users who are not served now; None while service is up."""
-    shares = service.balanced_shares if skip_hung else service.success_shares
-    if not (failing := service.find_failing_applications(shares)):
+    shares = service.success_shares
+    if not (failing := service.failing_applications):
         return None
     active = [
         instance
         for name in failing
         for instance in service.applications[name]
-        if instance.is_in_rotation and not (skip_hung and service.is_hung(instance))
+        if instance.is_in_rotation
     ]
     limits = service.design.applications
     affected = [

@@ -122,7 +122,7 @@ def _threshold_caveat(
             )
             others = join_words([QUOTED.format(name) for name in sides if name not in down])
             text = (
-                f"A hung application server affects only its own users: {shares}, which counts as "
+                f"A fault affects only the users of some servers: {shares}, which counts as "
                 f"downtime. With {others}, their share is too small to count (down-below). Less "
                 "downtime for this reason does not mean a better service."
             )

@@ -159,10 +159,7 @@ class FixEvaluator:
     def replay(
         self, scenario: Scenario, faults: Iterable[str], seeds: range | None = None
     ) -> dict[str, FaultOutcome]:
-        """Simulate the faults that a scenario has, by default with all seeds.
-
-        The outcomes are `FaultOutcome.with_ideal_balancer`, so hung instances do not count.
-        """
+        """Simulate the faults that a scenario has, by default with all seeds."""
         seeds, cache = seeds or self.seeds, self._outcomes
         modes = self._site_faults(scenario) | self.faults(scenario)
         names = [name for name in faults if name in modes]
@@ -176,7 +173,7 @@ class FixEvaluator:
         if missing and (design := self.build(scenario)):
             for outcome in survey_with(self._map_over, design, missing, seeds):
                 cache[scenario, outcome.fault, seeds] = outcome
-        return {name: cache[scenario, name, seeds].with_ideal_balancer for name in names}
+        return {name: cache[scenario, name, seeds] for name in names}
 
     def regressions(
         self, change: ProposedChange, placement: Placement = INITIAL

@@ -33,11 +33,6 @@ SHOWN: Final = 3
 FEW_WRITES: Final = 10
 """Heuristic: up to this many writes may be in flight during a normal failover."""
 
-HUNG_INSTANCE: Final = (
-    "an application instance hangs, and the model's load balancer has no health check"
-)
-"""The cause of downtime that is due to a simplification of the model, not to the design."""
-
 
 class Remedy(NamedTuple):
     """A change that was simulated against a finding, and against all other single faults.
@@ -182,14 +177,6 @@ def weaknesses_of(outcome: FaultOutcome) -> list[HarmKind]:
     return harms
 
 
-def describe_cause(outcome: FaultOutcome, harm: HarmKind) -> str:
-    """Return the cause of a harm as a clause, without unverified hints."""
-    is_hung = (
-        harm == "outage" and outcome.with_ideal_balancer.down_worst_s < outcome.down_worst_s / 2
-    )
-    return HUNG_INSTANCE if is_hung else outcome.with_ideal_balancer.cause_of(harm)
-
-
 def build_finding(
     outcome: FaultOutcome, design: DesignSpec, harm: HarmKind | None = None
 ) -> Finding | None:
@@ -198,7 +185,7 @@ def build_finding(
     if harm is None:
         return None
     when, effect = f"When {describe_fault(outcome, design)}", describe_effect(outcome, harm)
-    return Finding(harm, when, effect, f"{describe_cause(outcome, harm)}.", outcome)
+    return Finding(harm, when, effect, f"{outcome.cause_of(harm)}.", outcome)
 
 
 def rank_findings(
@@ -299,7 +286,7 @@ def _group(table: PlacedTable) -> dict[_Group, list[FaultOutcome]]:
     stores = {program.host for program in design.programs() if program.system.stores_data}
     invented = design.assumed_hosts - stores
     groups: dict[_Group, list[FaultOutcome]] = {}
-    for outcome in (outcome.with_ideal_balancer for outcome in table.outcomes):
+    for outcome in table.outcomes:
         if len(design.sites) == 1 and outcome.fault == f"down {design.sites[0]}":
             continue
         is_assumed = affected_hosts(outcome, design) <= invented

@@ -147,7 +147,7 @@ def complete_findings(findings: Iterable[Finding], evaluator: FixEvaluator) -> I
 
 def verify_cause(finding: Finding, evaluator: FixEvaluator) -> Finding:
     """Add to a cause the settings whose change alters the harm of the finding's worst trial."""
-    outcome, design = finding.outcome.with_ideal_balancer, evaluator.design.spec
+    outcome, design = finding.outcome, evaluator.design.spec
     if not (cause := outcome.cause_of(finding.harm, hints=True)):
         return finding
     harm = max(trial.amount_of(finding.harm) for trial in outcome.trials)
@@ -179,7 +179,7 @@ def find_remedy(
         for change in islice(_select_helpful(finding, evaluator, changes), MAX_EVALUATED):
             remedy, after = _evaluate(finding, change, evaluator)
             serious = sum(regression.is_serious for regression in remedy.regressions)
-            serious += is_serious(finding.outcome.with_ideal_balancer, after)
+            serious += is_serious(finding.outcome, after)
             outage = fault_row(after).worst
             is_partial = finding.harm == "outage" and outage >= LONG
             still_lasts = is_partial and not outage.is_brief
@@ -233,7 +233,7 @@ def _select_helpful(
     finding: Finding, evaluator: FixEvaluator, changes: Iterable[ProposedChange]
 ) -> Iterator[ProposedChange]:
     """Yield changes that reduce a finding's harm over all its trials without losing redundancy."""
-    fault, before = finding.outcome.fault, finding.outcome.with_ideal_balancer
+    fault, before = finding.outcome.fault, finding.outcome
     helps_worst = partial(_helps_worst, finding, evaluator)
     for change in filter(helps_worst, changes):
         if safe := evaluator.preserve_redundancy(change, helps_worst):
@@ -254,10 +254,10 @@ def _propose_pairs(
     uncovers another cause joins the candidates against that. A partial outage gets no pairs: they
     are expensive to try, and usually only move it to other users.
     """
-    if finding.harm == "outage" and fault_row(finding.outcome.with_ideal_balancer).share:
+    if finding.harm == "outage" and fault_row(finding.outcome).share:
         return
     design, uncovering = evaluator.design.spec, []
-    cause = generalise_cause(finding.outcome.with_ideal_balancer.cause_of(finding.harm), design)
+    cause = generalise_cause(finding.outcome.cause_of(finding.harm), design)
     for change in singles:
         if _helps_worst(finding, evaluator, change):
             yield from (combine(earlier, change) for earlier in preferred if earlier != change)

@@ -105,16 +105,6 @@ class FaultOutcome:
         return range(self.first_seed, self.first_seed + len(self.trials))
 
     @property
-    def with_ideal_balancer(self) -> FaultOutcome:
-        """The outcome if the implicit load balancer removed hung application instances.
-
-        It never does, which is a simplification of the model and not a weakness of a design.
-        """
-        if not any(trial.if_balanced for trial in self.trials):
-            return self
-        return replace(self, trials=tuple(trial.if_balanced or trial for trial in self.trials))
-
-    @property
     def masterless(self) -> bool:
         """Whether there is no master for most of the longest outage."""
         worst = max(self.trials, key=lambda trial: trial.unserved_s)
@@ -316,7 +306,6 @@ def _translate(
         unserved=trial.unserved._replace(hosts=tuple(hosts)),
         two_masters_s_of=rename_stores(trial.two_masters_s_of),
         writes_lost_of=rename_stores(trial.writes_lost_of),
-        if_balanced=trial.if_balanced and _translate(fault, simulated, trial.if_balanced, symmetry),
         causes={
             harm: _HOST_NAMED.sub(lambda name: names.get(name[0], name[0]), cause)
             for harm, cause in trial.causes.items()

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.api.display import WIDTH, Verbatim, width
 from sengu.experiments.api.progress import is_command_line
 from sengu.experiments.fmea.changes import Change
-from sengu.experiments.fmea.findings import SHOWN, Finding, describe_cause, harms_of
+from sengu.experiments.fmea.findings import SHOWN, Finding, harms_of
 from sengu.experiments.fmea.survey import FaultOutcome, sort_worst_first
 from sengu.experiments.fmea.wording import FaultRow, fault_row
 from sengu.experiments.results.number_table import number_table
@@ -116,7 +116,7 @@ def row_of(outcome: FaultOutcome) -> dict[str, object]:
         "unserved_share": outcome.unserved.share if outcome.down_worst_s else 0.0,
         "two_masters_of": ", ".join(outcome.two_masters_of),
         "writes_lost_of": ", ".join(outcome.writes_lost_of),
-        "cause": next((describe_cause(outcome, harm) for harm in harms_of(outcome)), ""),
+        "cause": next((outcome.cause_of(harm) for harm in harms_of(outcome)), ""),
     }
 
 
@@ -126,15 +126,6 @@ def group_equal_outcomes(outcomes: Iterable[FaultOutcome]) -> list[list[FaultOut
     for outcome in outcomes:
         groups.setdefault((_kind(outcome), *_cells(fault_row(outcome))), []).append(outcome)
     return list(groups.values())
-
-
-def describe_uncounted(outcomes: Iterable[FaultOutcome]) -> str:
-    """Return the footnote of a table that omits hung application instances; "" if none hangs."""
-    if all(outcome.with_ideal_balancer is outcome for outcome in outcomes):
-        return ""
-    return (
-        "Hung application instances are not counted: the model's load balancer has no health check."
-    )
 
 
 def fault_table(outcomes: Iterable[FaultOutcome], title: str) -> Table:

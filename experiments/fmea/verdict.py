@@ -41,7 +41,7 @@ def design_verdict(
     A design *survives* a fault if service returns by itself, with one master, before the repair.
     """
     losses = {
-        outcome.fault.removeprefix("down "): outcome.with_ideal_balancer
+        outcome.fault.removeprefix("down "): outcome
         for outcome in outcomes
         if outcome.fault.startswith("down ")
     }

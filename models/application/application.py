@@ -70,15 +70,16 @@ class Application(Entity):
     def request_weight(self) -> float:
         """The instance's share of the application's requests, relative to the other instances.
 
-        The implicit load balancer spreads requests evenly over the instances that are alive and
-        reachable. An instance of an internal application receives only what its callers send to it.
-        If no caller is sending to a live instance, the requests are spread evenly instead.
+        The implicit load balancer spreads requests evenly over the instances that are running and
+        reachable. An instance of an internal application receives only what its callers send to it,
+        even if it hangs. If no caller is sending to a live instance, the requests are spread evenly
+        instead.
         """
         if not self.process.alive or (self.to_users is not None and not self.to_users.open):
             return 0.0
         if self.to_users is None and any(call.has_live_backend for call in self.callers):
             return sum(call.rate_to(self) for call in self.callers)
-        return 1.0
+        return 1.0 if self.process.running else 0.0
 
     @computed
     def success_share(self) -> float:

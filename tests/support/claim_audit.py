@@ -124,7 +124,7 @@ class Audit:
     def _outcomes(self, settings: tuple[str, ...] = ()) -> dict[str, FaultOutcome]:
         """Return the outcome of each fault. Losing a one-host site is like losing the host."""
         table = self._table(settings)
-        outcomes = {outcome.fault: outcome.with_ideal_balancer for outcome in table.found}
+        outcomes = {outcome.fault: outcome for outcome in table.found}
         for name, host in table.design.spec.hosts.items():
             if f"down {name}" in outcomes:
                 outcomes.setdefault(f"down {host.site}", outcomes[f"down {name}"])
@@ -266,7 +266,7 @@ def _replay(command: str, *settings: str) -> dict[str, float] | None:
     result = json.loads(out.getvalue())
     stores = result["stores"].values()
     return {
-        "outage": result["unserved_s"] - result["hung_instance_s"],
+        "outage": result["unserved_s"],
         "split brain": max(store["two_masters_s"] for store in stores),
         "lost writes": sum(store["lost_in_the_end"] for store in stores),
     }

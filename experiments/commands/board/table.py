@@ -140,7 +140,7 @@ class FaultTable:
             seen.add((target, harms))
             finding = build_finding(current, design) if current else None
             is_compared = len(outcomes) > 1 and (complete or None not in outcomes)
-            harm = max(outcome.with_ideal_balancer.severity for outcome in outcomes if outcome)
+            harm = max(outcome.severity for outcome in outcomes if outcome)
             row = {
                 "fault": name,
                 "label": build_clause(name, design).text,

@@ -43,7 +43,6 @@ from sengu.experiments.fmea.survey import (
 from sengu.experiments.fmea.table import (
     change_table,
     command,
-    describe_uncounted,
     design_arguments,
     fault_table,
     finding_command,
@@ -350,8 +349,6 @@ class Faults(Rows):
             yield short_table(
                 groups, f"\nThe worst {count} of {self.tried} {noun} (--all has more)"
             )
-        if note := describe_uncounted(self.found):
-            yield note
         if self._has_pairs:
             yield self._describe_harmless()
 
@@ -360,8 +357,8 @@ class Faults(Rows):
 
         Groups that contain a printed finding are selected first.
         """
-        balanced = (outcome.with_ideal_balancer for outcome in self._by_origin[0] or self.harmful)
-        groups = group_equal_outcomes(sort_worst_first(filter(harms_of, balanced)))
+        outcomes = self._by_origin[0] or self.harmful
+        groups = group_equal_outcomes(sort_worst_first(filter(harms_of, outcomes)))
         printed = [] if self._has_pairs else [finding.outcome for finding in self.findings[:SHOWN]]
         rows = sorted(groups, key=lambda group: not any(outcome in group for outcome in printed))
         return [group for group in groups if group in rows[:MAX_ROWS]]

@@ -258,7 +258,7 @@ class Trials(Answer):
             "events": as_events(self._report.events, trial.start_ns),
             "seconds": trial.class_seconds(),
             "unserved_s": trial.unserved_s,
-            "hung_instance_s": self._report.hung_instance_s,
+            "hung_instance_s": 0.0,  # a released key; the load balancer removes such instances
             "writes_lost": trial.writes_lost,
             "stores": {harm.store: harm.row for harm in harm_of(trial)},
             "milestones": self.rows[0],

@@ -19,7 +19,6 @@ from sengu.experiments.simulation.trials.name_events import trace_names
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
 from sengu.experiments.spec.phrases import join_words
 from sengu.sim.clock import NS_PER_S, to_seconds
-from sengu.sim.metering import StateMeter
 from sengu.sim.trace import Record
 from sengu.sim.watch import Watch
 
@@ -45,13 +44,6 @@ class TrialReport:
     def _watch_users(self, trial: Trial) -> None:
         kernel, service = trial.world.kernel, trial.world.service
 
-        def is_only_hung() -> bool:
-            return bool(service.failing_applications) and not service.find_failing_applications(
-                service.balanced_shares
-            )
-
-        self._hung = StateMeter(kernel, "inject/hung", is_only_hung, initial=False)
-
         def record(events: tuple[str, str], is_active: bool) -> None:
             self._changes.append(Record(kernel.now, _SERVICE, events[is_active], ()))
 
@@ -63,12 +55,6 @@ class TrialReport:
             ),
         ):
             Watch(kernel, f"inject/{events[1]}", read, partial(record, events), initial=False)
-
-    @property
-    def hung_instance_s(self) -> float:
-        """The downtime that a load balancer with a health check would have prevented."""
-        self._hung.close()
-        return to_seconds(self._hung.totals_ns.get(True, 0))
 
     @property
     def events(self) -> list[Record]:
@@ -86,11 +72,6 @@ class TrialReport:
             if trial.unserved_s
             else "Users were never down."
         ]
-        if (hung_s := self.hung_instance_s) >= 1:
-            sentences.append(
-                f"Of that, {format_elapsed(hung_s)} is due to a hung application instance: the "
-                "model's load balancer has no health check."
-            )
         if degraded_s := seconds.get("degraded"):
             sentences.append(f"Service was degraded for {format_elapsed(degraded_s)}.")
         if split_s := seconds.get("split-brain"):

@@ -31,8 +31,7 @@ def build_fault_rows(outcomes: Sequence[FaultOutcome], design: DesignSpec) -> It
 
     The cells are the fault, the outage, the split brain, the lost writes and the recovery.
     """
-    counted = (outcome.with_ideal_balancer for outcome in outcomes)
-    groups = group_equal_outcomes(outcome for outcome in counted if not outcome.harmless)
+    groups = group_equal_outcomes(outcome for outcome in outcomes if not outcome.harmless)
     for group in sorted(groups, key=lambda group: group[0].severity, reverse=True):
         row = fault_row(group[0])
         outage = row.downtime_cell + f" ({row.affected_users})" * bool(row.share_suffix)

@@ -17,7 +17,7 @@ from sengu.experiments.commands.review.fault_table import build_fault_rows
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
-from sengu.experiments.fmea.table import describe_uncounted, finding_command
+from sengu.experiments.fmea.table import finding_command
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.wrapping import keep_units_attached
 from sengu.experiments.spec.completion import format_assumptions
@@ -34,7 +34,6 @@ _HELPERS: Final = {
     "assumptions": assumptions,
     "verdict": verdict,
     "describe_differences": describe_differences,
-    "describe_uncounted": describe_uncounted,
     "draw": draw,
     "build_fault_rows": build_fault_rows,
     "format_seconds": format_seconds,

@@ -158,12 +158,8 @@ class CauseRecorder:
         return f"{manager.title} stops writes on {host}, although that server has not failed"
 
     def _diagnose_outage(self) -> _OutageCause | None:
-        """Return the current cause of the outage, or None if at most a hung instance is failing."""
-        service = self._world.service
-        if not service.find_failing_applications(service.balanced_shares):
-            return None
-        blockers = self._trial.recorder.outage.ranked_blockers()
-        blocker = next((item for item in blockers if not service.is_hung(item.instance)), None)
+        """Return the current cause of the outage, or None if there is no outage."""
+        blocker = next(iter(self._trial.recorder.outage.ranked_blockers()), None)
         if blocker is None:
             return None
         backend = blocker.needs if isinstance(blocker.needs, Process) else blocker.instance.process

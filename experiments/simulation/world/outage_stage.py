@@ -122,9 +122,9 @@ class OutageStage(Entity):
             if instance.success_share < 1.0:
                 yield from self._instance_blockers(instance, visited)
         if not in_rotation:
-            # An instance that is alive but gets no requests is partitioned from its users.
+            # An instance that is running but gets no requests is partitioned from its users.
             for instance in group:
-                yield Blocker("path" if instance.process.alive else "backend", instance)
+                yield Blocker("path" if instance.process.running else "backend", instance)
 
     def _instance_blockers(
         self, instance: Application, visited: set[Application]

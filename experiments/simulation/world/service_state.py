@@ -84,28 +84,6 @@ class ServiceState(Entity):
         shares = {name: _success_share(group) for name, group in self.applications.items()}
         return MappingProxyType(shares)
 
-    def is_hung(self, instance: Application) -> bool:
-        """Return whether an instance is hung while another could take over its requests."""
-        return (
-            instance.is_in_rotation
-            and not instance.process.running
-            and any(
-                other.is_in_rotation and other.process.running
-                for other in self.applications[instance.name]
-            )
-        )
-
-    @computed
-    def balanced_shares(self) -> Mapping[str, float]:
-        """Like `success_shares`, but as if the implicit load balancer removed hung instances."""
-        shares = {
-            name: _success_share(
-                tuple(instance for instance in group if not self.is_hung(instance))
-            )
-            for name, group in self.applications.items()
-        }
-        return MappingProxyType(shares)
-
     @computed
     def success_share(self) -> float:
         """The share of all requests that succeed, weighting applications by instance count."""
@@ -123,11 +101,7 @@ class ServiceState(Entity):
     @property
     def failing_applications(self) -> tuple[str, ...]:
         """The applications whose share of successful requests is below ``down_below``."""
-        return self.find_failing_applications(self.success_shares)
-
-    def find_failing_applications(self, shares: Mapping[str, float]) -> tuple[str, ...]:
-        """Return the applications that count as down at these success rates."""
-        specs = self.design.applications
+        specs, shares = self.design.applications, self.success_shares
         return tuple(name for name, share in shares.items() if share < specs[name].down_below)
 
     @computed

@@ -131,7 +131,6 @@ def ranked(design, outcomes, profile="two-regions"):
         (REDIS, "cut east-west", "Sentinel promotes b while a is partitioned, and nothing stops"),
         (REDIS, "hang redis@a", "Sentinel promotes b while a hangs, a resumes as a master"),
         (REDIS, "kill redis@a", "the master restarts with stale or no data"),
-        (REDIS, "hang b", "the model's load balancer has no health check"),
         (MASTER_WITH_MAJORITY, "down west", "1 of 3 Sentinels is left; a failover needs 2"),
         ("patroni-2-sites", "down east", "1 of 3 etcd members is left; a majority is 2"),
         ("patroni-2-sites", "down db1", "clients wait for Patroni to detect the failure"),

@@ -139,15 +139,14 @@ def test_a_partial_outage_names_the_affected_application() -> None:
     assert TrialReport(trial.config).summary().startswith("Users of stall were down for")
 
 
-def test_downtime_from_a_hung_instance_is_named() -> None:
-    """If this fails, the replay of a 30 s failover shows an unexplained outage of ten minutes."""
+def test_the_load_balancer_removes_a_hung_instance() -> None:
+    """If this fails, the replay of a 30 s failover shows an outage of ten minutes."""
     design = (
         "hosts: [a, b, c]\nredis: {shop: [a, b]}\nsentinel: {shop: [a, b, c]}\n"
         "applications: {web: {instances: [a, c], stores: [shop]}}\n"
     )
     report = TrialReport(plan_trials(design, ["hang a at 60s for 10min"])[1][0])
-    assert report.trial.unserved_s - report.hung_instance_s == pytest.approx(34, abs=5)
-    assert "is due to a hung application instance" in report.summary()
+    assert report.trial.unserved_s == pytest.approx(34, abs=5)
 
 
 def test_a_fault_on_a_dead_process_gets_a_hint(tmp_path: Path) -> None:

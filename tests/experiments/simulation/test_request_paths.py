@@ -57,11 +57,11 @@ def test_a_hung_backend_costs_nothing_once_consul_has_removed_it() -> None:
     assert 0 < downtime_s(trial) < 20
 
 
-def test_a_hung_public_instance_still_gets_requests() -> None:
-    """If this fails, direct users of an application are treated like internal callers."""
+def test_a_hung_public_instance_gets_requests_only_from_callers() -> None:
+    """If this fails, the load balancer removes a dead instance, but not a hung one."""
     sets = ("applications.web.traffic=public",)
     trial = run_faults(DISCOVERED, "hang web1@web1 at 60s for 10min", until_s=700, sets=sets)
-    assert downtime_s(trial) == 600
+    assert 0 < downtime_s(trial) < 20
 
 
 def count_lost_writes(lifetime: str, replication: int = 0) -> float:

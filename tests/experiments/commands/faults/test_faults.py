@@ -89,7 +89,7 @@ def test_the_faults_of_a_pair_overlap() -> None:
     ("fault", "service", "unprotected"),
     [
         ("kill redis@a01", "by itself", True),
-        ("hang app1@a01", "after repair", False),
+        ("hang app1@a01", "never gone", False),
         ("cut east-west", "by a person", True),
         ("kill consul@a02", "never gone", False),
     ],
@@ -119,7 +119,7 @@ def test_only_what_a_change_touches_is_shown(table: sengu.Faults) -> None:
     """A check of a pull request would fail by chance."""
     slower = sengu.design(DESIGN).set("sentinel.foo.down-after-milliseconds", "50s")
     changed = sengu.faults(slower, trials=2, workers=1).against(table)
-    failovers = {"isolate a01", "down a01", "hang redis@a01", "kill redis@a01"}
+    failovers = {"isolate a01", "down a01", "hang a01", "hang redis@a01", "kill redis@a01"}
     assert {change.fault for change in changed.worse} == failovers
     assert changed.better == []
 
@@ -275,6 +275,7 @@ def test_the_downtime_threshold_does_not_favour_more_servers() -> None:
     design = (
         "hosts: {{db1: fra, db2: fra, 'app[1-{0}]': fra}}\npostgresql: {{shop: [db1, db2]}}\n"
         "applications: {{web: {{instances: 'app[1-{0}]', stores: [shop]}}}}\n"
+        "haproxy: {{local: {{hosts: 'app[1-{0}]', listen: {{shop: {{}}}}}}}}\n"
     )
     first, shared, counted = contrast(few=design.format(10), many=design.format(21))
     assert first.startswith("No single fault ")
