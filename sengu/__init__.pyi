@@ -1,4 +1,4 @@
-"""The public names, each where it is at home: for type checkers, and for `__init__.py`."""
+"""The public names and their modules, for type checkers and for `__init__.py`."""
 
 from sengu.experiments.api.arguments import ArgumentError as ArgumentError
 from sengu.experiments.api.configs import Findings as Findings
@@ -50,6 +50,7 @@ from sengu.experiments.commands.run.rare_events import incident_mode as incident
 from sengu.experiments.commands.run.rare_events import splitting as splitting
 from sengu.experiments.commands.sensitivity.answer import Sensitivity as Sensitivity
 from sengu.experiments.commands.sensitivity.question import sensitivity as sensitivity
+from sengu.experiments.commands.sweep.answer import Sweep as Sweep
 from sengu.experiments.commands.sweep.question import sweep as sweep
 from sengu.experiments.commands.tune.answer import Tuning as Tuning
 from sengu.experiments.commands.tune.question import tune as tune

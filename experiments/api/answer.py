@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.experiments.api.display import Renderable
+from sengu.models.base.aliases import unlisted
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -38,6 +39,8 @@ class ExitStatus(NamedTuple):
     why: tuple[str, ...] = ()
 
 
+@unlisted("ending", "has_files", "next_steps", "printed", "remarks")
+@unlisted("details", "everything", "every_number")
 class Answer(Renderable):
     """The result of a public function; the command of the same name prints its ``parts``.
 

@@ -7,13 +7,16 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, KeysView, Mapping, Sequence, ValuesView
 from contextlib import contextmanager
+from datetime import timedelta
 from functools import wraps
 from pathlib import Path
+from types import GeneratorType
 from typing import Any, Final, ParamSpec, TypeVar
 
 from sengu.experiments.api.argument_types import Pairs
+from sengu.models.base.aliases import ARGUMENT_ALIASES
 from sengu.models.base.errors import SenguError
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.quantities import format_value, printable
@@ -39,8 +42,7 @@ _PYTHON_FOR: Final = {
 _QUOTED: Final = re.compile(r"((?<!\w)'.*?'(?!\w))", re.DOTALL)
 """Quoted text, which may contain apostrophes."""
 
-_RENAMED: Final = {"profiles": "profile", "under": "profile"}
-"""Argument names from 0.1.0, mapped to their current names."""
+_SEQUENCES: Final = (Sequence, KeysView, ValuesView, GeneratorType, map)
 
 
 class ArgumentError(SenguError, ValueError):
@@ -68,6 +70,26 @@ def make_conflict_error(argument: str, other: str) -> ArgumentError:
 def as_list(value: Any) -> list[Any]:
     """Convert a list or tuple to a list; wrap any other value in a one-item list."""
     return list(value) if isinstance(value, (list, tuple)) else [value]
+
+
+def to_builtin(value: Any) -> Any:
+    """Convert NumPy and pandas values to built-in ones, and a ``timedelta`` to text like ``30s``.
+
+    Arrays, series, ranges and generators become lists, at any depth. Other values are unchanged.
+    """
+    if isinstance(value, Mapping):
+        return {str(key): to_builtin(item) for key, item in value.items()}
+    dimensions = getattr(value, "ndim", None)
+    if dimensions == 0:
+        is_duration = value.dtype.kind == "m"
+        return to_builtin((value.astype("timedelta64[us]") if is_duration else value).item())
+    if isinstance(value, timedelta):
+        sign = "-" * (value < timedelta(0))
+        return sign + format_duration(1000 * (abs(value) // timedelta(microseconds=1)))
+    if dimensions == 1 or (isinstance(value, _SEQUENCES) and not isinstance(value, str | bytes)):
+        items = [to_builtin(item) for item in value]
+        return tuple(items) if isinstance(value, tuple) else items
+    return value
 
 
 def parse_pairs(
@@ -132,11 +154,11 @@ def read_workers(value: object) -> int:
 
 
 def read_duration(name: str, text: object, *, least_ns: int = 1) -> int:
-    """Parse a duration such as ``"30s"`` into ns, between ``least_ns`` and `LONGEST_NS`."""
+    """Convert ``"30s"`` or a ``timedelta`` to ns, between ``least_ns`` and `LONGEST_NS`."""
+    text = to_builtin(text)
     if not isinstance(text, str):
-        raise ArgumentError(
-            name, f"expected a string such as '30s', got {printable(repr(text)[:60])}"
-        )
+        got = printable(repr(text)[:60])
+        raise ArgumentError(name, f"expected a string such as '30s', or a timedelta; got {got}")
     try:
         duration_ns = parse_duration(text[:60])
     except ValueError as error:
@@ -175,7 +197,7 @@ def expose_to_python(call: Callable[P, T]) -> Callable[P, T]:
 
     @wraps(call)
     def wrapper(*args: P.args, **kwargs: P.kwargs) -> T:
-        for old_name, name in _RENAMED.items():
+        for old_name, name in ARGUMENT_ALIASES.items():
             if old_name in kwargs and name not in kwargs:
                 kwargs[name] = kwargs.pop(old_name)
         try:

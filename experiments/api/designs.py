@@ -17,7 +17,7 @@ from textwrap import dedent
 from typing import Any, ClassVar, Generic, Self, TypeVar, cast
 
 from sengu.experiments.api.argument_types import Script
-from sengu.experiments.api.arguments import as_list, expose_to_python
+from sengu.experiments.api.arguments import as_list, expose_to_python, to_builtin
 from sengu.experiments.api.display import render_html_table
 from sengu.experiments.api.provenance import report_provenance
 from sengu.experiments.spec.catalogue import Document, find, is_path
@@ -27,6 +27,7 @@ from sengu.experiments.spec.positions import Place, locate, root_place
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.shipped import Kind, shipped
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.aliases import unlisted
 from sengu.models.base.files.contents import is_stream
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.base import StrictModel
@@ -38,6 +39,7 @@ from sengu.sim.process_lock import Exclusive, exclusive
 M = TypeVar("M", bound=StrictModel)
 
 
+@unlisted("error_at", "kind", "model", "of", "whole", "word", "written")
 class Loaded(Exclusive, Generic[M]):
     """A loaded design or profile: its document, and the overrides applied to it.
 
@@ -98,8 +100,8 @@ class Loaded(Exclusive, Generic[M]):
 
         Args:
             path: a path as for ``--set``, such as ``sentinel.foo.quorum``.
-            value: a string in file syntax (``"5s"``), a number, a bool, None, or a list or dict of
-                these.
+            value: a string in file syntax (``"5s"``), a ``timedelta``, a number, a bool, None, or a
+                list or dict of these.
             name: the copy's name in tables; by default, the old name followed by the change.
 
         Raises SpecError if the path does not exist or the value is invalid.
@@ -165,8 +167,13 @@ class Loaded(Exclusive, Generic[M]):
         return f"<{self.kind} {self.name}: {self.title}>"
 
 
+@unlisted("remarks", "require_service")
 class Design(Loaded[DesignSpec]):
-    """A design: hosts, the programs on them, and their settings. See :class:`Loaded`."""
+    """A design: hosts, the programs on them, and their settings.
+
+    `set` returns a copy with one setting changed, and `named` one with another name. `yaml` shows
+    every setting, and `assumptions` those that the file leaves out.
+    """
 
     kind = "design"
     model = DesignSpec
@@ -394,23 +401,13 @@ def _reject_configuration_file(source: object) -> None:
 
 def format_yaml_value(value: object) -> str:
     """Format a value as YAML; raise ValueError if a spec file cannot represent it."""
+    value = to_builtin(value)
     if isinstance(value, str):
         return value
     if isinstance(value, bool):
         return "yes" if value else "no"
     try:
-        return json.dumps(_to_builtin(value), allow_nan=False, ensure_ascii=False)
+        return json.dumps(value, allow_nan=False, ensure_ascii=False)
     except (TypeError, ValueError):
         kind = type(value).__name__
-        raise ValueError(f"value must be a string, a number or a bool, not {kind}") from None
-
-
-def _to_builtin(value: object) -> object:
-    """Convert mappings, sequences and numpy scalars to built-in types."""
-    if isinstance(value, Mapping):
-        return {str(key): _to_builtin(inner) for key, inner in value.items()}
-    if isinstance(value, Sequence) and not isinstance(value, str):
-        return [_to_builtin(inner) for inner in value]
-    if hasattr(value, "item"):
-        return value.item()
-    return value
+        raise ValueError(f"value must be a string, number, bool or timedelta, not {kind}") from None

@@ -17,6 +17,7 @@ from io import StringIO
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.results.wrapping import fill
+from sengu.models.base.aliases import unlisted
 from sengu.sim.process_lock import Exclusive
 
 if TYPE_CHECKING:
@@ -43,6 +44,7 @@ _BEFORE_INTERVAL: Final = re.compile(r" (?=\[|\((?!!))")
 """The break point of a cell in a narrow terminal: between a number and its interval."""
 
 
+@unlisted("parts")
 class Renderable(Exclusive, ABC):
     """An object made of tables and paragraphs, shown by `print` and in Jupyter."""
 

@@ -101,6 +101,7 @@ class Argument(NamedTuple):
         type: its analysed annotation.
         is_variadic: whether the function takes it as ``*args``.
         has_own_usage: whether the function declares its own syntax instead of a shared option's.
+        takes_configs: whether the command also accepts configuration files in its place.
     """
 
     name: str
@@ -111,6 +112,7 @@ class Argument(NamedTuple):
     type: ArgumentType
     is_variadic: bool
     has_own_usage: bool
+    takes_configs: bool
 
     @property
     def is_positional(self) -> bool:
@@ -138,6 +140,7 @@ class Question(NamedTuple):
         without_name: whether this is the default command, which takes files in place of a command
             name and has no ``--json``.
         files_optional: whether its first argument, ``*files``, may be empty.
+        takes_configs: whether the command drafts its design if it is given configuration files.
     """
 
     function: Callable[..., Any]
@@ -149,6 +152,7 @@ class Question(NamedTuple):
     prints: Sequence[ViewOption]
     without_name: bool
     files_optional: bool
+    takes_configs: bool
 
     @property
     def name(self) -> str:
@@ -189,6 +193,7 @@ class Question(NamedTuple):
             analyse_annotation(parameter.annotation, self.function),
             is_variadic=parameter.kind is parameter.VAR_POSITIONAL,
             has_own_usage=name in self.typed,
+            takes_configs=is_first and self.takes_configs,
         )
 
     def ask(self, *args: Any, **kwargs: Any) -> Any:
@@ -248,18 +253,19 @@ def question(
     prints: Sequence[ViewOption] = (),
     without_name: bool = False,
     files_optional: bool = False,
+    takes_configs: bool = False,
 ) -> Callable[[Callable[P, T]], Callable[P, T]]:
     """Declare a function as public and as a command; the arguments are those of `Question`."""
 
     def decorate(function: Callable[P, T]) -> Callable[P, T]:
         options = (typed or {}, outputs or {}, writes, prints, without_name, files_optional)
-        declared = Question(function, examples, also, *options)
+        declared = Question(function, examples, also, *options, takes_configs)
 
         @wraps(function)
         def call(*args: P.args, **kwargs: P.kwargs) -> T:
-            from sengu.experiments.api.arguments import expose_to_python
+            from sengu.experiments.api.arguments import expose_to_python, to_builtin
 
-            answer: T = expose_to_python(declared.ask)(*args, **kwargs)
+            answer: T = expose_to_python(declared.ask)(*to_builtin(args), **to_builtin(kwargs))
             return answer
 
         vars(call)["question"] = declared

@@ -101,7 +101,7 @@ def demo(
     results = Results(result)
     show([*results.parts(), "", *draw_conclusions(result.tables.runs, result.summaries()), ""])
     downtime = results.figure("ccdf").save(out / "downtime.png")
-    incident = inject(DESIGNS[0], FAULT, until="300s").timeline().save(out / "incident.png")
+    incident = inject(DESIGNS[0], FAULT, until="300s").figure().save(out / "incident.png")
     show(
         [
             f"{downtime}: the distribution of annual downtime",

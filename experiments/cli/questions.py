@@ -124,7 +124,7 @@ def _build_command(question: Question) -> Callable[..., None]:
             _reword_argument_errors(options),
             collect_provenance() as provenance,
         ):
-            if _accepts_configs(subject):
+            if subject.takes_configs:
                 files = _load_design(files, {name: raw[name] or [] for name in _PARSERS})
             with stream_output(silent=as_json) as printed:
                 answer = question.ask(*(files if subject.is_variadic else [files]), **values)
@@ -146,7 +146,7 @@ def _build_command(question: Question) -> Callable[..., None]:
         *(
             _make_keyword_parameter(name, SHARED[name], None)
             for name in _PARSERS
-            if _accepts_configs(subject)
+            if subject.takes_configs
         ),
         *map(_build_file_parameter, question.writes),
         *map(_build_view_parameter, question.prints),
@@ -154,11 +154,6 @@ def _build_command(question: Question) -> Callable[..., None]:
     ]
     command.__signature__ = inspect.Signature(parameters)  # type: ignore[attr-defined]
     return command
-
-
-def _accepts_configs(argument: Argument) -> bool:
-    """Return whether this design argument also accepts configuration files on the command line."""
-    return argument.name == "of" and argument.type.role is Role.DESIGN
 
 
 def _load_design(files: list[str], config_options: Mapping[str, list[str]]) -> object:
@@ -196,7 +191,7 @@ def _build_parameter(argument: Argument) -> inspect.Parameter:
     default = None if argument.is_multiple and not is_required else argument.default
     if default is not None and not is_required and (scalar is Path or role is Role.SHARE):
         default = Path(default) if scalar is Path else f"{default:.0%}"
-    kind: Any = list[str] if argument.is_multiple or _accepts_configs(argument) else scalar
+    kind: Any = list[str] if argument.is_multiple or argument.takes_configs else scalar
     if argument.is_positional:
         positional = typer.Argument(
             metavar=argument.metavar or ("FILE" if argument.is_variadic else "DESIGN"),

@@ -108,8 +108,8 @@ SHARED: Final = {
         "Stop after roughly this much time, but not before the first interim check.",
         rich_help_panel=_STOPPING,
     ),
-    "promise": _build_option(
-        "--promise|--slo|--sla 99.95%",
+    "slo": _build_option(
+        "--slo|--promise|--sla 99.95%",
         _Text,
         "A monthly availability SLO: report how often it is missed. The exit code is 1 if it is "
         "missed too often, and 3 if more years are needed to decide.",
@@ -117,7 +117,7 @@ SHARED: Final = {
     "at_most": _build_option(
         "--at-most 1%",
         _Text,
-        "With --promise: the share of months that may miss the SLO. Default: 1%.",
+        "With --slo: the share of months that may miss the SLO. Default: 1%.",
     ),
     "long_split_brain": _build_option(
         "--long-split-brain 60s",
@@ -132,7 +132,7 @@ REQUIRED_COMPANIONS: Final = {
     "metrics": ("precision",),
     "max_years": ("decide", "precision"),
     "max_time": ("decide", "precision"),
-    "at_most": ("promise",),
+    "at_most": ("slo",),
     "force": ("study", "out"),
 }
 """The options that each dependent option requires; any one of them is enough."""

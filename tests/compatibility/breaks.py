@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any, Final
 
 import sengu
+from sengu.models.base.aliases import ARGUMENT_ALIASES
 from tests.compatibility import python_api
 from tests.compatibility.archive import snapshots
 from tests.compatibility.python_api import Parameters
@@ -37,7 +38,11 @@ def in_signature(title: str, old: Parameters | None, new: Parameters | None) -> 
     """Yield the reasons why a call that worked would fail, or mean something else."""
     if old is None or new is None:
         return
-    before, after = ({entry["name"]: entry for entry in side} for side in (old, new))
+    after = {entry["name"]: entry for entry in new}
+    renamed = {was: now for was, now in ARGUMENT_ALIASES.items() if now in after}
+    if title.startswith("sengu.") and "(" not in title:  # Only functions accept the old names.
+        old = [entry | {"name": renamed.get(entry["name"], entry["name"])} for entry in old]
+    before = {entry["name"]: entry for entry in old}
     takes_any_keyword = any(entry["kind"] == "VAR_KEYWORD" for entry in new)
     for name, was in before.items():
         now = after.get(name)

@@ -60,6 +60,7 @@ from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.phrases import join_first, join_words
 from sengu.experiments.study.analysis.sweep import label
 from sengu.experiments.study.worker_map import worker_map
+from sengu.models.base.aliases import unlisted
 from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:
@@ -248,6 +249,7 @@ class YearlyFaults(Rows):
         return f"<{len(self.found)} faults of {self.design.name} under {self.profile.name}>"
 
 
+@unlisted("table_parts")
 class Faults(Rows):
     """The FMEA table of a design: the consequences of each fault.
 

@@ -18,7 +18,7 @@ LASTS = "30min"
 
 @overload
 def faults(
-    of: DesignLike,
+    design: DesignLike,
     *,
     against: None = None,
     max_down: str | None = None,
@@ -35,7 +35,7 @@ def faults(
 
 @overload
 def faults(
-    of: DesignLike,
+    design: DesignLike,
     *,
     against: DesignLike,
     max_down: str | None = None,
@@ -51,7 +51,7 @@ def faults(
 
 @overload
 def faults(
-    of: DesignLike,
+    design: DesignLike,
     *,
     profile: ProfileLike,
     seed: int = 0,
@@ -63,7 +63,7 @@ def faults(
 
 @overload
 def faults(
-    of: DesignLike,
+    design: DesignLike,
     *,
     find: str,
     depth: int | None = None,
@@ -85,6 +85,7 @@ def faults(
         "sengu faults patroni-3-sites --find lost-writes",
     ),
     also=("fail", "chaos"),
+    takes_configs=True,
     typed={
         "against": "--against DESIGN",
         "max_down": "--max-down TIME",
@@ -109,7 +110,7 @@ def faults(
     ),
 )
 def faults(
-    of: DesignLike,
+    design: DesignLike,
     *,
     against: DesignLike | None = None,
     max_down: str | None = None,
@@ -132,7 +133,7 @@ def faults(
     With ``--find``, search instead for the shortest chain of faults with a given impact.
 
     Args:
-        of: a name from ``sengu list``, or a YAML file.
+        design: a name from ``sengu list``, or a YAML file.
         against: the design before a change. Show only what is better or worse now.
         max_down: exit with code 1 if an outage is longer than this, or needs an operator. With
             ``--against``, only faults that got worse count, and a longer split brain or 1,000 more
@@ -164,10 +165,10 @@ def faults(
     if find is not None:
         from sengu.experiments.commands.faults.search.command import find_chains
 
-        return find_chains(of, find, profile=profile, settings=settings, **scope, **run_options)
+        return find_chains(design, find, profile=profile, settings=settings, **scope, **run_options)
     if profile is None:
-        return tabulate_faults(of, against, max_down, settings, **table_options, **run_options)
-    return estimate_yearly_faults(of, profile, settings, seed, workers, dask)
+        return tabulate_faults(design, against, max_down, settings, **table_options, **run_options)
+    return estimate_yearly_faults(design, profile, settings, seed, workers, dask)
 
 
 def _check_combination(

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
         "sengu improve my-design.yaml --host-costs 1200 --minute-costs 300",
     ),
     also=("advise", "recommend", "suggest"),
+    takes_configs=True,
     typed={"host_costs": "--host-costs N", "minute_costs": "--minute-costs N"},
     writes=(
         FileOption(
@@ -30,7 +31,7 @@ if TYPE_CHECKING:
     ),
 )
 def improve(
-    of: DesignLike,
+    design: DesignLike,
     profile: ProfileLike | None = "evidence-2026",
     *,
     host_costs: Price = 0.0,
@@ -45,7 +46,7 @@ def improve(
     synchronous commit, a watchdog, and so on. It reports the annual benefit and the costs of each.
 
     Args:
-        of: a name from ``sengu list``, or a YAML file.
+        design: a name from ``sengu list``, or a YAML file.
         profile: the failure rates. None selects the default for the design's sites and links.
         host_costs: the annual cost of a host, such as ``1200`` or ``1200 EUR``. With the cost of
             downtime, it shows whether a change pays for itself.
@@ -64,7 +65,7 @@ def improve(
 
     prices = read_prices(host_costs, minute_costs)
     for_design, for_profile = split_overrides(settings)
-    design = Design.of(of, for_design)
+    loaded = Design.of(design, for_design)
     return find_improvements(
-        design, choose_profile(design, profile, for_profile), prices, seed, workers
+        loaded, choose_profile(loaded, profile, for_profile), prices, seed, workers
     )

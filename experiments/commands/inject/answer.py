@@ -44,6 +44,7 @@ from sengu.experiments.simulation.trials.trial import (
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.worker_map import worker_map
+from sengu.models.base.aliases import aliases
 from sengu.sim.clock import NS_PER_S, format_duration
 
 if TYPE_CHECKING:
@@ -113,6 +114,7 @@ def _run_batch(configs: Iterable[tuple[int, TrialConfig]]) -> dict[int, Mileston
     return rows
 
 
+@aliases(timeline="figure")
 class Trials(Answer):
     """Repeated trials of a design, each with the same injected faults.
 
@@ -149,6 +151,27 @@ class Trials(Answer):
                 finished(len(batch_rows))
         self.rows = [rows[number] for number in range(len(configs))]
 
+    @property
+    def frame(self) -> pd.DataFrame:
+        """A row for each trial, with its impact on users.
+
+        The columns are design, trial, total_downtime_s, split_brain_s, writes_lost and recovered
+        (whether users were served again when the trial ended). `milestones` has the event times.
+        """
+        import pandas as pd
+
+        return pd.DataFrame(
+            {
+                "design": self.design.name,
+                "trial": number,
+                "total_downtime_s": row["unserved_s"],
+                "split_brain_s": row.get("split_brain_s", 0.0),
+                "writes_lost": row.get("lost_in_the_end", 0.0),
+                "recovered": "unserved_at_end" not in row,
+            }
+            for number, row in enumerate(self.rows)
+        )
+
     @cached_property
     def milestones(self) -> pd.DataFrame:
         """The rows as a data frame, one for each trial.
@@ -180,7 +203,7 @@ class Trials(Answer):
         ]
         return pd.DataFrame(rows, columns=["time_s", "entity", "event", "words"])
 
-    def timeline(
+    def figure(
         self,
         trial: int = 0,
         *,

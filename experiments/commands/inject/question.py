@@ -31,7 +31,7 @@ if TYPE_CHECKING:
         FileOption(
             "--timeline FILE",
             "Draw the first trial: .png, .svg or .pdf.",
-            "timeline",
+            "figure",
             Output.PICTURE,
         ),
         FileOption(
@@ -44,7 +44,7 @@ if TYPE_CHECKING:
     ),
 )
 def inject(
-    into: DesignLike,
+    design: DesignLike,
     faults: str | Sequence[str],
     *,
     trials: int = 1,
@@ -62,7 +62,7 @@ def inject(
     as detection, promotion and the first write on the new master.
 
     Args:
-        into: the design: a name from ``sengu list``, or a YAML file.
+        design: a name from ``sengu list``, or a YAML file.
         faults: the fault and its time, such as ``kill redis@a01 at 60s``. Verbs: kill, restart,
             down, hang, slow, disk-stall, starve, isolate, cut, loss, delay, detour, resolv-conf,
             latent, logins, swap, kill-backend, shutdown, reboot, drain, evict, fence, reload,
@@ -82,7 +82,7 @@ def inject(
     from sengu.experiments.commands.inject.answer import Trials, plan_trials, read_log_format
 
     planned = plan_trials(
-        into,
+        design,
         faults,
         trials=trials,
         until=until,

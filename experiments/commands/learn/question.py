@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 @question(
     examples=(
         "sengu learn outages.csv --design my-design.yaml > my-profile.yaml",
-        "sengu run my-design.yaml --profile my-profile.yaml --promise 99.95%",
+        "sengu run my-design.yaml --profile my-profile.yaml --slo 99.95%",
     ),
     also=("history", "outages"),
     typed={

@@ -23,6 +23,7 @@ from sengu.experiments.commands.plan.runbook import (
 from sengu.experiments.commands.plan.strategies import RolloutStrategy, compute_longest_wait_s
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.spec.phrases import pluralise
+from sengu.models.base.aliases import aliases
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -37,6 +38,7 @@ def _format_worst(strategy: RolloutStrategy) -> str:
     return f"at worst {round(worst_s, 1):g} s"
 
 
+@aliases(left="skipped_hosts", strangers="unknown_hosts", invented="assumed_hosts")
 class PlanNotes(NamedTuple):
     """The context that a runbook shows in addition to its steps.
 
@@ -62,22 +64,8 @@ class PlanNotes(NamedTuple):
     faults: tuple[str, ...] = ()
     doubts: tuple[str, ...] = ()
 
-    @property
-    def left(self) -> Mapping[str, str]:
-        """A backward-compatible alias of `skipped_hosts`."""
-        return self.skipped_hosts
 
-    @property
-    def strangers(self) -> tuple[str, ...]:
-        """A backward-compatible alias of `unknown_hosts`."""
-        return self.unknown_hosts
-
-    @property
-    def invented(self) -> frozenset[str]:
-        """A backward-compatible alias of `assumed_hosts`."""
-        return self.assumed_hosts
-
-
+@aliases(foretold="prediction", suffer="impact_phrase")
 class Plan(Rows):
     """A maintenance plan: the steps with the least user impact, compared with a naive rollout.
 
@@ -302,8 +290,6 @@ class Plan(Rows):
     def impact_phrase(self) -> str:
         """The user impact as a verb phrase: "cannot write", or "are not served" without a store."""
         return "cannot write" if self.design.spec.stores else "are not served"
-
-    foretold, suffer = prediction, impact_phrase  # Aliases for compatibility with 0.5.0.
 
     def _summarise(self) -> Iterable[str]:
         yield self.prediction

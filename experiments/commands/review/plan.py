@@ -144,7 +144,7 @@ def _format_slo_options(slo: SloRequest | None) -> list[str]:
     if slo is None:
         return []
     at_most = [] if slo.at_most == AT_MOST else ["--at-most", f"{100 * slo.at_most:.10g}%"]
-    return ["--promise", f"{100 * slo.share:.10g}%", *at_most]
+    return ["--slo", f"{100 * slo.share:.10g}%", *at_most]
 
 
 def _format_decision_options(decide: str | None, worth: float, max_years: int | None) -> list[str]:

@@ -60,7 +60,7 @@ def review(
     incidents: int = 2,
     out: Path | str = "review.html",
     dask: str | None = None,
-    promise: Share | None = None,
+    slo: Share | None = None,
     at_most: Share = 0.01,
     max_time: str | None = None,
     horizon: str = "1y",
@@ -100,9 +100,9 @@ def review(
     _require_html(Path(out))
     if profile is None:
         profile = choose_profile_name(designs, settings)
-    slo, execution = read_slo(promise, at_most), build_execution(workers, dask, max_time)
+    target, execution = read_slo(slo, at_most), build_execution(workers, dask, max_time)
     options: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
-    options |= {"decide": decide, "worth": worth, "max_years": max_years, "slo": slo}
+    options |= {"decide": decide, "worth": worth, "max_years": max_years, "slo": target}
     options["prices"] = read_prices(host_costs, minute_costs)
     options["long_split_brain"] = long_split_brain
     plan = plan_page(designs, profile, incidents=incidents, varied=sensitivity, **options)

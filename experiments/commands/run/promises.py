@@ -42,7 +42,7 @@ def read_slo(promise: float | None, at_most: float) -> SloRequest | None:
 
 def require_shares(promise: float, at_most: float) -> None:
     """Raise ArgumentError unless both shares are strictly between 0 and 1."""
-    for name, value in (("promise", promise), ("at_most", at_most)):
+    for name, value in (("slo", promise), ("at_most", at_most)):
         if not 0 < value < 1:
             message = (
                 f"expected a share between 0 % and 100 %, such as 99.95%, not {100 * value:g} %"

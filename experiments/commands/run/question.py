@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     examples=(
         "sengu run deck-redis deck-full --profile cloud-2015 --years 200 --out results",
         "sengu run deck-redis deck-full --profile cloud-2015 --decide downtime",
-        "sengu run my-design.yaml --profile evidence-2026 --promise 99.95%",
+        "sengu run my-design.yaml --profile evidence-2026 --slo 99.95%",
     ),
     also=("simulate", "start"),
     prints=(ViewOption("--all", "Print all numbers.", "every_number"),),
@@ -42,7 +42,7 @@ def run(
     worth: Share = 0.1,
     dask: str | None = None,
     max_time: str | None = None,
-    promise: Share | None = None,
+    slo: Share | None = None,
     at_most: Share = 0.01,
     settings: Sequence[str] = (),
     long_split_brain: str = "60s",
@@ -63,7 +63,7 @@ def run(
         decide, worth: run until it is clear which design has less downtime, split-brain or
             writes-lost; differences below this share count as a tie.
         dask: the address of a Dask scheduler, or ``"local"`` to start one on this machine.
-        promise, at_most: a monthly SLO such as 0.9995, and the share of months that may miss it.
+        slo, at_most: a monthly SLO such as 0.9995, and the share of months that may miss it.
         long_split_brain: the duration above which a split brain counts towards split-brain risk.
         fresh_start: start every year from the initial state, instead of in ten-year service lives.
 
@@ -74,21 +74,21 @@ def run(
     from sengu.experiments.commands.run.answer import Results
     from sengu.experiments.commands.run.promises import add_site_losses, read_slo
 
-    slo, execution = read_slo(promise, at_most), build_execution(workers, dask, max_time)
+    target, execution = read_slo(slo, at_most), build_execution(workers, dask, max_time)
     long_split_brain_s = read_long_split_brain(long_split_brain)
     options: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
     options |= {"precision": precision, "metrics": metrics, "decide": decide, "worth": worth}
     options |= {"fresh_start": fresh_start, "max_years": max_years, "force": force}
     site_losses: list[str] = []
-    if slo is not None:
-        options["before_start"] = partial(add_site_losses, site_losses, slo)
+    if target is not None:
+        options["before_start"] = partial(add_site_losses, site_losses, target)
     result, notes = simulate_designs(designs, profile, execution, out, **options)
     result.long_split_brain_s = long_split_brain_s
-    return Results(result, notes, slo, site_losses)
+    return Results(result, notes, target, site_losses)
 
 
 @question(
-    examples=("sengu resume results", "sengu resume results --promise 99.95%"),
+    examples=("sengu resume results", "sengu resume results --slo 99.95%"),
     also=("continue",),
     typed={"directory": "DIR"},
     prints=(ViewOption("--all", "Print all numbers.", "every_number"),),
@@ -101,7 +101,7 @@ def resume(
     dask: str | None = None,
     scripts: Script | Sequence[Script] = (),
     max_time: str | None = None,
-    promise: Share | None = None,
+    slo: Share | None = None,
     at_most: Share = 0.01,
     long_split_brain: str = "60s",
 ) -> Results:
@@ -118,7 +118,7 @@ def resume(
         dask: as for :func:`run`.
         scripts: the unchanged code of the study's scripts, as for :func:`design`.
         max_time: more time for a study that stopped at its time limit.
-        promise, at_most, long_split_brain: as for :func:`run`.
+        slo, at_most, long_split_brain: as for :func:`run`.
 
     Raises StudyRefused if there is no study, its scripts' code is missing, or this version of sengu
     gives different results; StudyError if it cannot be finished.
@@ -130,10 +130,10 @@ def resume(
     from sengu.experiments.commands.run.promises import read_slo
     from sengu.models.script.code import use_code
 
-    slo, execution = read_slo(promise, at_most), build_execution(workers, dask, max_time)
+    target, execution = read_slo(slo, at_most), build_execution(workers, dask, max_time)
     long_split_brain_s = read_long_split_brain(long_split_brain)
     with use_code(load_scripts(scripts)):
-        return resume_results(Path(directory), execution, slo, long_split_brain_s, as_is=as_is)
+        return resume_results(Path(directory), execution, target, long_split_brain_s, as_is=as_is)
 
 
 @question(examples=("sengu adjust results",), typed={"directory": "DIR"})

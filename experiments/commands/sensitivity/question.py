@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     },
 )
 def sensitivity(
-    base: DesignLike,
+    design: DesignLike,
     profile: ProfileLike,
     vary: Varied,
     *,
@@ -50,7 +50,7 @@ def sensitivity(
     the others stay fixed. Save the result with ``--out`` to draw it with ``sengu plot tornado``.
 
     Args:
-        base: a name from ``sengu list``, or a YAML file.
+        design: a name from ``sengu list``, or a YAML file.
         profile: the failure rates and repair times.
         vary: a setting and the two ends of its range: ``sentinel.foo.quorum=1,3``. For a setting
             of the profile, add a prefix: ``profile.people.crew=1,2``.
@@ -68,5 +68,5 @@ def sensitivity(
     options["fresh_start"] = fresh_start
     options |= {"metric": metric, "method": method, "samples": samples}
     return analyse_sensitivity(
-        base, profile, vary, build_execution(workers, dask), out, force=force, **options
+        design, profile, vary, build_execution(workers, dask), out, force=force, **options
     )

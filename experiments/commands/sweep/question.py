@@ -10,7 +10,7 @@ from sengu.experiments.api.question import ViewOption, question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
-    from sengu.experiments.commands.run.answer import Results
+    from sengu.experiments.commands.sweep.answer import Sweep
 
 
 @question(
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     prints=(ViewOption("--all", "Print every column, with its intervals.", "details"),),
 )
 def sweep(
-    base: DesignLike,
+    design: DesignLike,
     profile: ProfileLike,
     vary: Varied,
     *,
@@ -37,14 +37,14 @@ def sweep(
     settings: Sequence[str] = (),
     long_split_brain: str = "60s",
     fresh_start: bool = False,
-) -> Results:
+) -> Sweep:
     """Simulate several values of a setting, all with the same fault sequence.
 
     Every combination is simulated. The output is a table and one conclusion. If the study is saved,
     ``sengu plot curve`` draws any metric against a varied value.
 
     Args:
-        base: the design: a name from ``sengu list``, or a YAML file.
+        design: a name from ``sengu list``, or a YAML file.
         profile: the failure profile.
         vary: a setting and its values: ``sentinel.foo.quorum=1,2,3``. For a setting of the
             profile, add a prefix: ``profile.people.crew=1,2``.
@@ -58,5 +58,5 @@ def sweep(
     options["fresh_start"] = fresh_start
     options["long_split_brain_s"] = read_long_split_brain(long_split_brain)
     return run_sweep(
-        base, profile, vary, build_execution(workers, dask), out, force=force, **options
+        design, profile, vary, build_execution(workers, dask), out, force=force, **options
     )

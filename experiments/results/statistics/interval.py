@@ -7,9 +7,15 @@ None and `method` gives the reason.
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
-from sengu.experiments.results.formatting import Formatter, format_range, short_number
+from sengu.experiments.results.formatting import (
+    Formatter,
+    format_percent,
+    format_range,
+    short_number,
+)
+from sengu.models.base.aliases import aliases, unlisted
 
 MIN_RELIABLE_EVENTS = 30
 """A mean based on fewer events than this is marked "rough", because repair times are very skewed.
@@ -29,6 +35,9 @@ UNDERSAMPLED_CAUSES = "with room for causes that were hardly sampled"
 INCIDENT = "incident"
 """The `Interval.period` of a mean that was estimated in incident mode."""
 
+PROBABILITY = "probability"
+"""The `Interval.unit` of a number from 0 to 1, which prints as a percentage."""
+
 _TOO_WIDE_FACTOR = 100.0
 """An upper bound that is this many times the estimate is too wide to act on (a design choice)."""
 
@@ -36,12 +45,14 @@ _NEGLIGIBLE = 1e-4
 """A lower bound below this share of the upper bound is written as 0."""
 
 
-@dataclass(frozen=True)
+@aliases(more_than_chance="is_significant", surely_more="is_significantly_positive")
+@unlisted("thin", "needed", "life_runs", "p_any_high", "has_mean", "never_seen", "text_parts")
+@dataclass(frozen=True, repr=False)
 class Interval:
-    """An estimate and its confidence interval.
+    """An estimate and its confidence interval; ``float(interval)`` is the estimate.
 
     Attributes:
-        estimate: the point estimate, in the unit of the metric.
+        estimate: the point estimate.
         low: the lower bound, or None if the sample gives none.
         high: the upper bound, or None if the sample gives none.
         method: a description of how the bounds were computed.
@@ -56,6 +67,7 @@ class Interval:
         needed: the required sample size, if this sample is known to be too small. The interval
             then undercovers, and `text` shows no estimate.
         life_runs: how many consecutive observations share a world, and may be correlated.
+        unit: the unit of the estimate and its bounds, such as ``min/year``; empty if unstated.
     """
 
     estimate: float
@@ -70,6 +82,17 @@ class Interval:
     confidence: float = 0.95
     needed: int | None = None
     life_runs: int = 1
+    unit: str = field(default="", compare=False)
+
+    @property
+    def is_small_sample(self) -> bool:
+        """Whether the mean is based on too few events to be reliable."""
+        return self.thin
+
+    @property
+    def required_n(self) -> int | None:
+        """The sample size that a valid interval requires, if this sample is too small."""
+        return self.needed
 
     @property
     def has_mean(self) -> bool:
@@ -100,14 +123,10 @@ class Interval:
         """Whether the whole interval lies above 0."""
         return self.needed is None and self.low is not None and self.low > 0
 
-    # Released names.
-    more_than_chance = is_significant
-    surely_more = is_significantly_positive
-
-    def scaled(self, factor: float) -> Interval:
-        """Return the interval multiplied by a positive factor."""
+    def scaled(self, factor: float, unit: str = "") -> Interval:
+        """Return the interval multiplied by a positive factor, which converts it to ``unit``."""
         low, high = (None if bound is None else factor * bound for bound in (self.low, self.high))
-        return replace(self, estimate=factor * self.estimate, low=low, high=high)
+        return replace(self, estimate=factor * self.estimate, low=low, high=high, unit=unit)
 
     def text(self, number: Formatter = short_number, unit: str = "", *, brief: bool = False) -> str:
         """Format the estimate and its interval: ``0.2 s (95 % CI 0.2 to 0.4 s)``.
@@ -161,8 +180,23 @@ class Interval:
             return f"at most {number(self.high)}"
         return f"at most 1 {self.period} in {max(1, int(1 / self.p_any_high))}"
 
+    def __float__(self) -> float:
+        return float(self.estimate)
+
+    def __round__(self, digits: int | None = None) -> float:
+        return round(self.estimate, digits)
+
+    def __format__(self, spec: str) -> str:
+        """Format the estimate as a number, as in ``f"{downtime:.1f}"``; by default, as `str`."""
+        return format(self.estimate, spec) if spec else str(self)
+
     def __str__(self) -> str:
-        return self.text()
+        if self.unit == PROBABILITY:
+            return self.text(format_percent)
+        return self.text(unit=f" {self.unit}" if self.unit else "")
+
+    def __repr__(self) -> str:
+        return f"<Interval {self}>"
 
 
 def require_confidence(confidence: float) -> None:

@@ -38,7 +38,7 @@ def _lazy_trace(seed: int) -> object:
 
 def _picture(seed: int) -> object:
     trials = sengu.inject("sentinel-2-hosts", "kill redis@a at 60s", seed=seed, workers=1)
-    return trials.timeline(size=("slide", "document")[seed % 2]).png(20)
+    return trials.figure(size=("slide", "document")[seed % 2]).png(20)
 
 
 @pytest.mark.usefixtures("frequent_switches")

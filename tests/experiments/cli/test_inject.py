@@ -55,7 +55,7 @@ def test_an_untitled_design_is_shown_by_its_name() -> None:
         "applications": {"web": {"instances": ["a"], "stores": ["shop"]}},
     }
     untitled = design(document, "naive")
-    assert inject(untitled, "down a at 60s").timeline().about == "naive: down a at 60s"
+    assert inject(untitled, "down a at 60s").figure().about == "naive: down a at 60s"
     assert "<b>naive</b>" in untitled._repr_html_()
 
 

@@ -147,4 +147,4 @@ def test_the_exit_code_distinguishes_yes_no_and_undecided(
     for invalid in ("150%", "0", "100%", "lots"):
         assert main([*few, "--promise", invalid]) == 2
         expected = "percentage" if invalid == "lots" else "share"
-        assert f"--promise: expected a {expected}" in capsys.readouterr().err
+        assert f"--slo: expected a {expected}" in capsys.readouterr().err
