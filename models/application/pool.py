@@ -136,6 +136,13 @@ class Pool(Entity):
         """The server that the pool is connected to, or None."""
         return self.connection.server if self.connection is not None else None
 
+    @property
+    def blocking_server(self) -> Server | None:
+        """The server that leaves the pool's writes unanswered, even between two connections."""
+        servers = self.resolution.servers if self.server is None else (self.server,)
+        reached = (server for server in servers if self.end.receives_from(server.process))
+        return next((server for server in reached if server.blocks_writes), None)
+
     @computed
     def write_target(self) -> Server | None:
         """The server that currently acknowledges the pool's writes, or None."""

@@ -148,6 +148,7 @@ def _add(draft: Draft) -> None:
         line for options in sections for line in _semi_sync_lines(options, "slave", "replica")
     )
     group |= _server_options(draft, (*acknowledging, *topology_lines(draft.deployment)))
+    group |= _semi_sync_scope(draft, sections)
     lines = [read_only_lines(section) for section in sections]
     if any(lines):
         writable = any(
@@ -169,6 +170,16 @@ def _add(draft: Draft) -> None:
             draft.guesses.append("that an operator promotes a replica")
         elif sections:
             draft.uncertain.append("the kind of cluster (no file shows how MySQL replicates)")
+
+
+def _semi_sync_scope(draft: Draft, sections: Sequence[Directive]) -> dict[str, Sourced]:
+    """Restrict semi-sync to the master, if only one of several servers' own files enables it."""
+    enabling = [section for section in sections if _semi_sync_lines(section, "master", "source")]
+    specific = [*filter(is_server_specific, sections)]
+    if len(enabling) != 1 or enabling[0] not in specific or len(specific) < 2:
+        return {}
+    origin = draft.origin(*_semi_sync_lines(enabling[0], "master", "source"))
+    return {"rpl-semi-sync-master-enabled": Sourced("master", origin)}
 
 
 def _semi_sync_lines(server: Directive, *sides: str) -> list[Directive]:

@@ -9,7 +9,8 @@ Transactions that a replica applies and logs count as commits too, because
 ``repl_semi_report_commit`` does not check the thread. Nothing acknowledges them, so a replica times
 out long before its promotion, and its first commit as master does not wait. Replicas log applied
 transactions if they use GTIDs, for which MySQL 5.6 requires ``log-slave-updates``. The SQL thread's
-wait for that timeout is not modelled.
+wait is modelled only if it never times out: the replica then applies nothing, and STOP SLAVE does
+not return (measured with 5.7.20, ``tests/fidelity/data/mysqlfailover-failovers``).
 """
 
 from __future__ import annotations
@@ -25,12 +26,22 @@ from sengu.sim.watch import Watch
 if TYPE_CHECKING:
     from sengu.models.mysql.server import MySqlServer
 
+BLOCKED_REPLICA: Final = (
+    "the replica cannot be promoted: with rpl_semi_sync_master_enabled and no timeout, it waits "
+    "forever for a replica of its own"
+)
+"""The reason why a failover is stuck, for a manager's ``obstacle``."""
+
 
 class SemiSync(Entity):
-    """The master's side of semi-sync. ``on`` is ``Rpl_semi_sync_master_status``."""
+    """The master's side of semi-sync.
+
+    ``enabled`` is ``rpl_semi_sync_master_enabled``, and ``on`` is ``Rpl_semi_sync_master_status``.
+    """
 
     server: Final[MySqlServer]
     timeout: Final[Alarm]
+    enabled: bool = state(False)
     on: bool = state(False)
     waits_since_ns: int = state(-1)
 
@@ -39,8 +50,11 @@ class SemiSync(Entity):
         super().__init__(kernel, f"{server.address}/semi-sync")
         self.server = server
         self.timeout = Alarm(kernel, f"{self.path}/timeout")
-        self.on = self.enabled
-        if self.enabled:
+        spec = server.spec
+        is_used = spec.semi_sync != "off"
+        is_exempt = spec.is_semi_sync_on_master_only and server.process.host.name != spec.master
+        self.on = self.enabled = is_used and not is_exempt
+        if is_used:
             Watch(
                 kernel,
                 f"{self.path}/acked",
@@ -63,7 +77,7 @@ class SemiSync(Entity):
                 self._on_applying,
                 False,
             )
-        if self.enabled and not server.spec.rpl_semi_sync_master_wait_no_slave:
+        if is_used and not spec.rpl_semi_sync_master_wait_no_slave:
             Watch(
                 kernel,
                 f"{self.path}/deserted",
@@ -71,11 +85,6 @@ class SemiSync(Entity):
                 self._fall_back,
                 False,
             )
-
-    @property
-    def enabled(self) -> bool:
-        """The value of ``rpl_semi_sync_master_enabled``."""
-        return self.server.spec.semi_sync != "off"
 
     @property
     def _slaves(self) -> list[MySqlServer]:
@@ -105,6 +114,13 @@ class SemiSync(Entity):
         return self.enabled and self.on and not self.has_enough_acks
 
     @property
+    def blocks_sql_thread(self) -> bool:
+        """Whether the server is a replica whose SQL thread waits for an acknowledgement forever."""
+        server = self.server
+        is_applying = self.blocks_commits and server.master is not None and server.sql_running
+        return is_applying and server.spec.gtid_mode and server.spec.semi_sync_never_times_out
+
+    @property
     def withholds_acks(self) -> bool:
         """Whether writes go unacknowledged.
 
@@ -113,7 +129,7 @@ class SemiSync(Entity):
         """
         if not self.blocks_commits:
             return False
-        if self._is_waiting or self.server.spec.rpl_semi_sync_master_timeout == "infinite":
+        if self._is_waiting or self.server.spec.semi_sync_never_times_out:
             return True
         others = (server for server in self.server.group if server is not self.server)
         return not any(other.is_master and other.process.running for other in others)
@@ -130,7 +146,7 @@ class SemiSync(Entity):
     def _logs_replicated_writes(self) -> bool:
         """Whether the server is a replica that logs transactions which nothing acknowledges."""
         spec = self.server.spec
-        waits_forever = spec.rpl_semi_sync_master_timeout == "infinite"
+        waits_forever = spec.semi_sync_never_times_out
         is_slave = self.server.master is not None
         return is_slave and spec.gtid_mode and not (waits_forever or self.has_enough_acks)
 
@@ -144,11 +160,17 @@ class SemiSync(Entity):
 
     def settle(self) -> None:
         """Initialise the steady state, in which any initial wait timed out long ago."""
-        waits_forever = self.server.spec.rpl_semi_sync_master_timeout == "infinite"
+        waits_forever = self.server.spec.semi_sync_never_times_out
         self.on = self.enabled and (waits_forever or self._meets_wait_count(self._slaves))
 
+    def hand_over(self, master: SemiSync) -> None:
+        """Move the option to ``master`` if only a master may have it, as an operator would."""
+        if self.enabled and self.server.spec.is_semi_sync_on_master_only:
+            self.enabled = self.on = False
+            master.enabled = master.on = True
+
     def _on_acked(self, acked: bool) -> None:
-        if acked and not self.on:
+        if acked and self.enabled and not self.on:
             self.on = True
             self.server.record("Rpl_semi_sync_master_status", value="ON")
 

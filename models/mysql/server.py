@@ -24,7 +24,7 @@ from sengu.sim.watch import Watch
 Role = Literal["master", "slave"]
 
 NEVER_NS: Final = YEAR_NS
-"""The catch-up time from an unreachable server, longer than any timeout."""
+"""The duration of a catch-up that never ends, longer than any timeout."""
 
 
 class MySqlServer(Transactions):
@@ -120,6 +120,20 @@ class MySqlServer(Transactions):
         return self.process.running and not (refuses or self.process.latent_noticed)
 
     @property
+    def blocks_writes(self) -> bool:
+        """Whether commits wait for a replica, so that clients get no reply."""
+        return self.semisync.blocks_commits and not self.read_only
+
+    @property
+    def is_sql_thread_blocked(self) -> bool:
+        """Whether the SQL thread is stuck in a commit, so that STOP SLAVE does not return.
+
+        :meth:`stop_slave` assumes that its caller turns semi-sync off for the moment, as an
+        operator would. Programs do not, so they must check this first.
+        """
+        return self.process.alive and self.semisync.blocks_sql_thread
+
+    @property
     def refusal(self) -> tuple[str, str]:
         """The reason why a running master acknowledges no writes, and the responsible option."""
         if self.read_only:
@@ -180,6 +194,7 @@ class MySqlServer(Transactions):
         was_master = self.master is None
         self.master = master
         if was_master:
+            self.semisync.hand_over(master.semisync)
             self.sql_thread.stop(self.received, self.kernel.now)
             self.sql_running = False
             self._on_role_changed()
@@ -233,6 +248,8 @@ class MySqlServer(Transactions):
         """Return the time to apply the relay log in ns, or None if the SQL thread is stopped."""
         if not self.sql_thread.running:
             return None
+        if self.is_sql_thread_blocked:
+            return NEVER_NS
         waits_ns = self.sql_thread.wait_ns(self.kernel.now)
         return max(waits_ns, self.sql_lag_ns()) if self.receiving else waits_ns
 

@@ -52,6 +52,9 @@ CRASH_RECOVERY: Final[Distribution] = Lognormal.from_median_p95(40.0, 360.0)
 # random instant the unsynced tail is up to that old.
 UNSYNCED_BINLOG: Final[Distribution] = Uniform(0.0, 30.0)
 
+_ENDLESS_TIMEOUT_NS: Final = from_seconds(86_400)
+"""Heuristic: my.cnf has no infinite timeout, so a day or more stands for one."""
+
 _LEGACY_KEYS: Final = (
     *("master", "slaves", "skip-slave-start", "slave-net-timeout", "master-connect-retry"),
     *("master-retry-count", "rpl-semi-sync-master-enabled", "rpl-semi-sync-slave-enabled"),
@@ -82,11 +85,6 @@ class MySqlSpec(StrictModel):
         "slave-skip-errors": "replication errors are not simulated; remove this key",
     }
     units: ClassVar[Mapping[str, str]] = {"rpl-semi-sync-master-timeout": "ms"}
-    safeguards: ClassVar[tuple[Mapping[str, str], ...]] = (
-        {"rpl-semi-sync-master-timeout": "infinite"},
-        {"rpl-semi-sync-master-timeout": "infinite"}
-        | dict.fromkeys(("rpl-semi-sync-master-enabled", "rpl-semi-sync-slave-enabled"), "yes"),
-    )
     version: Version = "5.6"
     """The MySQL version, which determines some of the defaults."""
     gtid_mode: YesNo = False
@@ -116,8 +114,12 @@ class MySqlSpec(StrictModel):
     """The number of connection attempts after which a replica gives up. Default: `86400` (`10` in
     8.4)
     """
-    rpl_semi_sync_master_enabled: YesNo = False
-    """Make each commit wait until a replica has received it."""
+    rpl_semi_sync_master_enabled: YesNo | Literal["master", "source"] = False
+    """Make each commit wait until a replica has received it. `yes` sets this on every server, so a
+    replica's own commits wait too: with an infinite timeout, it applies nothing and cannot be
+    promoted. `master` (or `source`) sets it on the master only. After a failover, it is then off
+    until operators have made the old master a replica.
+    """
     rpl_semi_sync_slave_enabled: YesNo = False
     """Make replicas acknowledge the transactions that they receive."""
     rpl_semi_sync_master_timeout: PositiveDuration | Literal["infinite"] = from_seconds(10)
@@ -217,6 +219,17 @@ class MySqlSpec(StrictModel):
         if point is None:
             point = "AFTER_COMMIT" if self.version == "5.6" else "AFTER_SYNC"
         return "after_commit" if point == "AFTER_COMMIT" else "after_sync"
+
+    @property
+    def is_semi_sync_on_master_only(self) -> bool:
+        """Whether only the master has ``rpl_semi_sync_master_enabled``."""
+        return isinstance(self.rpl_semi_sync_master_enabled, str)
+
+    @property
+    def semi_sync_never_times_out(self) -> bool:
+        """Whether the semi-sync timeout is infinite, or too long to be meant to expire."""
+        timeout = self.rpl_semi_sync_master_timeout
+        return timeout == "infinite" or timeout >= _ENDLESS_TIMEOUT_NS
 
     @property
     def hosts(self) -> tuple[str, ...]:

@@ -78,6 +78,36 @@ def propose_semi_sync(design: DesignSpec, system: System) -> Iterator[ProposedCh
         yield ProposedChange(text, settings, "writes_lost", (), slower_ns, note=note)
 
 
+def propose_lossless_semi_sync(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose semi-sync that never falls back, enabled on the master only.
+
+    A master without replicas then acknowledges nothing, which also fences it. On a replica, the
+    same options would block the SQL thread, and with it every failover.
+    """
+    for name, group in design.mysql.items():
+        is_set = group.is_semi_sync_on_master_only and group.semi_sync_never_times_out
+        if is_set or not group.slaves:
+            continue
+        master, replica = group.roles
+        options = (
+            f"{master}-enabled={master}",
+            f"{replica}-enabled=yes",
+            f"{master}-timeout=infinite",
+        )
+        slower_ns = min(round_trip_ns(design, group.master, host) for host in group.slaves)
+        is_blocked = group.semi_sync != "off" and group.semi_sync_never_times_out
+        yield ProposedChange(
+            f"Use semi-synchronous replication without a timeout in MySQL {name}, "
+            f"enabled on the {master} only",
+            tuple(f"mysql.{name}.rpl-semi-sync-{option}" for option in options),
+            "down_s" if is_blocked else "writes_lost",
+            slower_ns=slower_ns if group.semi_sync == "off" else 0,
+            note="each my.cnf must load the semi-sync plugins. Keep "
+            f"rpl_semi_sync_{master}_enabled off on every {replica}, where it blocks the failover, "
+            f"and move it to the new {master} once that has a {replica}",
+        )
+
+
 def propose_no_restart(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose leaving a crashed master down, so that it cannot return as a second master."""
     for name in dict.fromkeys(monitor.of for monitor in design.mysqlfailover.values()):
@@ -145,6 +175,7 @@ MYSQL: Final = System(
         propose_monitored_replica,
         propose_fewer_replicas,
         propose_semi_sync,
+        propose_lossless_semi_sync,
         propose_no_restart,
         propose_durable_logs,
         propose_supervisor,

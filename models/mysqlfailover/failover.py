@@ -131,7 +131,7 @@ def _catch_up(tool: MysqlFailover, new: MySqlServer, slave: MySqlServer) -> Work
     if not sources:
         return
     yield from _query(tool, new, "catch-up")
-    new.stop_slave()
+    yield from _stop_slave(tool, new)
     # FLUSH TABLES WITH READ LOCK on the replica has no timeout.
     yield from _query(tool, slave, "flush-tables")
     needed_ns = new.fetch_from(slave)
@@ -143,7 +143,16 @@ def _catch_up(tool: MysqlFailover, new: MySqlServer, slave: MySqlServer) -> Work
         # The wait returns -1, which the tool ignores, so the remaining transactions are lost.
         tool.record("catch-up-timed-out", server=new.address, source=slave.address)
     yield from _query(tool, new, "catch-up")
-    new.stop_slave()
+    yield from _stop_slave(tool, new)
+
+
+def _stop_slave(tool: MysqlFailover, slave: MySqlServer) -> Work[None]:
+    """Send STOP SLAVE, which waits without a timeout for the SQL thread to finish its commit."""
+    if slave.is_sql_thread_blocked:
+        tool.record("stop-slave-blocked", slave=slave.address)
+        yield Wait(None, lambda: not slave.is_sql_thread_blocked)
+    if slave.process.alive:
+        slave.stop_slave()
 
 
 def _check_aliases(tool: MysqlFailover) -> Work[None]:
@@ -164,7 +173,7 @@ def _query(tool: MysqlFailover, server: MySqlServer, step: str) -> Work[None]:
 def _switch_slaves(tool: MysqlFailover, new: MySqlServer) -> Work[None]:
     tool.record("stopping-slaves")
     for slave in (yield from _live_slaves(tool)):
-        slave.stop_slave()
+        yield from _stop_slave(tool, slave)
     yield from _check_aliases(tool)
     tool.slaves = tuple(slave for slave in tool.slaves if slave is not new)
     tool.discovered = tuple(slave for slave in tool.discovered if slave is not new)

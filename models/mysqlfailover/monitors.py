@@ -16,6 +16,7 @@ from sengu.models.consul.cluster import ConsulCluster
 from sengu.models.consul.http_api import HttpApi
 from sengu.models.consul.scripts import deregister_master_db, register_master_db
 from sengu.models.consul.spec import HooksSpec
+from sengu.models.mysql.semisync import BLOCKED_REPLICA
 from sengu.models.mysql.server import MySqlServer
 from sengu.models.mysql.store import MySqlStore
 from sengu.models.mysqlfailover.hooks import Hooks
@@ -59,6 +60,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
             tool.process.running
             and tool.process.host.name != lost_host
             and tool.mode != "fail"
+            and not any(slave.is_sql_thread_blocked for slave in tool.slaves)
             and tool.master.process.host.name == lost_host
             for tool in self.programs
         )
@@ -80,6 +82,8 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
     @property
     def obstacle(self) -> str:
         """The reason why no monitor can fail over, or an empty string if one can."""
+        if any(tool.is_blocked for tool in self.programs):
+            return BLOCKED_REPLICA
         modes = {tool.mode for tool in self.programs if tool.process.alive}
         if not modes:
             hosts = ", ".join(tool.process.host.name for tool in self.programs)
@@ -126,6 +130,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
             if self._can_reach(tool, master)
             and (
                 not tool.process.alive
+                or tool.is_blocked
                 or tool.mode == "fail" != tool.spec.failover_mode
                 or (tool.phase == "calm" and tool.master.address != master.address)
             )
@@ -168,7 +173,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
 
 def _can_fail_over(tool: MysqlFailover) -> bool:
     """Return whether this monitor is failing over, or could still start a failover."""
-    if not tool.process.alive:
+    if not tool.process.alive or tool.is_blocked:
         return False
     if tool.phase == "failing-over":
         return True

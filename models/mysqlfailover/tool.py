@@ -138,6 +138,12 @@ class MysqlFailover(Entity):
         """The connection to the master."""
         return self.link(self.master)
 
+    @property
+    def is_blocked(self) -> bool:
+        """Whether a failover is stuck on a replica whose SQL thread never finishes its commit."""
+        is_failing_over = self.phase == "failing-over"
+        return is_failing_over and any(slave.is_sql_thread_blocked for slave in self.slaves)
+
     def link(self, server: MySqlServer) -> Link:
         """Return the connection to a server."""
         return self.links[server.address]

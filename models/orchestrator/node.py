@@ -42,6 +42,8 @@ a new connection, and 10 s on an open one.
 """
 _STOP_REPLICA_NS: Final = from_seconds(2)
 """Measured duration of STOP REPLICA while the replica is connecting to an unresponsive source."""
+_STATEMENT_TIMEOUT_NS: Final = from_seconds(600)
+"""``MySQLTopologyReadTimeoutSeconds``, which ends a STOP REPLICA that does not return."""
 _STATEMENTS_DURATION: Final[Distribution] = Uniform(0.6, 1.5)
 """Measured total duration of the statements of a failover."""
 
@@ -218,6 +220,9 @@ class Orchestrator(Entity):
         self.process.record("recover-dead-master", server=dead.address)
         yield self._sleep(self.spec.pre_failover_processes)
         probes = self._replicas
+        if not is_manual and self.cluster.has_blocked_replica:
+            yield Wait(self.kernel.now + _STATEMENT_TIMEOUT_NS)
+            probes = [probe for probe in probes if not probe.server.is_sql_thread_blocked]
         if self.probes[dead].outcome in ("silent", "hung"):
             yield Wait(self.kernel.now + _STOP_REPLICA_NS)
         if len(probes) > 1:

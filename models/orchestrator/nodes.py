@@ -16,6 +16,7 @@ from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters
 from sengu.models.base.system import Lane
 from sengu.models.consul.cluster import ConsulCluster
+from sengu.models.mysql.semisync import BLOCKED_REPLICA
 from sengu.models.mysql.server import MySqlServer
 from sengu.models.mysql.store import MySqlStore
 from sengu.models.orchestrator.choice import CandidateSelector
@@ -166,6 +167,11 @@ class Orchestrators(ManagerOf[MySqlStore]):
         return "" if self.unblocked.due else "recovery-blocked"
 
     @property
+    def has_blocked_replica(self) -> bool:
+        """Whether the SQL thread of a replica is stuck in a commit."""
+        return any(server.is_sql_thread_blocked for server in self.store.servers.values())
+
+    @property
     def is_downtime_planned(self) -> bool:
         """Whether operators have announced a planned write stop."""
         return self.runbook is not None and self.runbook.planned
@@ -212,14 +218,15 @@ class Orchestrators(ManagerOf[MySqlStore]):
         enough = 2 * remaining > len(self.programs) if self.spec.raft_enabled else remaining > 0
         allowed = self.candidate_selector(self.source).allows(self.store.servers[replica.address])
         applies = self.spec.apply_mysql_promotion_after_master_failover
-        return self.has_manual_failover or (enough and allowed and applies and not self.blocker)
+        is_blocked = self.blocker or self.has_blocked_replica
+        return self.has_manual_failover or (enough and allowed and applies and not is_blocked)
 
     @property
     def stage(self) -> Stage:
         """The stage of the leader's recovery."""
         leader = self.leader
         if leader.operation and leader.process.running:
-            return "promote"
+            return "repair" if self.has_blocked_replica else "promote"
         if not self._is_leader_working:
             return "elect" if self._is_leaderless() else "repair"
         if self.blocker or leader.probes[self.source].is_responsive:
@@ -243,6 +250,8 @@ class Orchestrators(ManagerOf[MySqlStore]):
             return describe_lost_majority(processes, "Orchestrator nodes")
         if self.leader.analysis == "DeadMasterAndReplicas":
             return "Orchestrator reaches neither the source nor a replica"
+        if self.has_blocked_replica and self.leader.analysis in DEAD:
+            return BLOCKED_REPLICA
         return _BLOCKERS.get(self.blocker, "")
 
     @property

@@ -40,6 +40,7 @@ class FakeServer(Entity):
     relay_s: float | None = state(0.0)
     fetch_s: float = state(0.0)
     is_replicating: bool = state(False)
+    is_sql_thread_blocked: bool = state(False)
     statements: tuple[str, ...] = hidden(())
 
     def __init__(self, process: Process) -> None:

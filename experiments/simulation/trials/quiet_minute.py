@@ -40,7 +40,7 @@ def _failure(
 ) -> Failure:
     for pool in instance.pools:
         if pool.write_target is None:
-            server = pool.server
+            server = pool.server or pool.blocking_server
             option = server.refusal[1] if server is not None and server.is_master else ""
             path = _find_option_path(design, pool.store, option)
             return Failure(

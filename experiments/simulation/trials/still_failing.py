@@ -64,6 +64,8 @@ def _describe_unknown_name(world: World, target: str, lookup: str | None) -> str
 
 
 def _describe_pool_failure(world: World, pool: Pool) -> str:
+    if blocking := pool.blocking_server:
+        return f"{blocking.address} {blocking.refusal[0]}"
     server = pool.server
     if server is None:
         if unknown := _describe_unknown_name(world, pool.store, pool.spec.lookup):

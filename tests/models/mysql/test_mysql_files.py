@@ -149,6 +149,7 @@ def test_each_file_has_its_own_side_of_semi_sync(order: int) -> None:
     ]
     found = design(dict(files[::order])).mysql["mysql"]
     assert (found.semi_sync, found.rpl_semi_sync_slave_enabled) == ("after_sync", True)
+    assert found.is_semi_sync_on_master_only
 
 
 def test_an_arbitrator_may_list_the_nodes_with_commas() -> None:

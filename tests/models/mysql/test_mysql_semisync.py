@@ -188,3 +188,15 @@ def test_a_run_starts_after_the_initial_timeout() -> None:
     )
     world.run(1.0)
     assert world.acked_writes.acked_count == pytest.approx(RATE_PER_S)
+
+
+def test_the_option_moves_when_the_old_master_becomes_a_replica() -> None:
+    """If this fails, semi-sync on the master only would be lost for good, or block the replica."""
+    spec = semi_sync(rpl_semi_sync_master_enabled="master", rpl_semi_sync_master_timeout="infinite")
+    world = MySqlWorld(2, spec)
+    world.run(10.0)
+    world.promote("db02")
+    assert world["db02"].accepts_writes and not world["db01"].accepts_writes
+    world.do(lambda: world["db01"].rebuild_from(world["db02"]))
+    assert world["db02"].semisync.fastest_replica() is world["db01"]
+    assert not world["db01"].is_sql_thread_blocked

@@ -271,3 +271,11 @@ def test_proxysql_spreads_writes_over_two_sources() -> None:
     """If this fails, a client would stay on one source, so a split brain might lose no writes."""
     trials = sengu.inject("mysql-orchestrator", "isolate a at 60s for 3min", trials=4)
     assert trials.milestones["db_lost"].min() > 1000
+
+
+@pytest.mark.parametrize(("where", "writing"), [("yes", ""), ("source", "b")])
+def test_semi_sync_without_a_timeout_must_be_off_on_replicas(where: str, writing: str) -> None:
+    """If this fails, Orchestrator would promote a replica that cannot stop its SQL thread."""
+    options = f"source-enabled={where}", "replica-enabled=yes", "source-timeout=infinite"
+    settings = (f"mysql.db.rpl-semi-sync-{option}" for option in options)
+    assert writers(run_faults(DEAD, *settings, lasts_s=1200)) == writing

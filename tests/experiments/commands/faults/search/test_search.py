@@ -117,7 +117,7 @@ def test_an_empty_result_says_what_was_searched(capsys: pytest.CaptureFixture[st
         (GALERA, "split-brain", step("isolate", "a", 60, 90), "galera.db.pc-ignore-sb=no"),
         (STRICT_PAIR, "outage", step("isolate", "a", 60, 90), "use-pg-rewind=yes"),
         (CLUSTER, "lost-writes", step("isolate", "a", 60, 90), "min-replicas-max-lag=2s"),
-        (SEMI_SYNC, "lost-writes", step("isolate", "a", 60, 90), "master-timeout=infinite"),
+        (SEMI_SYNC, "lost-writes", step("isolate", "a", 60, 90), "source-timeout=infinite"),
     ],
     ids=["proposed", "reset", "no-weakening", "cluster", "safeguard"],
 )
