@@ -27,7 +27,13 @@ Floats = NDArray[np.float64]
 Ints = NDArray[np.int64]
 Causes = dict[str, dict[str, Floats]]
 
-WORK_COUNTS: Final = ("pages", "interventions", "hosts_rewrites", "dnsmasq_restarts")
+WORK_COUNTS: Final = (
+    "pages",
+    "interventions",
+    "hosts_rewrites",
+    "dnsmasq_restarts",
+    "false_removals",
+)
 STATE_DURATIONS: Final = (
     "split_brain_unserved_s",
     "name_empty_s",

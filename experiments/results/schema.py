@@ -135,6 +135,10 @@ RUNS = (
         "year",
         "year of the service life; year 1 starts in the design's initial state",
     ),
+    _count(
+        "false_removals",
+        "instances that a Consul check removed after a timeout, and that answered within 2 min",
+    ),
 )
 
 CAUSES = (
@@ -245,6 +249,7 @@ ADDED_TABLES: Final = ("stores",)
 
 ADDED: Final[Mapping[tuple[str, str], float | str | None]] = {
     ("runs", "failovers_needless"): None,
+    ("runs", "false_removals"): None,
     ("runs", "unserved_s"): None,
     ("runs", "service_year"): 1,
     ("incidents", "unserved_s"): None,

@@ -118,6 +118,11 @@ METRICS: Final = {
     ),
     "hosts_rewrites_per_year": MetricText("hosts files written/year", hide_if_zero=True),
     "dnsmasq_restarts_per_year": MetricText("dnsmasq restarts/year", hide_if_zero=True),
+    "false_removals_per_year": MetricText(
+        "false removals/year",
+        "a Consul check timed out on an instance that answered again within 2 min",
+        hide_if_zero=True,
+    ),
 }
 """The metrics of a summary, in table order."""
 

@@ -309,11 +309,11 @@ class Agent(Entity):
             check.on_resume(paused_ns)
 
     def reload(self) -> None:
-        """Handle SIGHUP: keep the statuses, and give each check a new random phase."""
+        """Handle SIGHUP: restart the checks, and register any deregistered service again."""
         if self.process.running:
             self.process.record("reload")
             for check in self.checks:
-                check.reset_phase()
+                check.reload()
 
     def terminate(self) -> None:
         """Handle SIGTERM. Since 0.7 a client leaves; a server does not (``leave_on_terminate``)."""

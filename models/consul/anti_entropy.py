@@ -185,7 +185,8 @@ class AntiEntropy(Entity):
         for check in self.checks:
             if check.record.status != check.status:
                 self.catalogue.set_check(check.record, check.status)
-                self.process.record("synced", check=check.spec.check_id, status=check.status)
+                status = check.status or "deregistered"
+                self.process.record("synced", check=check.spec.check_id, status=status)
 
     def push_change(self) -> None:
         """Send a changed status. On failure, retry for 7 s or, before Consul 0.7, drop the change.

@@ -190,8 +190,8 @@ class Catalogue(Entity):
         record.checks = tuple(sorted((*record.checks, check_record), key=lambda item: item.path))
         return check_record
 
-    def set_check(self, record: CheckRecord, status: Status) -> None:
-        """Commit the status that an agent has sent."""
+    def set_check(self, record: CheckRecord, status: Status | None) -> None:
+        """Commit the status that an agent has sent; None deregisters the instance."""
         if record.status != status:
             record.status = status
             self.index += 1

@@ -3,7 +3,7 @@
 Source: ``CheckMonitor`` and ``CheckHTTP`` in ``command/agent/check.go``; since 0.7,
 ``agent/checks/check.go``. The first run starts U(0, interval) after registration. Each further run
 starts one interval after the previous one ends, so the period is interval + run time. A run that
-hangs becomes critical at the timeout.
+hangs fails at the timeout. A script's timeout bypasses the thresholds; an HTTP check's does not.
 
 Simplifications: a run does its DNS lookup and role check as soon as it starts. The agent's local
 status changes at the same time as the status in the catalogue, which is one commit too late. On a
@@ -17,7 +17,10 @@ from typing import Final, Literal, Protocol
 
 from sengu.models.base.hosts.process import Process
 from sengu.models.consul.catalogue import CheckRecord
+from sengu.models.consul.reaper import Reaper
 from sengu.models.consul.spec import CheckSpec, Era, HttpCheckSpec, Status
+from sengu.models.consul.thresholds import Thresholds
+from sengu.sim.clock import NS_PER_S
 from sengu.sim.engine import Kernel
 from sengu.sim.grid import Regular
 from sengu.sim.state import Entity, hidden, state
@@ -26,6 +29,9 @@ from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
 Outcome = Literal["passing", "warning", "critical", "hung"]
+
+FALSE_REMOVAL_NS: Final = 120 * NS_PER_S
+"""Heuristic: a removal after a timeout was false if the instance answers within this time."""
 
 
 class CheckBody(Protocol):
@@ -47,8 +53,11 @@ class CheckBody(Protocol):
 class Check(Entity):
     """A check of one agent.
 
-    ``status`` is the agent's local status, and ``record`` holds the status in the catalogue.
-    ``hanging`` is set when a run gets no answer, and cleared when a run is answered.
+    Attributes:
+        status: The agent's local status; None if the agent has deregistered the service.
+        record: The status in the catalogue.
+        hanging: Set when a run gets no answer, and cleared when a run is answered.
+        false_removals: How often a timeout has removed an instance that soon answered again.
     """
 
     process: Final[Process]
@@ -59,11 +68,15 @@ class Check(Entity):
     timeout_ns: Final[int]
     commit_ns: Final[int]
     ticker: Final[Ticker]
-    status: Status = state("critical")
+    thresholds: Final[Thresholds | None]
+    reaper: Final[Reaper | None]
+    status: Status | None = state("critical")
     hanging: bool = state(False)
     hanging_since_ns: int = hidden(0)
     end_timer: Final[Timer]
-    unread_result: Status | None = hidden(None)
+    unread_result: Outcome | None = hidden(None)
+    removed_at_ns: int | None = hidden(None)
+    false_removals: int = hidden(0)
 
     def __init__(
         self,
@@ -86,6 +99,10 @@ class Check(Entity):
         self.timeout_ns = spec.timeout_ns(era)
         self.commit_ns = commit_ns
         self.status = spec.status
+        is_damped = max(spec.success_before_passing, spec.failures_before_critical) > 1
+        self.thresholds = Thresholds(kernel, f"{self.path}/counts", spec) if is_damped else None
+        after_ns, path = spec.deregister_critical_service_after, f"{self.path}/reaper"
+        self.reaper = Reaper(process, path, after_ns, self._deregister) if after_ns else None
         self.end_timer = Timer(kernel, f"{self.path}/end")
         self.ticker = Ticker(
             kernel, f"{self.path}/run", self._first_grid(), self._should_run, self._run
@@ -109,10 +126,24 @@ class Check(Entity):
     # Runs ------------------------------------------------------------------------------------
 
     def _should_run(self) -> bool:
-        if not self.process.running:
+        if not self.process.running or self.status is None:
             return False
         outcome = self._outcome()
-        return outcome != "hung" if self.hanging else outcome != self.status
+        if outcome == "hung":
+            return not self.hanging or (self._counts_timeouts and self._would_change("critical"))
+        return self.hanging or self._would_change(outcome)
+
+    @property
+    def _counts_timeouts(self) -> bool:
+        return self.thresholds is not None and isinstance(self.spec, HttpCheckSpec)
+
+    def _would_change(self, result: Status) -> bool:
+        """Return whether a result would change the status or a counter, or start the reaper."""
+        if result != self.status:
+            return True
+        if self.reaper is not None and result == "critical" and not self.reaper.is_timing:
+            return True
+        return self.thresholds is not None and self.thresholds.would_change(result)
 
     @property
     def _run_ns(self) -> int:
@@ -133,8 +164,8 @@ class Check(Entity):
         if outcome == "hung":
             self.hanging, self.hanging_since_ns = True, now
             self.ticker.reschedule_ticks(Regular(now, self._hanging_period_ns))
-            self._end_at(now + self.timeout_ns + self.commit_ns, "critical")
-        elif outcome != self.status:
+            self._end_at(now + self.timeout_ns + self.commit_ns, "hung")
+        elif self._would_change(outcome):
             self._end_at(now + self._run_ns + self.commit_ns, outcome)
 
     def _is_answered(self) -> bool:
@@ -147,55 +178,84 @@ class Check(Entity):
         now, cycle_ns = self.kernel.now, self._hanging_period_ns
         waited_ns = (now - self.hanging_since_ns) % cycle_ns
         self.hanging = False
+        result = self.body.resumed_result()
+        if self.removed_at_ns is not None and result == "passing":
+            self.false_removals += now - self.removed_at_ns <= FALSE_REMOVAL_NS
+        self.removed_at_ns = None
         if waited_ns >= self.timeout_ns:
             next_ns = now - waited_ns + cycle_ns
         else:
             next_ns = now + self._run_ns + self.spec.interval_ns
             self.end_timer.clear()
-            result = self.body.resumed_result()
-            if result != self.status:
+            if self._would_change(result):
                 self._end_at(now + self._run_ns + self.commit_ns, result)
         self.ticker.reschedule_ticks(Regular(next_ns, self._period_ns))
 
-    def _end_at(self, at_ns: int, status: Status) -> None:
-        self.end_timer.set(at_ns, lambda: self._end(status))
+    def _end_at(self, at_ns: int, outcome: Outcome) -> None:
+        self.end_timer.set(at_ns, lambda: self._end(outcome))
 
-    def _end(self, status: Status) -> None:
-        if self.process.running:
-            self._publish(status)
-        else:
+    def _end(self, outcome: Outcome) -> None:
+        if not self.process.running:
             # A paused agent reads the result when it resumes.
-            self.unread_result = status
+            self.unread_result = outcome
+            return
+        result: Status = "critical" if outcome == "hung" else outcome
+        is_counted = outcome != "hung" or self._counts_timeouts
+        if self.thresholds is not None and is_counted and not self.thresholds.count(result):
+            return
+        if outcome == "hung" and self.hanging and self.status == "passing":
+            self.removed_at_ns = self.kernel.now
+        if self.reaper is not None:
+            self.reaper.on_status(result)
+        self._publish(result)
 
-    def _publish(self, status: Status) -> None:
+    def _publish(self, status: Status | None) -> None:
         if status != self.status:
             self.status = status
-            self.process.record("check", check=self.spec.check_id, status=status)
+            self.process.record("check", check=self.spec.check_id, status=status or "deregistered")
             self.on_change()
+
+    def _deregister(self) -> None:
+        self.stop()
+        self._publish(None)
 
     # Agent lifecycle -------------------------------------------------------------------------
 
-    def register(self) -> None:
-        """Reset to the initial status, and draw a new phase."""
-        self.status = self.spec.status
-        self.reset_phase()
+    def settle(self) -> None:
+        """Take the state that the check has after a long time, in the catalogue too."""
+        result = self.body.resumed_result()
+        if self.thresholds is not None:
+            self.thresholds.count(result)
+        is_reaped = self.reaper is not None and result == "critical"
+        self.status = self.record.status = None if is_reaped else result
 
-    def reset_phase(self) -> None:
-        """Draw a new phase, as on a start or reload. A run in progress is dropped."""
-        self.end_timer.clear()
-        self.hanging, self.unread_result = False, None
+    def register(self) -> None:
+        """Start with the initial status, because the agent has started."""
+        self.status = self.spec.status
+        self.reload()
+        if self.reaper is not None:
+            self.reaper.on_start()
+
+    def reload(self) -> None:
+        """Restart at a new phase. The status stays, unless the service was deregistered."""
+        self.stop()
         self.ticker.reschedule_ticks(self._first_grid())
+        self._publish(self.status or self.spec.status)
 
     def stop(self) -> None:
-        """Drop the run in progress, because the agent has stopped."""
+        """Drop the run in progress, the counters and the reaper's timeout."""
         self.end_timer.clear()
-        self.hanging, self.unread_result = False, None
+        self.hanging, self.unread_result, self.removed_at_ns = False, None, None
+        if self.thresholds is not None:
+            self.thresholds.reset()
+        if self.reaper is not None:
+            self.reaper.on_status(None)
 
     def on_resume(self, paused_ns: int) -> None:
         """Continue after a pause of the agent. An overdue run starts at once."""
         if self.unread_result is not None:
-            status, self.unread_result = self.unread_result, None
-            self._publish(status)
+            outcome, self.unread_result = self.unread_result, None
+            self._end(outcome)
         now = self.kernel.now
         due = self.ticker.grid.last_tick_at_or_before(now)
         if not self.hanging and due is not None and due > now - paused_ns:

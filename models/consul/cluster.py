@@ -213,6 +213,11 @@ class ConsulCluster(Entity):
         """Return the sorted hosts of a service's healthy instances."""
         return self.catalogue.listed(service)
 
+    @property
+    def checks(self) -> list[Check]:
+        """The checks of all agents."""
+        return [check for agent in self.agents.values() for check in agent.checks]
+
     def register_check(
         self, host: str, service: str, tags: tuple[str, ...], spec: CheckSpec, probe: RoleProbe
     ) -> Check:
@@ -227,7 +232,7 @@ class ConsulCluster(Entity):
             ask = self.name_servers.get(host)
             return self.dns.answer(name, host) if ask is None else ask(name)
 
-        body = RedisMasterCheck(spec.script, host, resolve, probe)
+        body = RedisMasterCheck(spec, host, resolve, probe)
         return self._add_check(host, service, tags, spec, body)
 
     def register_http_check(
@@ -294,5 +299,4 @@ class ConsulCluster(Entity):
             if agent.process.running and node is not None:
                 self.catalogue.join(node)
                 for check in agent.checks:
-                    check.status = check.body.resumed_result()
-                    check.record.status = check.status
+                    check.settle()

@@ -3,7 +3,7 @@
 Source: ``command/agent/dns.go`` (``dispatch``, ``nodeLookup``, ``serviceLookup``,
 ``filterServiceNodes``). Names are ``[tag.]service.service[.datacenter].consul`` and
 ``host.node[.datacenter].consul``. An address is the name of a host. A node resolves regardless of
-its health, and all TTLs are 0.
+its health. A name that has a TTL is cached on each host (``dns_cache.py``).
 
 Without ``dns_config.allow_stale``, every query goes to the leader. With it, a server that has lost
 the leader answers from its last state, until that is older than ``max_stale``. The model measures
@@ -12,19 +12,22 @@ that age from the loss of contact, whereas Consul measures it from the last hear
 ``agent/consul/rpc.go``).
 
 Left out: a follower's lag of up to 50 ms (since 0.7), the 7 s hold before a SERVFAIL (since 0.7),
-SOA and other record types, and prepared queries.
+other record types, and prepared queries.
 """
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from functools import lru_cache, partial
 from typing import Final, Literal, NamedTuple
 
 from sengu.models.consul.agent import Agent
 from sengu.models.consul.catalogue import Catalogue, Row, Snapshot
+from sengu.models.consul.dns_cache import CacheEntry
 from sengu.models.consul.raft import Server
 from sengu.models.consul.spec import ConsulSpec
 from sengu.sim.alarm import Alarm
+from sengu.sim.clock import NS_PER_S
 from sengu.sim.engine import Kernel
 from sengu.sim.state import Entity, computed
 from sengu.sim.watch import Watch
@@ -36,11 +39,12 @@ class DnsAnswer(NamedTuple):
     """A DNS answer. ``addresses`` are host names, and are empty unless ``status`` is ``noerror``.
 
     ``empty`` is NOERROR without records. ``refused`` means that no agent is listening, and
-    ``timeout`` that no answer arrives.
+    ``timeout`` that no answer arrives. ``ttl_ns`` is how long the answer may be cached.
     """
 
     status: DnsStatus
     addresses: tuple[str, ...] = ()
+    ttl_ns: int = 0
 
 
 class Question(NamedTuple):
@@ -86,17 +90,32 @@ class Dns:
         catalogue: Catalogue,
     ) -> None:
         self.kernel = kernel
+        self.spec = spec
         self.era = spec.simulated_era
         self.datacenter = spec.datacenter
         self.agents = agents
         self.catalogue = catalogue
-        self._lookups: dict[tuple[str, str], Lookup] = {}
+        self._lookups: dict[tuple[str, str], Lookup | CacheEntry] = {}
         self._max_stale_ns = spec.max_stale_ns
         self._too_stale: dict[str, Alarm] = {}
         for host, server in servers.items() if spec.allows_stale else ():
             self._too_stale[host] = Alarm(kernel, f"{server.path}/too-stale")
             on_change = partial(self._on_contact_change, self._too_stale[host])
             Watch(kernel, f"{server.path}/ages", partial(_is_cut_off, server), on_change, False)
+        self._caches = {
+            host: {question: self._cache(agent, question) for question in _cached_questions(spec)}
+            for host, agent in agents.items()
+        }
+
+    def _cache(self, agent: Agent, question: Question) -> CacheEntry:
+        name = ".".join(filter(None, (question.tag, question.name, question.kind)))
+        lookup = Lookup(self, agent, f"{name}.consul")
+        return CacheEntry(agent.process.host, f"{lookup.path}/cache", lambda: lookup.answer)
+
+    def flush(self, host: str) -> None:
+        """Empty the cache of a host."""
+        for entry in self._caches[host].values():
+            entry.flush()
 
     def answer(self, name: str, from_host: str, query: int | None = None) -> DnsAnswer:
         """Return the answer for ``name`` on ``from_host``. Guards may call this.
@@ -106,14 +125,16 @@ class Dns:
         """
         lookup = self._lookups.get((from_host, name))
         if lookup is None:
-            lookup = self._lookups[from_host, name] = Lookup(self, self.agents[from_host], name)
+            entry = self._caches[from_host].get(parse(name, self.datacenter))
+            lookup = entry or Lookup(self, self.agents[from_host], name)
+            self._lookups[from_host, name] = lookup
         answer = lookup.answer
         if query is None or answer.status != "noerror":
             return answer
         # Each address has its own weight, so adding one does not reorder the others.
         shuffled = sorted(answer.addresses, key=lambda host: self._weight(from_host, host, query))
         limit = _UDP_ANSWER_LIMIT if self.era == "2015" else len(shuffled)
-        return DnsAnswer("noerror", tuple(shuffled[:limit]))
+        return answer._replace(addresses=tuple(shuffled[:limit]))
 
     def _weight(self, from_host: str, address: str, query: int) -> float:
         return self.kernel.stream("consul/dns", from_host, address).uniform_at(query)
@@ -136,18 +157,25 @@ class Dns:
             return DnsAnswer("servfail")
         elif server.stale_view is not None:
             view = server.stale_view
+        return self._read_catalogue(view, question)
+
+    def _read_catalogue(self, view: Catalogue | Snapshot, question: Question) -> DnsAnswer:
+        config = self.spec.dns_config
+        missing = DnsAnswer("nxdomain", (), _whole_seconds(config.soa.min_ttl))
         if question.kind == "node":
             address = self._resolve_node(view, question.name)
-            return DnsAnswer("noerror", (address,)) if address else DnsAnswer("nxdomain")
+            ttl_ns = _whole_seconds(config.node_ttl)
+            return DnsAnswer("noerror", (address,), ttl_ns) if address else missing
         if question.kind == "":
-            return DnsAnswer("nxdomain")
+            return missing
         rows = _rows(view, question.name)
         if question.tag:
             rows = tuple([row for row in rows if question.tag in row.tags])
-        healthy = tuple(row.host for row in rows if row.healthy)
-        if healthy:
-            return DnsAnswer("noerror", healthy)
-        return DnsAnswer("empty" if rows and self.era == "2015" else "nxdomain")
+        hosts = [row.host for row in rows if (row.passing if config.only_passing else row.healthy)]
+        if hosts:
+            ttl_ns = _whole_seconds(self.spec.service_ttl_ns(question.name))
+            return DnsAnswer("noerror", tuple(hosts), ttl_ns)
+        return DnsAnswer("empty") if rows and self.era == "2015" else missing
 
     def _resolve_node(self, view: Catalogue | Snapshot, name: str) -> str:
         """Return the address of a node, healthy or not; "" if it is unknown."""
@@ -188,6 +216,22 @@ class Lookup(Entity):
         if agent.are_reads_delayed:
             return DnsAnswer("timeout")
         return self.dns.look_up(self.question, server)
+
+
+def _whole_seconds(ttl_ns: int) -> int:
+    """Round a TTL down to the seconds that a DNS record can hold."""
+    return ttl_ns - ttl_ns % NS_PER_S
+
+
+def _cached_questions(spec: ConsulSpec) -> Iterator[Question]:
+    """Yield the published names whose answers, positive or negative, have a TTL."""
+    negative_ns = spec.dns_config.soa.min_ttl
+    for name, service in sorted(spec.services.items()):
+        if negative_ns or spec.service_ttl_ns(name):
+            for tag in sorted({"", *map(str.lower, service.tags)}):
+                yield Question("service", name, tag)
+    if negative_ns or spec.dns_config.node_ttl:
+        yield from (Question("node", name.lower()) for name in sorted(spec.external_nodes))
 
 
 def _is_cut_off(server: Server) -> bool:

@@ -12,7 +12,8 @@ from typing import Final, Literal
 from sengu.models.consul.checks import Outcome
 from sengu.models.consul.dns import DnsAnswer
 from sengu.models.consul.http_api import Done, HttpApi, Status
-from sengu.models.consul.spec import HooksSpec, Script
+from sengu.models.consul.spec import CheckSpec, HooksSpec
+from sengu.models.consul.spec import Status as CheckStatus
 
 Role = Literal["master", "slave", "down", "hung"]
 RoleProbe = Callable[[], Role]
@@ -34,14 +35,16 @@ class RedisMasterCheck:
     The script does not check that the single address is its own. ``redis-cli`` has no timeout, so a
     hung Redis blocks the script until the agent's timeout.
 
-    ``script`` selects a variant: ``role-only`` omits condition 1, and ``yield`` fails if any other
-    host is listed. ``resolve`` returns the answer of ``host`` for the tagged name.
+    ``spec.script`` selects a variant: ``role-only`` omits condition 1, and ``yield`` fails if any
+    other host is listed. With ``spec.exit_code`` 1, each failure is a warning instead. ``resolve``
+    returns the answer of ``host`` for the tagged name.
     """
 
     def __init__(
-        self, script: Script, host: str, resolve: Callable[[], DnsAnswer], probe: RoleProbe
+        self, spec: CheckSpec, host: str, resolve: Callable[[], DnsAnswer], probe: RoleProbe
     ) -> None:
-        self.script = script
+        self.script = spec.script
+        self.failure = spec.failure_status
         self.host = host
         self.resolve = resolve
         self.probe = probe
@@ -51,16 +54,16 @@ class RedisMasterCheck:
         role = self.probe()
         # The script queries DNS first, but the answer is irrelevant for a replica or a dead Redis.
         if role not in ("master", "hung") or self._fails_dns_condition():
-            return "critical"
+            return self.failure
         return "hung" if role == "hung" else "passing"
 
     def is_hanging(self) -> bool:
         """Return whether ``redis-cli`` blocks."""
         return self.probe() == "hung"
 
-    def resumed_result(self) -> Literal["passing", "critical"]:
+    def resumed_result(self) -> CheckStatus:
         """Return the result of the role check, for a run that was waiting for Redis."""
-        return "passing" if self.probe() == "master" else "critical"
+        return "passing" if self.probe() == "master" else self.failure
 
     def _fails_dns_condition(self) -> bool:
         if self.script == "role-only":

@@ -1,4 +1,4 @@
-"""Build the Consul cluster of a world, with a check for each service instance."""
+"""Build the Consul cluster of a world, with a check for each service instance, and its alert."""
 
 from __future__ import annotations
 
@@ -7,7 +7,10 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from sengu.models.base.hosts.infrastructure import Infrastructure
+from sengu.models.base.people.on_call import OnCall
+from sengu.models.base.people.operator import Operator
 from sengu.models.base.stores.store import Store
+from sengu.models.consul.checks import Check
 from sengu.models.consul.cluster import ConsulCluster
 from sengu.models.consul.spec import ConsulServiceSpec
 
@@ -38,6 +41,24 @@ def build_consul(
         process.start()
     cluster.bootstrap()
     return cluster
+
+
+def add_deregistration_alert(on_call: OnCall, cluster: ConsulCluster) -> None:
+    """Add an alert for a healthy instance that was deregistered; the operator reloads its agent."""
+    checks = [check for check in cluster.checks if check.reaper is not None]
+
+    def find_missing() -> list[Check]:
+        deregistered = (check for check in checks if check.status is None and check.process.running)
+        return [check for check in deregistered if check.body.resumed_result() == "passing"]
+
+    def reload(operator: Operator) -> bool:
+        for check in find_missing():
+            operator.record("reloads", program=check.process.path)
+            cluster.agents[check.process.host.name].reload()
+        return False
+
+    if checks:
+        on_call.add_alert("deregistered-services", find_missing, reload)
 
 
 def _register_store_checks(

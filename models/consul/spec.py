@@ -43,6 +43,13 @@ _SUSPICION_MULT_4: Final = RELEASES.since("0.9.0")
 # In earlier versions, autopilot started and stopped with the leadership (consul pull request
 # 12617).
 AUTOPILOT_ON_FOLLOWERS: Final = RELEASES.since("1.12.0")
+# The first release that has each option, from Consul's changelog.
+_FIRST_RELEASE: Final = {
+    "deregister_critical_service_after": "0.7.0",
+    "min_ttl": "1.3.0",
+    "success_before_passing": "1.7.0",
+    "failures_before_critical": "1.7.0",
+}
 
 Era = Literal["2015", "new"]
 Status = Literal["passing", "warning", "critical"]
@@ -91,6 +98,18 @@ class AnyCheckSpec(StrictModel):
     """The timeout of a run."""
     status: Status = "critical"
     """The status before the first run."""
+    failures_before_critical: int = Field(default=0, ge=0)
+    """The consecutive failures after which the check becomes critical; 0 is the same as 1. A script
+    that times out is critical at once. Needs Consul 1.7.
+    """
+    success_before_passing: int = Field(default=0, ge=0)
+    """The consecutive successes after which the check passes again; 0 is the same as 1. Needs
+    Consul 1.7.
+    """
+    deregister_critical_service_after: Duration = 0
+    """Deregister an instance that has been critical for this long, but at least 1 min; `0s` means
+    never. It returns only when its agent is reloaded or restarted. Needs Consul 0.7.
+    """
 
     @property
     def check_id(self) -> str:
@@ -116,6 +135,15 @@ class CheckSpec(AnyCheckSpec):
     """
     script_run_time: Duration = from_seconds(0.1)
     """How long the script runs after its DNS lookup and role check; typically 0.05 to 0.2 s."""
+    exit_code: int = Field(default=2, ge=1, le=255)
+    """The exit code of the script when it fails. `1` is only a warning, which stays in DNS unless
+    `dns-config.only-passing` is set. Any other code is critical.
+    """
+
+    @property
+    def failure_status(self) -> Status:
+        """The result of a script that fails."""
+        return "warning" if self.exit_code == 1 else "critical"
 
     def timeout_ns(self, era: Era) -> int:
         """Return the timeout of a run. Before Consul 0.7, ``timeout`` is ignored for scripts."""
@@ -172,15 +200,23 @@ class GossipSpec(StrictModel):
     """
 
 
+class SoaSpec(StrictModel):
+    """The SOA record that Consul adds to an answer without addresses."""
+
+    kind: ClassVar[str] = "soa"
+    units: ClassVar[Mapping[str, str]] = {"min-ttl": "s"}
+    min_ttl: Duration = 0
+    """How long "no such name" is cached (negative caching). Needs Consul 1.3."""
+
+
 class DnsConfigSpec(StrictModel):
-    """DNS settings: `dns_config` in Consul's configuration."""
+    """DNS settings: `dns_config` in Consul's configuration.
+
+    Each host is assumed to have a resolver that caches an answer for its TTL, such as dnsmasq.
+    """
 
     kind: ClassVar[str] = "dns-config"
-    other_names: ClassVar[Mapping[str, str]] = {
-        "service-ttl": "the default of 0 is assumed; remove this key",
-        "node-ttl": "the default of 0 is assumed; remove this key",
-        "only-passing": "the default is assumed (a warning counts as healthy); remove this key",
-    }
+    other_names: ClassVar[Mapping[str, str]] = {"min-ttl": "it belongs in soa"}
     allow_stale: YesNo | None = None
     """Let any server answer, even without a leader. Otherwise DNS fails while there is no leader.
     Default: no before 0.7, else yes
@@ -189,6 +225,14 @@ class DnsConfigSpec(StrictModel):
     """How long a server keeps answering after its last contact with the leader. Default:
     `5s` before 0.7.1, else ten years
     """
+    only_passing: YesNo = False
+    """Also leave out the instances whose check is a warning."""
+    service_ttl: Duration = 0
+    """The TTL of a service's addresses: the entry `*` of Consul's `service_ttl`."""
+    node_ttl: Duration = 0
+    """The TTL of a node's address, such as that of an external node."""
+    soa: SoaSpec = SoaSpec()
+    """Negative caching."""
 
 
 class ConsulServiceSpec(StrictModel):
@@ -214,6 +258,8 @@ class ConsulServiceSpec(StrictModel):
     """The script check; required for Redis."""
     http_check: HttpCheckSpec | None = None
     """The HTTP check; required for an application."""
+    service_ttl: Duration | None = None
+    """The TTL of this service's addresses. Default: `dns-config.service-ttl`"""
 
     @model_validator(mode="after")
     def _require_one_check(self) -> ConsulServiceSpec:
@@ -256,6 +302,9 @@ class ConsulSpec(StrictModel):
     other_names: ClassVar[Mapping[str, str]] = {
         "allow-stale": "it belongs in dns-config",
         "max-stale": "it belongs in dns-config",
+        "only-passing": "it belongs in dns-config",
+        "service-ttl": "it belongs in dns-config",
+        "node-ttl": "it belongs in dns-config",
         "bootstrap-expect": "all servers are assumed to have joined; remove this key",
         "retry-join": "all servers are assumed to have joined; remove this key",
         "leave-on-terminate": "the default is assumed (clients leave since 0.7); remove this key",
@@ -278,6 +327,20 @@ class ConsulSpec(StrictModel):
         if "era" in fields_set and self.era != era:
             raise FieldError(("era",), f"conflicts with version {self.version}; remove era")
         object.__setattr__(self, "era", era)
+        return self
+
+    @model_validator(mode="after")
+    def _require_releases(self) -> ConsulSpec:
+        """Raise FieldError for an option that this version of Consul lacks."""
+        blocks: dict[Place, object] = {("dns-config", "soa"): self.dns_config.soa}
+        for name, service in self.services.items():
+            blocks["services", name, "check"] = service.check
+            blocks["services", name, "http-check"] = service.http_check
+        for place, block in blocks.items():
+            for name, first in _FIRST_RELEASE.items():
+                if getattr(block, name, 0) and not RELEASES.since(first).applies_to(self.version):
+                    problem = f"Consul {self.version} has no {name}"
+                    raise FieldError((*place, name), f"{problem}; it needs {first} or later")
         return self
 
     @property
@@ -314,6 +377,11 @@ class ConsulSpec(StrictModel):
         if self.gossip.suspicion_mult is not None:
             return self.gossip.suspicion_mult
         return 4 if _SUSPICION_MULT_4.applies_to(self.version) else 5
+
+    def service_ttl_ns(self, service: str) -> int:
+        """Return the TTL of a service's addresses."""
+        own_ns = self.services[service].service_ttl if service in self.services else None
+        return self.dns_config.service_ttl if own_ns is None else own_ns
 
     def format_dns_name(self, service: str) -> str:
         """Return the DNS name of a service, under its first tag if it has one."""

@@ -2,9 +2,9 @@
 
 Model card: ``docs/models/dnsmasq.md``. Source: the code of dnsmasq 2.66, and experiments with 2.90.
 The hosts file is read only at the start and on SIGHUP. All lines of a name are returned together,
-rotated by one for each query. Names under ``.consul`` are forwarded to the local agent, whose
-answers have TTL 0 and pass through unchanged. Other names go to the cloud's name servers, which
-know none of a design's names.
+rotated by one for each query. Names under ``.consul`` are forwarded to the local agent, and cached
+for their TTL until the next start or SIGHUP. Other names go to the cloud's name servers, which know
+none of a design's names.
 """
 
 from __future__ import annotations
@@ -19,6 +19,7 @@ from sengu.models.dnsmasq.spec import (
     STOP_TIMEOUT_NS,
     DnsmasqSpec,
 )
+from sengu.sim.engine import do_nothing
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.timer import Timer
 
@@ -54,7 +55,8 @@ class Dnsmasq(Entity):
     """The dnsmasq program. ``loaded`` is its copy of the hosts file.
 
     ``upstream(name)`` returns the agent's answer, and ``limit`` is the maximum number of addresses
-    in it (0 for no limit). ``restarts`` counts the requested restarts.
+    in it (0 for no limit). ``flush`` empties the cache behind ``upstream``. ``restarts`` counts the
+    requested restarts.
     """
 
     process: Final[Process]
@@ -62,6 +64,7 @@ class Dnsmasq(Entity):
     hosts: Final[HostsFile]
     upstream: Final[Callable[[str], UpstreamAnswer]]
     limit: Final[int]
+    flush: Final[Callable[[], object]]
     next_step: Final[Timer]
     loaded: Mapping[str, tuple[str, ...]] | None = state(None)
     restarts: int = hidden(0)
@@ -75,6 +78,7 @@ class Dnsmasq(Entity):
         hosts: HostsFile,
         upstream: Callable[[str], UpstreamAnswer],
         limit: int,
+        flush: Callable[[], object] = do_nothing,
     ) -> None:
         kernel = process.kernel
         super().__init__(kernel, f"{process.path}/server")
@@ -83,6 +87,7 @@ class Dnsmasq(Entity):
         self.hosts = hosts
         self.upstream = upstream
         self.limit = limit
+        self.flush = flush
         self.next_step = Timer(kernel, self.path)
         process.program = self
         process.host.power_listeners = (*process.host.power_listeners, self._on_power)
@@ -110,7 +115,7 @@ class Dnsmasq(Entity):
     def reload(self) -> None:
         """Handle SIGHUP: reread the file without losing a query."""
         if self.process.running:
-            self.loaded = self.hosts.address_table
+            self.on_start()
 
     def restart(self, on_exit: Callable[[int], None]) -> None:
         """Run ``service dnsmasq restart``, and call ``on_exit`` with its exit code.
@@ -165,8 +170,9 @@ class Dnsmasq(Entity):
     # Process lifecycle -----------------------------------------------------------------------
 
     def on_start(self) -> None:
-        """Read the hosts file."""
+        """Read the hosts file, and empty the cache."""
         self.loaded = self.hosts.address_table
+        self.flush()
 
     def on_stop(self) -> None:
         """Drop the loaded file, and continue a restart that waited for the process to end."""

@@ -9,6 +9,7 @@ in a check script.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from functools import partial
 from ipaddress import IPv4Interface
 from typing import TYPE_CHECKING, Final
 
@@ -141,7 +142,8 @@ def _install(
         return consul.dns.answer(name, host)
 
     process = table.make("dnsmasq", host, spec.dnsmasq.restart)
-    dnsmasq = Dnsmasq(process, spec.dnsmasq, file, ask_agent, _UDP_ANSWER_LIMIT)
+    flush = partial(consul.dns.flush, host)
+    dnsmasq = Dnsmasq(process, spec.dnsmasq, file, ask_agent, _UDP_ANSWER_LIMIT, flush)
     names.dnsmasqs[host] = dnsmasq
     names.templates[host] = ConsulTemplate(
         table.make("consul-template", host, spec.consul_template.restart),

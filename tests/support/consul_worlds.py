@@ -9,7 +9,7 @@ from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
 from sengu.models.consul.checks import Check
 from sengu.models.consul.cluster import ConsulCluster
-from sengu.models.consul.spec import CheckSpec, ConsulSpec, DnsConfigSpec, Era
+from sengu.models.consul.spec import CheckSpec, ConsulServiceSpec, ConsulSpec, DnsConfigSpec, Era
 from sengu.sim.clock import from_seconds, to_seconds
 from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Engine, Kernel
@@ -61,11 +61,13 @@ class ConsulWorld:
             )
             for name, host in self.hosts.items()
         }
+        check = check or CheckSpec(name="redis")
         self.spec = ConsulSpec(
             era=era,
             servers=tuple(hosts[:servers]),
             raft_multiplier=multiplier,
             dns_config=dns_config or DnsConfigSpec(),
+            services={"foo-redis": ConsulServiceSpec(of="foo", tags=("master",), check=check)},
         )
         self.cluster = ConsulCluster(
             self.kernel, self.trace, self.network, self.spec, self.processes
@@ -82,11 +84,9 @@ class ConsulWorld:
             Watch(self.kernel, "test/listed", self.listed, self._record, initial=self.listed())
         self.kernel.settle()
 
-    def _check(self, host: str, spec: CheckSpec | None) -> Check:
+    def _check(self, host: str, spec: CheckSpec) -> Check:
         redis = self.redis[host]
-        return self.cluster.register_check(
-            host, "foo-redis", ("master",), spec or CheckSpec(name="redis"), lambda: redis.role
-        )
+        return self.cluster.register_check(host, "foo-redis", ("master",), spec, lambda: redis.role)
 
     def _record(self, listed: tuple[str, ...]) -> None:
         self.history.append((self.kernel.now, listed))

@@ -42,6 +42,7 @@ def run_row(design: str, profile: str, replication: int, down_s: float) -> dict[
             0,
         ),
         **dict.fromkeys(("incidents", "kernel_events", "hosts_rewrites", "dnsmasq_restarts"), 0),
+        "false_removals": 0,
     }
 
 

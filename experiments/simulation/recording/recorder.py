@@ -230,6 +230,7 @@ class Recorder:
         world, names = self.world, self.world.names
         pools = (pool for instance in world.instances for pool in instance.pools)
         buffers = [pool.buffer for pool in pools if pool.buffer is not None]
+        checks = world.consul.checks if world.consul is not None else ()
         counters: dict[str, float] = {
             "served_s": self.success.total(),
             "failovers_true": self.failovers.true_count,
@@ -247,6 +248,7 @@ class Recorder:
             + sum(operator.acts for operator in world.operators),
             "hosts_rewrites": names.hosts_file_writes if names is not None else 0,
             "dnsmasq_restarts": names.dnsmasq_restarts if names is not None else 0,
+            "false_removals": sum(check.false_removals for check in checks),
             "requests_saved": sum(buffer.saved for buffer in buffers),
             "requests_failed_late": sum(buffer.late_failures for buffer in buffers),
             "requests_waited_s": sum(buffer.waited_s for buffer in buffers),

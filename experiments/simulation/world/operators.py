@@ -19,6 +19,7 @@ from sengu.models.base.people.on_call import (
 )
 from sengu.models.base.people.operator import DEFAULT_OPERATOR, Operator, RestoreSpec
 from sengu.models.base.stores.runbook import Runbook
+from sengu.models.consul.services import add_deregistration_alert
 from sengu.models.vip_manager.addresses import find_stale_daemons
 from sengu.sim.distributions import Fixed
 from sengu.sim.repair import Crew
@@ -93,6 +94,8 @@ def start_operators(
         add_dead_program_alert(
             on_call, _sorted_processes(world), partial(_is_user_visible, world.service)
         )
+        if world.consul is not None:
+            add_deregistration_alert(on_call, world.consul)
     for _, runbook in sorted(runbooks.items()):
         world.operators.extend(runbook.manager.assign_operators(infra, on_call))
     for name, runbook in sorted(runbooks.items()):

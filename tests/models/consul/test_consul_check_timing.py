@@ -67,7 +67,7 @@ def test_a_reload_discards_the_run_in_progress(checked: CheckedRedis) -> None:
     """If this fails, the result of a run would be published after its check has been restarted."""
     checked.redis.role = "down"
     checked.kernel.run_until(checked.next_run_ns() + 1)
-    checked.check.reset_phase()
+    checked.check.reload()
     checked.assert_turns_critical_at(checked.next_run_ns() + checked.result_ns)
 
 

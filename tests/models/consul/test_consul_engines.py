@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import pytest
 
-from sengu.models.consul.spec import Era
+from sengu.models.consul.spec import CheckSpec, DnsConfigSpec, Era, SoaSpec
 from sengu.sim.clock import from_seconds
 from sengu.sim.engine import Engine
 from sengu.sim.streams import Stream, Streams
 from sengu.sim.trace import Record
+from sengu.sim.watch import Watch
 from tests.support.consul_worlds import ConsulWorld, Role
 from tests.support.parameters import slow_unless
 
@@ -56,9 +59,20 @@ def _schedule_fault(world: ConsulWorld, draw: Stream, at_s: float) -> None:
         kernel.call_at(from_seconds(at_s + length_s), rank, ends[kind])
 
 
-def trace_random_faults(seed: int, engine: Engine, era: Era, servers: int) -> list[Record]:
-    """Return the trace of ten minutes with a fault every ten seconds."""
-    world = ConsulWorld(HOSTS, servers, era=era, engine=engine, seed=seed, redis="cde", boot_s=5.0)
+def trace_random_faults(
+    seed: int, engine: Engine, era: Era, servers: int, **options: Any
+) -> list[Record]:
+    """Return the trace of ten minutes with a fault every ten seconds, with one host's answers."""
+    world = ConsulWorld(
+        HOSTS, servers, era=era, engine=engine, seed=seed, redis="cde", boot_s=5.0, **options
+    )
+    Watch(
+        world.kernel,
+        "test/answer",
+        lambda: world.cluster.dns.answer("foo-redis.service.consul", "d"),
+        lambda answer: world.trace.add(world.kernel.now, "test", "answer", answer=str(answer)),
+        initial=None,
+    )
     draw = Streams(seed, 0).stream("faults")
     for _ in range(FAULTS_PER_RUN):
         _schedule_fault(world, draw, RUN_S * draw.uniform())
@@ -77,6 +91,25 @@ def test_engines_agree(seed: int, era: Era, servers: int) -> None:
     assert trace_random_faults(seed, "naive", era, servers) == fast
     assert trace_random_faults(seed, "audit", era, servers) == fast
     assert len(fast) > 2 * FAULTS_PER_RUN
+
+
+@pytest.mark.parametrize("seed", slow_unless(lambda seed: seed < 2, range(10)))
+def test_engines_agree_with_thresholds_and_ttls(seed: int) -> None:
+    """If this fails, the fast engine skips a run that a counter, the reaper or a cache needs."""
+    check = CheckSpec(
+        name="redis",
+        interval=from_seconds(4),
+        timeout=from_seconds(2),
+        failures_before_critical=3,
+        success_before_passing=2,
+        deregister_critical_service_after=from_seconds(60),
+    )
+    dns = DnsConfigSpec(service_ttl=from_seconds(7), soa=SoaSpec(min_ttl=from_seconds(11)))
+    fast, naive, audit = (
+        trace_random_faults(seed, engine, "new", 3, check=check, dns_config=dns)
+        for engine in ("fast", "naive", "audit")
+    )
+    assert fast == naive == audit
 
 
 def test_an_idle_world_has_no_events() -> None:

@@ -1,0 +1,51 @@
+"""Flap damping of a check: ``success_before_passing`` and ``failures_before_critical``.
+
+Source: ``StatusHandler`` in ``agent/checks/check.go`` (1.7.3 and 1.19.2). A warning counts as a
+success. Both counters start at their thresholds, so the first result after a start or reload
+applies at once.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from sengu.models.consul.spec import AnyCheckSpec, Status
+from sengu.sim.engine import Kernel
+from sengu.sim.state import Entity, state
+
+
+class Thresholds(Entity):
+    """The counters of consecutive results.
+
+    ``successes_left`` and ``failures_left`` are how many more such results will be ignored.
+    """
+
+    spec: Final[AnyCheckSpec]
+    successes_left: int = state(0)
+    failures_left: int = state(0)
+
+    def __init__(self, kernel: Kernel, path: str, spec: AnyCheckSpec) -> None:
+        super().__init__(kernel, path)
+        self.spec = spec
+
+    def _counters_after(self, result: Status) -> tuple[int, int]:
+        successes, failures = self.successes_left, self.failures_left
+        if result == "critical":
+            successes = self.spec.success_before_passing
+        else:
+            failures = self.spec.failures_before_critical
+        return max(successes - 1, 0), max(failures - 1, 0)
+
+    def would_change(self, result: Status) -> bool:
+        """Return whether ``result`` would change a counter."""
+        return self._counters_after(result) != (self.successes_left, self.failures_left)
+
+    def count(self, result: Status) -> bool:
+        """Count a result, and return whether it becomes the check's status."""
+        left = self.failures_left if result == "critical" else self.successes_left
+        self.successes_left, self.failures_left = self._counters_after(result)
+        return left == 0
+
+    def reset(self) -> None:
+        """Let the next result apply at once."""
+        self.successes_left = self.failures_left = 0
