@@ -70,6 +70,8 @@ CLASS_COLUMNS = {
 }
 """The `RUNS` column for each service class, from best to worst."""
 
+_ESCALATED = _seconds("escalated_s", "part of unserved_s that only an escalation ended")
+
 RUNS = (
     *POINT,
     _text("status", "ok or failed; a failed run has no measurements"),
@@ -139,6 +141,7 @@ RUNS = (
         "false_removals",
         "instances that a Consul check removed after a timeout, and that answered within 2 min",
     ),
+    _ESCALATED,
 )
 
 CAUSES = (
@@ -194,6 +197,7 @@ INCIDENTS = (
     _seconds(
         "unserved_s", "time during which users were not served, including during a split brain"
     ),
+    _ESCALATED,
 )
 
 STAGES = (
@@ -253,6 +257,8 @@ ADDED: Final[Mapping[tuple[str, str], float | str | None]] = {
     ("runs", "unserved_s"): None,
     ("runs", "service_year"): 1,
     ("incidents", "unserved_s"): None,
+    ("runs", "escalated_s"): None,
+    ("incidents", "escalated_s"): None,
     ("causes", "unserved_s"): None,
     ("loads", "takeover_per_s"): None,
 }

@@ -22,7 +22,7 @@ from sengu.models.base.spec.base import (
 )
 from sengu.models.base.spec.quantities import LETTERS, file_key
 from sengu.sim.clock import NS_PER_S, format_duration
-from sengu.sim.distributions import ConflictingKeysError, distribution_to_text
+from sengu.sim.distributions import ConflictingKeysError, Lognormal, distribution_to_text
 
 _SELECTORS: Final = (
     *("hosts", "busy-hosts", "sites", "site-paths", "stores"),
@@ -323,6 +323,12 @@ class PeopleSpec(StrictModel):
     manual_failover: DistributionField
     """The time to decide which server should be the master, and then to promote a replica manually
     or to demote one of two masters.
+    """
+    escalation: DistributionField = Lognormal(44 * 60.0, 1.45)
+    """The time to restore the service once an incident has escalated, because the harm outlasted
+    the faults and the on-call operator's remedies. The default is assumed: it has the mean time to
+    resolve a critical incident (126 min; PagerDuty, State of Digital Operations, 2021), and the
+    median and spread of software repairs at Los Alamos (2005).
     """
     source: str = Field(default="assumed", min_length=1)
     """The source of the numbers, or a note that they are assumed."""

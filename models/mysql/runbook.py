@@ -231,8 +231,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         for server in detached:
             server.kill_connections()
             server.rebuild_from(master)
-            if self.store.spec.starts_read_only and not server.read_only:
-                server.set_read_only(True, persist=True)
+            self._reset_read_only(server)
         if detached:
             self.restore_service()
             if self.store.spec.read_only == "replicas":
@@ -240,6 +239,14 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
             self._publish_slave(master)
         if detached or self.manager.programs_to_restart(master):
             self.manager.restart(master)
+
+    def _reset_read_only(self, replica: MySqlServer) -> None:
+        """Give a rebuilt replica the ``read_only`` of my.cnf, which its monitor expects."""
+        if not self.store.spec.starts_read_only:
+            if replica.read_only and self.manager.programs:
+                replica.set_read_only(False)
+        elif not replica.read_only or replica.persisted_read_only is False:
+            replica.set_read_only(True, persist=True)
 
     def _choose_surviving_master(self) -> None:
         """If there are two masters, keep the one with more client writes.

@@ -123,6 +123,11 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
             if other is not chosen:
                 self.execute(partial(_follow, other, chosen), *_follow_commands(other, host))
 
+    def start_replaced_master(self, old: Server, new: Server) -> None:
+        """Start an old primary as a standby. If it has diverged, it is rebuilt later."""
+        servers = self.store.servers
+        servers[old.address].start(standby=True, primary=servers[new.address])
+
     def restore_service(self) -> None:
         """Re-enable writes on the primary, or have the manager appoint one if there is none."""
         if self.store.writable_masters:

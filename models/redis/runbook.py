@@ -173,6 +173,31 @@ class RedisRunbook(RunbookOf[RedisStore]):
             server.fence(False)
         server.replicaof_no_one()
 
+    def authoritative_server(self) -> Server | None:
+        """Return the master of the manager or, without a manager, the one last promoted."""
+        chosen = self.chosen
+        if chosen is not None and chosen.is_master and not self.manager.demotes_second_master:
+            return chosen
+        return super().authoritative_server()
+
+    def restore_from_authoritative(self) -> None:
+        """Repoint all servers and monitors. If no master is left, promote the newest replica."""
+        running = [server for server in self.store.servers.values() if server.process.running]
+        known = self.authoritative_server()
+        master = max(
+            running,
+            key=lambda server: (server is known, server.is_master, server.current_head().offset),
+            default=None,
+        )
+        if master is None:
+            return
+        self.make_master(master)
+        for server in running:
+            if server is not master and server.master is not master:
+                self._repoint(server, master)
+        self.manager.restart(master)
+        self.restore_service()
+
     def is_name_stale(self) -> bool:
         """Return whether there is exactly one master, and the published name points elsewhere.
 

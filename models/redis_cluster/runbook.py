@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from sengu.models.base.network.server import Server
 from sengu.models.base.stores.failover import Manager
 from sengu.models.base.stores.store import Clusters
 from sengu.models.redis.runbook import RedisRunbook
@@ -24,6 +25,15 @@ class ShardRunbook(RedisRunbook):
         super().__init__(store, manager, clusters)
         assert isinstance(manager, ShardManager)
         self.nodes = manager
+
+    def start_replaced_master(self, old: Server, new: Server) -> None:
+        """Start the node; it learns of its successor before it accepts writes."""
+        old.process.start()
+
+    def restore_from_authoritative(self) -> None:
+        """Promote a replica if the owner of the slots does not respond."""
+        if not self.nodes.elected_owner.node.is_responsive and (replica := self.candidate()):
+            self.promote(replica)
 
     def misconfigured_servers(self) -> tuple[str, ...]:
         """Return the master if it shares a host with another master and a failback is possible."""

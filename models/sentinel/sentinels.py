@@ -218,6 +218,12 @@ class Sentinels(ManagerOf[RedisStore]):
         host = next(running, self.group.members[0]).process.host.name
         return f"redis-cli -h {host} -p 26379"
 
+    def restart(self, master: Server) -> None:
+        """Point the Sentinels that monitor another server to this master."""
+        for sentinel in self.group.members:
+            if sentinel.process.running and sentinel.master != master.address:
+                sentinel.switch_master(master.address)
+
     def assign_operators(self, infra: Infrastructure, on_call: OnCall | None) -> Iterator[Operator]:
         """Yield the operator that moves Sentinels, if any, and set up the split-brain alert."""
         operator_spec = infra.design.operator

@@ -15,12 +15,14 @@ from sengu.sim.engine import Engine, Kernel
 from tests.support.shipped_specs import design_of, profile_of
 
 ACKNOWLEDGE_S, RESTART_S, FAILOVER_S, FIX_S = 60.0, 120.0, 300.0, 600.0
+ESCALATION_S = 3600.0
 PEOPLE = PeopleSpec(
     crew=2,
     acknowledge=Fixed(ACKNOWLEDGE_S),
     fix=Fixed(FIX_S),
     restart=Fixed(RESTART_S),
     manual_failover=Fixed(FAILOVER_S),
+    escalation=Fixed(ESCALATION_S),
     source="round figures, so that a test can add them up",
 )
 

@@ -29,7 +29,8 @@ class Incident:
 
     The fields with ``before`` in their names are the run's counters at the start of the incident.
     ``seconds_ns`` is the time in each availability class, ``stages_ns`` the downtime in each stage,
-    and ``split_ns`` the duration of split brain in each store.
+    and ``split_ns`` the duration of split brain in each store. ``escalated_ns`` is the downtime
+    after an escalation, and ``was_restored`` whether the last resort was then needed.
     """
 
     start_ns: int
@@ -39,6 +40,7 @@ class Incident:
     lost_before_by_store: dict[str, float]
     true_before: int
     false_before: int
+    restorations_before: int
     end_ns: int = 0
     faults: int = 0
     writes_lost: float = 0.0
@@ -49,6 +51,13 @@ class Incident:
     stages_ns: dict[Stage, int] = field(default_factory=dict)
     split_ns: dict[str, int] = field(default_factory=dict)
     split_unserved_ns: int = 0
+    escalated_ns: int = 0
+    was_restored: bool = False
+
+    @property
+    def escalated_s(self) -> float:
+        """The part of `unserved_s` that rests on the assumed repair time of an escalation."""
+        return to_seconds(self.escalated_ns) if self.was_restored else 0.0
 
     @property
     def unserved_s(self) -> float:
@@ -158,6 +167,9 @@ class Recorder:
             initial=False,
         )
         self.unserved.listen(self._add_split_unserved_time)
+        self._escalation = world.escalation
+        self.escalated = StateMeter(kernel, "meter/escalated", self._awaits_escalation, False)
+        self.escalated.listen(self._add_escalated_time)
         self.two_masters = {
             name: StateMeter(
                 kernel, f"meter/{name}/two-masters", partial(_has_two_masters, store), False
@@ -317,6 +329,7 @@ class Recorder:
         self.classes.close()
         self.stages.close()
         self.unserved.close()
+        self.escalated.close()
         for meter in self.two_masters.values():
             meter.close()
 
@@ -330,6 +343,7 @@ class Recorder:
             self._lost_by_store(),
             self.failovers.true_count,
             self.failovers.false_count,
+            self._restorations,
         )
 
     def _on_status_change(self, status: tuple[bool, int]) -> None:
@@ -352,6 +366,7 @@ class Recorder:
         incident.end_ns = self.world.kernel.now
         incident.failovers_true = self.failovers.true_count - incident.true_before
         incident.failovers_false = self.failovers.false_count - incident.false_before
+        incident.was_restored = self._restorations > incident.restorations_before
         self.incidents.append(incident)
 
     def _attribute_lost_writes(self) -> float:
@@ -394,6 +409,20 @@ class Recorder:
         if self.open is not None and unserved:
             self.open.split_unserved_ns += end_ns - start_ns
 
+    def _add_escalated_time(self, is_waiting: bool, start_ns: int, end_ns: int) -> None:
+        if self.open is not None and is_waiting:
+            self.open.escalated_ns += end_ns - start_ns
+
+    def _awaits_escalation(self) -> bool:
+        team = self._escalation
+        return (
+            team is not None and team.is_awaited and bool(self.world.service.failing_applications)
+        )
+
+    @property
+    def _restorations(self) -> int:
+        return self._escalation.acts if self._escalation is not None else 0
+
     # Rows ------------------------------------------------------------------------------------
 
     @property
@@ -415,6 +444,11 @@ class Recorder:
     def unserved_s(self) -> float:
         """The headline downtime: seconds in which users were not served, in any class."""
         return self.class_seconds("down") + self.split_unserved_s
+
+    @property
+    def escalated_s(self) -> float:
+        """The part of `unserved_s` that rests on escalation, in the incidents that have ended."""
+        return sum((incident.escalated_s for incident in self.incidents), 0.0)
 
     def name_state_seconds(self, state: NameState) -> float:
         """Return the seconds for which any published name was in this state."""

@@ -49,6 +49,7 @@ def run_row(point: Point, recorder: Recorder) -> Row:
         "incidents": len(recorder.incidents),
         "unserved_s": recorder.unserved_s,
         "service_year": recorder.earlier_runs + 1,
+        "escalated_s": recorder.escalated_s,
     }
 
 
@@ -104,6 +105,7 @@ def _incident_row(point: Point, number: int, incident: Incident, origin_ns: int)
         "failovers_true": incident.failovers_true,
         "failovers_false": incident.failovers_false,
         "unserved_s": incident.unserved_s,
+        "escalated_s": incident.escalated_s,
     }
 
 

@@ -185,6 +185,10 @@ def _mark_failed_fix(record: Record, fields: Fields, places: LaneMap) -> Place:
     return CLASS_LANE, "operator finds no fix"
 
 
+def _mark_escalation(record: Record, fields: Fields, places: LaneMap) -> Place:
+    return CLASS_LANE, "incident escalated" if record.event == "escalated" else "service restored"
+
+
 def _mark_reconnect(record: Record, fields: Fields, places: LaneMap) -> Place:
     return str(fields["application"]), record.event
 
@@ -209,6 +213,8 @@ _READERS: Final[dict[str, Callable[[Record, Fields, LaneMap], Place]]] = {
     "page": _mark_job,
     "fixed": _mark_job,
     "nothing-helps": _mark_failed_fix,
+    "escalated": _mark_escalation,
+    "restores-service": _mark_escalation,
     "reconnects": _mark_reconnect,
     "sentinel-moved": _mark_sentinel_move,
 }

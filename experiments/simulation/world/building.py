@@ -108,7 +108,7 @@ def build_world(
         swaps=swaps,
     )
     built.append(world)
-    _start_runbook_users(world, infra, kinds, on_call)
+    _start_runbook_users(world, infra, kinds, profile, on_call)
     schedule_planned_work(world, design, profile, faults)
     return _settle(world)
 
@@ -141,13 +141,17 @@ def _select_stores(
 
 
 def _start_runbook_users(
-    world: World, infra: Infrastructure, kinds: Mapping[str, StoreKind], on_call: Crew | None
+    world: World,
+    infra: Infrastructure,
+    kinds: Mapping[str, StoreKind],
+    profile: ProfileSpec,
+    on_call: Crew | None,
 ) -> None:
     """Start operators, providers and scripts, which all act on a store through its runbook."""
     runbooks = world.runbooks
     for name, kind in kinds.items():
         runbooks[name] = kind.runbook(world.stores[name], world.managers[name], world.clusters)
-    start_operators(world, infra, runbooks, on_call)
+    start_operators(world, infra, profile.people, on_call)
     for name, manager in world.managers.items():
         manager.set_runbook(runbooks[name])
     start_scripts(world, infra, runbooks)

@@ -1,4 +1,4 @@
-"""Operators of a world: paging, manual promotion, restoring redundancy, planned switchovers."""
+"""Operators of a world: paging, escalation, restoring redundancy, planned switchovers."""
 
 from __future__ import annotations
 
@@ -6,18 +6,22 @@ from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.simulation.world.planned_swaps import PlannedSwaps, Switchovers
+from sengu.experiments.simulation.world.restoration import restore_service
 from sengu.experiments.simulation.world.service_state import ServiceState
+from sengu.experiments.spec.profile import PeopleSpec
 from sengu.models.application.pool import Pool
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
+from sengu.models.base.people.escalation import Escalation
 from sengu.models.base.people.on_call import (
     OnCall,
     add_dead_program_alert,
     add_promotion_alert,
     add_split_brain_alert,
     add_stuck_client_alert,
+    start_dead_programs,
 )
-from sengu.models.base.people.operator import DEFAULT_OPERATOR, Operator, RestoreSpec
+from sengu.models.base.people.operator import DAILY_CHECK, DEFAULT_OPERATOR, Operator, RestoreSpec
 from sengu.models.base.stores.runbook import Runbook
 from sengu.models.consul.services import add_deregistration_alert
 from sengu.models.vip_manager.addresses import find_stale_daemons
@@ -81,19 +85,20 @@ class RedundancyRestorer:
 
 
 def start_operators(
-    world: World, infra: Infrastructure, runbooks: dict[str, Runbook], crew: Crew | None
+    world: World, infra: Infrastructure, people: PeopleSpec | None, crew: Crew | None
 ) -> None:
     """Start the operators of the design. ``crew`` is the on-call crew of the profile."""
+    runbooks = world.runbooks
     spec = infra.design.operator or (DEFAULT_OPERATOR if crew is not None else None)
     if spec is None:
         return
-    on_call = None
-    if crew is not None and spec.on_call:
-        on_call = OnCall(crew, spec, infra.trace, world.board)
-    if on_call is not None:
-        add_dead_program_alert(
-            on_call, _sorted_processes(world), partial(_is_user_visible, world.service)
-        )
+    on_call, restore = None, spec.restore_redundancy
+    if people is not None and crew is not None and spec.on_call:
+        on_call = OnCall(crew, spec, infra.trace, world.board, [])
+        restore = restore or DAILY_CHECK
+        _attend_dead_programs(world, on_call, restore)
+        find_harm, last_resort = partial(_find_harm, world.service), partial(restore_service, world)
+        world.operators.append(Escalation(on_call, people.escalation, find_harm, last_resort))
         if world.consul is not None:
             add_deregistration_alert(on_call, world.consul)
     for _, runbook in sorted(runbooks.items()):
@@ -112,10 +117,8 @@ def start_operators(
                 add_promotion_alert(on_call, runbook)
             if not runbook.manager.demotes_second_master:
                 add_split_brain_alert(on_call, runbook)
-        if spec.restore_redundancy is not None:
-            RedundancyRestorer(
-                spec.restore_redundancy, runbook, _add_operator(world, f"restorer/{name}")
-            )
+        if restore is not None:
+            RedundancyRestorer(restore, runbook, _add_operator(world, f"restorer/{name}"))
         if spec.swaps is not None and name in spec.swaps.stores:
             world.swaps[name] = PlannedSwaps(
                 spec.swaps,
@@ -143,8 +146,36 @@ def switch_over(world: World, name: str, fenced: bool) -> None:
     world.switchovers[name].request_switchover(fenced=fenced)
 
 
-def _sorted_processes(world: World) -> list[Process]:
-    return [process for _, process in sorted(world.processes.items())]
+def _attend_dead_programs(world: World, on_call: OnCall, routine: RestoreSpec) -> None:
+    """Start dead programs: after a page if users are affected, and otherwise as routine work."""
+    runbooks, operator = tuple(world.runbooks.values()), _add_operator(world, "starter")
+    add_dead_program_alert(
+        on_call, world.processes, runbooks, partial(_is_user_visible, world.service)
+    )
+    programs = tuple(world.processes.values())
+
+    def find_dead() -> dict[str, Process]:
+        dead = {program.path: program for program in programs if program.needs_manual_start}
+        # A monitor needs the current topology, which the restorer of its store supplies.
+        for runbook in runbooks if dead else ():
+            for path in runbook.misconfigured_servers():
+                dead.pop(path, None)
+        return dead
+
+    def on_change(has_dead: bool) -> None:
+        operator.cancel()
+        if has_dead:
+            operator.do_after(
+                routine.after, lambda: start_dead_programs(operator, find_dead(), runbooks)
+            )
+
+    Watch(world.kernel, f"{operator.path}/dead", lambda: bool(find_dead()), on_change, False)
+
+
+def _find_harm(service: ServiceState) -> str:
+    """Return the availability class if it harms users or data, and an empty string otherwise."""
+    availability_class = service.availability_class
+    return "" if availability_class in ("good", "unprotected") else availability_class
 
 
 def _is_user_visible(service: ServiceState) -> bool:

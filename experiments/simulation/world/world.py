@@ -11,6 +11,7 @@ from sengu.models.application.application import Application
 from sengu.models.assembly.faults.targets import Targets
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
+from sengu.models.base.people.escalation import Escalation
 from sengu.models.base.people.operator import Operator
 from sengu.models.base.stores.failover import Manager
 from sengu.models.base.stores.fronts import Front
@@ -62,6 +63,11 @@ class World:
     def instances(self) -> tuple[Application, ...]:
         """The instances of all applications."""
         return self.service.instances
+
+    @property
+    def escalation(self) -> Escalation | None:
+        """The team to which incidents escalate, or None if nobody is on call."""
+        return next((team for team in self.operators if isinstance(team, Escalation)), None)
 
     @property
     def consul(self) -> ConsulCluster | None:

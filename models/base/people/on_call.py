@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
+from functools import partial
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.models.base.hosts.process import Process
@@ -29,12 +30,18 @@ FAILOVER_JOBS: Final = (PROMOTE, TWO_MASTERS, REJOIN)
 
 
 class OnCall(NamedTuple):
-    """The on-call crew and its alerting settings."""
+    """The on-call crew and its alerting settings. `add_alert` fills ``alerts``."""
 
     crew: Crew
     spec: OperatorSpec
     trace: Trace
     board: FaultBoard
+    alerts: list[Alert]
+
+    @property
+    def is_responding(self) -> bool:
+        """Whether the crew has yet to finish its first attempt at some alert."""
+        return any(alert.job in self.crew.open_jobs and not alert.attempts for alert in self.alerts)
 
     def add_alert(
         self,
@@ -51,7 +58,7 @@ class OnCall(NamedTuple):
         ``verify_first``, the job is dropped if the alert has cleared when the operator responds.
         ``name`` is the operator's name in the trace, and defaults to ``job``.
         """
-        Alert(self, job, is_firing, act, name or job, verify_first=verify_first)
+        self.alerts.append(Alert(self, job, is_firing, act, name or job, verify_first=verify_first))
 
 
 class Alert(Operator):
@@ -171,25 +178,40 @@ def add_split_brain_alert(on_call: OnCall, runbook: Runbook) -> None:
 
 
 def add_dead_program_alert(
-    on_call: OnCall, programs: Iterable[Process], is_noticed: Callable[[], bool]
+    on_call: OnCall,
+    programs: Mapping[str, Process],
+    runbooks: Iterable[Runbook],
+    is_noticed: Callable[[], bool],
 ) -> None:
-    """Add an alert that restarts crashed, unsupervised programs once ``is_noticed()`` is true.
-
-    A dead replica or monitor goes unnoticed while the service works.
-    """
-    programs = tuple(programs)
+    """Add an alert that restarts crashed, unsupervised programs once ``is_noticed()`` is true."""
+    initial, runbooks = tuple(programs.values()), tuple(runbooks)
 
     def has_dead_program() -> bool:
-        return is_noticed() and any(program.needs_manual_start for program in programs)
+        return is_noticed() and any(program.needs_manual_start for program in initial)
 
     def start(operator: Operator) -> bool:
-        for program in programs:
-            if program.needs_manual_start:
-                operator.record("starts", program=program.path)
-                program.start()
+        start_dead_programs(operator, programs, runbooks)
         return False
 
     on_call.add_alert("dead-programs", has_dead_program, start)
+
+
+def start_dead_programs(
+    operator: Operator, programs: Mapping[str, Process], runbooks: Iterable[Runbook]
+) -> None:
+    """Start the programs that need a manual start. A replaced master does not return as a writer.
+
+    Servers start last, because their monitors may be needed to identify the current master.
+    """
+    starts = {
+        server.process: partial(runbook.start_server, server)
+        for runbook in runbooks
+        for server in runbook.store.servers.values()
+    }
+    for program in sorted(programs.values(), key=lambda program: (program in starts, program.path)):
+        if program.needs_manual_start:
+            operator.record("starts", program=program.path)
+            starts.get(program, program.start)()
 
 
 def add_stuck_client_alert(
@@ -202,8 +224,8 @@ def add_stuck_client_alert(
     """Add an alert for clients of a store that keep failing, whatever the cause.
 
     The operator makes the master writable and publishes its name, corrects client settings that
-    point to another server, restarts the programs that ``find_misrouted`` returns, and resets all
-    stuck connections.
+    point to another server, restarts the programs that ``find_misrouted`` returns and the clients
+    that have cached a wrong address, and resets all stuck connections.
     """
     store = runbook.store
     is_manual = store.name in on_call.spec.promote_by_hand
@@ -223,16 +245,24 @@ def add_stuck_client_alert(
                 "corrects-settings", store=store.name, server=static_address.server.address
             )
         for program in find_misrouted():
-            operator.record("restarts", program=program.path)
-            program.kill()
-            program.start()
+            operator.restart(program)
         for pool in pools:
-            if _is_stuck(pool, runbook):
+            if _has_cached_wrong_server(pool, runbook):
+                operator.restart(pool.process)
+            elif _is_stuck(pool, runbook):
                 operator.record("reconnects", application=pool.process.path, store=store.name)
                 pool.disconnect("operator")
         return True  # This may not have helped, for example during a partition.
 
     on_call.add_alert(f"stuck/{store.name}", is_failing, reconnect, name=f"clients/{store.name}")
+
+
+def _has_cached_wrong_server(pool: Pool, runbook: Runbook) -> bool:
+    """Return whether a failing client's runtime caches names, and has none of the masters."""
+    if not pool.process.running or pool.write_target is not None or pool.spec.runtime == "libc":
+        return False
+    masters = runbook.store.writable_masters
+    return bool(masters) and not any(master in pool.resolution.servers for master in masters)
 
 
 def _is_stuck(pool: Pool, runbook: Runbook) -> bool:

@@ -10,6 +10,7 @@ from typing import ClassVar, Final
 
 from pydantic import Field
 
+from sengu.models.base.hosts.process import Process
 from sengu.models.base.spec.base import (
     DistributionField,
     Duration,
@@ -44,7 +45,8 @@ class RestoreSpec(StrictModel):
     """After a failover, make the old master a replica.
 
     The operator also points orphaned replicas to the new master, and restarts any monitor that has
-    exited or lost track of its servers.
+    exited or lost track of its servers. On-call operators start any other dead program after the
+    same delay.
     """
 
     kind: ClassVar[str] = "restore-redundancy"
@@ -90,13 +92,18 @@ class OperatorSpec(StrictModel):
     promote_by_hand: tuple[Name, ...] = ()
     """The data stores that are failed over manually rather than automatically."""
     restore_redundancy: RestoreSpec | None = None
-    """Make the old master a replica after a failover."""
+    """Make the old master a replica after a failover. Without this block, on-call operators do so
+    after a day (assumed).
+    """
     swaps: SwapSpec | None = None
     """Switch over between master and replica at regular intervals."""
 
 
 DEFAULT_OPERATOR: Final = OperatorSpec(restore_redundancy=RestoreSpec(after=Fixed(3600.0)))
 """The settings for a design without an `operator` block."""
+
+DAILY_CHECK: Final = RestoreSpec(after=Fixed(86_400.0))
+"""Heuristic: without `restore-redundancy`, on-call operators notice lost redundancy after a day."""
 
 
 class Operator(Entity):
@@ -151,6 +158,12 @@ class Operator(Entity):
         self.kernel.controls.add_duration(f"{self.path}/delay", delay, wait_ns)
         rank = self.kernel.claim_rank(f"{self.path}/acts")
         self.pending_action = self.kernel.call_at(self.kernel.now + wait_ns, rank, perform)
+
+    def restart(self, program: Process) -> None:
+        """Restart a running program, which clears its caches and closes its connections."""
+        self.record("restarts", program=program.path)
+        program.kill()
+        program.start()
 
     def record(self, event: str, **fields: object) -> None:
         """Trace an action of this operator."""

@@ -132,6 +132,37 @@ class RunbookOf(Entity, Generic[D_co]):
 
     # Recovery ----------------------------------------------------------------------------------
 
+    def authoritative_server(self) -> Server | None:
+        """Return the master that has not been replaced, even if it is dead, or None."""
+        masters = (
+            server
+            for server in self.store.servers.values()
+            if server.is_master and not self.manager.is_superseded(server)
+        )
+        return max(masters, key=lambda server: server.accepts_writes, default=None)
+
+    def start_server(self, server: Server) -> None:
+        """Start a dead server. A master that has been replaced must not accept writes again."""
+        master = self.authoritative_server()
+        if server.is_master and master is not None and master is not server:
+            self.start_replaced_master(server, master)
+        else:
+            server.process.start()
+
+    def start_replaced_master(self, old: Server, new: Server) -> None:
+        """Start an old master so that it rejects writes."""
+        self.start_as_replica(old)
+        self.demote_now(old, new)
+
+    def restore_from_authoritative(self) -> None:
+        """Make the authoritative server the only writer, and the others its replicas.
+
+        This is the last resort of an escalated incident, and assumes that all faults are repaired.
+        """
+        self.resume_writes()
+        self.reconfigure()
+        self.restore_service()
+
     def is_name_stale(self) -> bool:
         """Return whether the master's published name is missing or points to another server."""
         return False
