@@ -54,6 +54,13 @@ def list_remarks(trial: Trial) -> Iterator[str]:
                 f"{address} no longer replicates: its WAL has diverged from the new primary's. "
                 f"An operator must rebuild it {procedure}"
             )
+    for record in trial.world.trace.records:
+        if record.event == "escalated":
+            at = format_duration((record.time_ns - trial.start_ns) // NS_PER_S * NS_PER_S)
+            yield (
+                f"the incident escalated at {at}: it outlasted the faults and the on-call "
+                "operator's remedies. Its repair time is assumed (people.escalation)"
+            )
     if reasons := describe_failures(trial.world):
         instances: dict[str, list[str]] = {}
         for path, reason in reasons.items():
@@ -75,14 +82,15 @@ def _describe_outlook(trial: Trial) -> str:
         return f"To see more: --until {format_duration(longer_ns)}"
     targets = sorted({fault.target for fault in later.board.faults})
     outlook = f"the outage lasts until {join_words(targets)} {'are' if targets[1:] else 'is'} back"
-    if trial.config.people is not None:
+    if later.escalation is not None:
         return (
             f"Operators cannot help: {outlook}"
             if targets
-            else "The profile's operators cannot fix this"
+            else f"The incident escalates. To see more: --until {format_duration(24 * longer_ns)}"
         )
     outlook = outlook if targets else "the outage lasts until an operator acts"
-    return f"No operator is on call: {outlook}. To add one: --profile evidence-2026"
+    remedy = "--profile evidence-2026" if trial.config.people is None else "operator.on-call: yes"
+    return f"No operator is on call: {outlook}. To add one: {remedy}"
 
 
 def _explain_no_effect(trial: Trial, fault: FaultCommand) -> str:

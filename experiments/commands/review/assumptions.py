@@ -152,6 +152,7 @@ def list_operator_tasks(people: PeopleSpec) -> dict[str, Distribution]:
         "fix a machine": people.fix,
         "restart a program": people.restart,
         "fail over by hand": people.manual_failover,
+        "resolve an escalated incident": people.escalation,
     }
 
 

@@ -157,7 +157,8 @@ class Directory:
         if use.resolver == "hosts":
             return partial(self._resolve_host_list, store, use, End(process, self.network))
         if use.resolver == "first-host":
-            return partial(_resolve_first_host, store, use, End(process, self.network))
+            first = partial(self.static_addresses[store.name].read, process.host.name)
+            return partial(_resolve_first_host, store, use, End(process, self.network), first)
         name = self.master_name(store.name, use)
         lookup = self.make_lookup(use.resolver, name, process, use.runtime)
         virtual_ip = self._floating_endpoint(store, use)
@@ -354,12 +355,12 @@ class Directory:
         return resolve
 
 
-def _resolve_first_host(store: Store, use: StoreUseSpec, client: End) -> Resolution:
-    """Resolve to the first server that accepts the client, starting with the initial master."""
+def _resolve_first_host(
+    store: Store, use: StoreUseSpec, client: End, first: Callable[[], Server]
+) -> Resolution:
+    """Resolve to the first server that accepts the client, starting with the configured master."""
     timeouts = 0
-    for server in sorted(
-        store.servers.values(), key=lambda candidate: candidate is not store.first_master
-    ):
+    for server in sorted(store.servers.values(), key=lambda candidate: candidate is not first()):
         attempt = client.attempt(server, False, 1)
         if attempt.succeeds:
             return Resolution(
