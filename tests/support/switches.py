@@ -12,6 +12,7 @@ from pydantic import BaseModel
 from sengu.experiments.simulation.recording.recorder import Recorder
 from sengu.experiments.simulation.trials.trial import parse_script
 from sengu.experiments.simulation.world.building import build_world
+from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.catalogue import load_design
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.errors import SenguError
@@ -51,7 +52,7 @@ def _list_settings(block: object, path: str) -> Iterator[str]:
             key, value = path + file_key(name), getattr(block, name)
             if name in ("restart", "restore_redundancy") and value is not None:
                 yield f"{key}=null"
-            elif name != "provenance":
+            elif name not in ("provenance", "hosts"):
                 others = (other for other in _list_choices(field.annotation) if other != value)
                 yield from (f"{key}={_to_yaml(other)}" for other in others)
                 yield from _list_settings(value, f"{key}.")
@@ -71,9 +72,14 @@ def _to_yaml(value: object) -> str:
     return ("no", "yes")[value] if isinstance(value, bool) else f"'{value}'"
 
 
-def _draw_fault(random: Random, design: DesignSpec, at_s: int) -> str:
+def _draw_fault(random: Random, world: World, at_s: int) -> str:
     """Draw a fault. Half of them affect a server of a data store, or its host."""
-    programs = list(design.programs())
+    design = world.service.design
+    programs = [
+        program
+        for program in design.programs()
+        if f"{program.process}@{program.host}" in world.processes
+    ]
     servers = [program for program in programs if program.system.stores_data]
     program = random.choice(random.choice([servers or programs, programs]))
     when, lasts = f"at {at_s}s", f"for {random.choice(_DURATIONS)}"
@@ -111,7 +117,7 @@ def find_lasting_harm(design: DesignSpec, seed: int, episodes: int) -> str | Non
     is_durable = not any(store.is_volatile for store in world.stores.values())
     for start_s in range(DAY_S, episodes * _EPISODE_S, _EPISODE_S):
         offsets_s = (0, random.choice([5, 60, 900]))[: random.randint(1, 2)]
-        faults = [_draw_fault(random, design, start_s + offset_s) for offset_s in offsets_s]
+        faults = [_draw_fault(random, world, start_s + offset_s) for offset_s in offsets_s]
         lost = recorder.writes_lost
         for fault in parse_script(design, faults):
             fault.schedule(world.board, world.targets)
