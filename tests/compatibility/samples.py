@@ -52,6 +52,7 @@ def samples(releases: Path) -> dict[str, Any]:
         **_operations(releases / "0.3.0"),
         **_clusters(releases / "0.4.0"),
         **_chains_and_repositories(releases / "0.5.0"),
+        **_service_lives(releases / "0.6.0"),
     }
 
 
@@ -194,4 +195,15 @@ def _chains_and_repositories(release: Path) -> dict[str, Any]:
         "waits": sengu.sweep(basket, halls, waits, years=2, long_split_brain="20s", workers=1),
         "repository": sengu.check(release / "configurations/kiosk"),
         "ArgumentError": _error_of(lambda: sengu.faults(basket, find="no-such")),
+    }
+
+
+def _service_lives(release: Path) -> dict[str, Any]:
+    lives = sengu.open_study(release / "studies/lives/results")
+    sentinels = {"sentinel": ["s1", "s2", "s3"]}
+    return {
+        "hosts_file": sengu.design(release / "designs/by-hand.yaml").spec.hosts_file,
+        "service_years": lives.tables.runs,
+        "rate_range": lives.summary().of("counter").rate_range("unserved_minutes_per_year"),
+        "placed": sengu.draft(release / "configurations/cache", places=sentinels),
     }
