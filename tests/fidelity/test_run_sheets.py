@@ -45,7 +45,7 @@ def test_the_impact_was_as_predicted() -> None:
 def format_table() -> str:
     """Return the predicted and measured impact, as Markdown."""
     _, *rows = csv.reader(TABLE.read_text(encoding="utf-8").splitlines())
-    lines = [["sheet", "foretold", "measured", "writes lost", "took"], ["---"] * 5]
+    lines = [["runbook", "predicted", "measured", "writes lost", "duration"], ["---"] * 5]
     lines += [[f"[`{name}`]({name}.md)", *cells] for name, *cells in rows]
     return "\n".join(f"| {' | '.join(cells)} |" for cells in lines)
 

@@ -1,6 +1,6 @@
 """Model the polling delays of the instruments that measured real Redis failovers.
 
-Source: ``tests/fidelity/data/redis-real``, README "Set-up", and the columns named below. This is
+Source: ``tests/fidelity/data/redis-real``, README "Setup", and the columns named below. This is
 not part of any model: the delays are added to simulated milestones only to make them comparable
 with measured ones. The delays are drawn from a random stream that is specific to the trial.
 """

@@ -1,6 +1,6 @@
 """Compare the measured and simulated recovery of database clients after their server moves.
 
-Source: "Set-up" and "Columns" in the README of ``tests/fidelity/data/clients-real``. Each simulated
+Source: "Setup" and "Columns" in the README of ``tests/fidelity/data/clients-real``. Each simulated
 trial applies the measured fault to one connection pool. A setting lists only the options that it
 changes; the others come from ``client``.
 """

@@ -1,6 +1,6 @@
 """Measured Patroni failovers, and the simulation of each fault.
 
-Source: "Set-up", "Faults" and "Columns of trials.csv" in the README of
+Source: "Setup" and "Columns" in the README of
 ``tests/fidelity/data/patroni-real``. A simulated trial repeats the harness's conditions: the etcd
 leader, the length of a partition, and the restart time of a killed Patroni.
 """
@@ -77,7 +77,7 @@ _CRASH_RECOVERY: Final = {
     "4.1.5": "postgresql.pg.crash-recovery={law: lognormal, median: 6.1s, log-sd: 0.45}",
 }
 # The time for which a dead process remained a zombie, because the lab's init reaped once a second.
-# Patroni treats such a PostgreSQL as running (README, "Doubts").
+# Patroni treats such a PostgreSQL as running (README, "Limits").
 _ZOMBIE_TIME: Final = Uniform(1.0, 2.0)
 # The variation of Patroni's own step times between trials, from the steps of a switchover.
 _SLOWNESS: Final = Lognormal(median_s=1.0, log_sd=0.35)

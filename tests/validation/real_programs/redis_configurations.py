@@ -1,6 +1,6 @@
 """The measured Redis Sentinel configurations, and the simulation of each.
 
-Source: "Set-up" and "Headline" in the README of ``tests/fidelity/data/redis-real``; for
+Source: "Setup" and "Results" in the README of ``tests/fidelity/data/redis-real``; for
 `OWN_CONFIGURATIONS`, the README of ``tests/fidelity/data/own``.
 """
 

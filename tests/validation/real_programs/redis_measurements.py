@@ -1,6 +1,6 @@
 """Measured Redis Sentinel failovers, and the harness actions that simulated trials repeat.
 
-Source: "Set-up" and "Caveats" in the README of ``tests/fidelity/data/redis-real``.
+Source: "Setup" and "Limits" in the README of ``tests/fidelity/data/redis-real``.
 """
 
 from __future__ import annotations
@@ -84,7 +84,7 @@ def make_restart_hook(measured: Measured) -> Attach:
     """Return a hook that restarts the old master with the delays of the measured trials.
 
     The delay after the switch was 4 s in trials 0 to 99, and random in trials 100 to 159 (README,
-    "Caveats"). The same delay is applied after the simulated run's first switch.
+    "Limits"). The same delay is applied after the simulated run's first switch.
     """
 
     def attach(trial: Trial) -> None:

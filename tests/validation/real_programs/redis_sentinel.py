@@ -197,7 +197,7 @@ def _check_outcomes(
         return [Fact(text, writable == 0)]
     lost = read_numbers(measured, "lost_before_fault")
     if lost:
-        # Up to 3 in C7 are an artefact of the harness (README "Set-up").
+        # Up to 3 in C7 are an artefact of the harness (README "Limits").
         simulated = max(read_numbers(rows, "lost_before_fault"))
         text = f"acknowledged before the fault and lost: at most {max(lost):.0f} measured"
         return [Fact(f"{text}, {simulated:.2f} simulated", simulated < 1)]
