@@ -8,6 +8,7 @@ a complete design is taken literally. Defaults shared with drafts from configura
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from typing import Any, Final, NamedTuple
 
@@ -205,13 +206,20 @@ def _default_services(context: BlockContext) -> Any:
                 proxied = use.get("haproxy") or (
                     "resolver" not in use and context.find_haproxy_port(name)
                 )
-                uses_consul = (
-                    resolver in ("consul", "system") and not proxied and not use.get("lookup")
-                )
+                uses_consul = resolver in ("consul", "system") and not proxied
                 is_static = name in context.block_at("hosts-file", "entries")
                 if uses_consul and not is_static and name in context.block_at(table):
-                    services[name] = {}
+                    _add_service(services, name, str(use.get("lookup") or name))
     return services or None
+
+
+def _add_service(services: dict[str, Any], name: str, lookup: str) -> None:
+    """Add the service ``name``, and any tag, if ``lookup`` is one of its names."""
+    match = re.fullmatch(rf"(?:(.+)\.)?{re.escape(name)}\.service(\.[^.]+)?\.consul\.?", lookup)
+    if match or lookup == name:
+        service = services.setdefault(name, {})
+        if match and match[1] and match[1] not in service.setdefault("tags", []):
+            service["tags"].append(match[1])
 
 
 def _default_check(context: BlockContext, block: str, other: str) -> Any:

@@ -107,6 +107,11 @@ class Application(Entity):
         """Whether any requests are waiting in a buffer."""
         return any(pool.is_buffering for pool in self.pools)
 
+    @property
+    def is_slow(self) -> bool:
+        """Whether any requests are waiting, in a buffer or for an address that does not answer."""
+        return self.is_buffering or any(call.is_slow for call in self.calls)
+
     # As seen by callers ------------------------------------------------------------------------
 
     @computed

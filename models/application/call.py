@@ -1,17 +1,24 @@
 """Calls from one instance to the instances of another application.
 
 Requests are not simulated individually. The resolver's answer determines the share of requests that
-try each instance first, and each instance serves as many as it can.
+try each instance first. From there, a request may move to the next address (``dialing.py``), or not
+need a new connection at all (``keep_alive.py``). Each instance serves as many requests as it can.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import TYPE_CHECKING, Final, NamedTuple
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
+from typing import TYPE_CHECKING, Final
 
+from sengu.models.application.dialing import BackendShare, Dial, Outcome, attempt_ns, dial, scale
+from sengu.models.application.keep_alive import KeepAlive
+from sengu.models.application.passive_check import PassiveCheck
 from sengu.models.application.spec import CallSpec
 from sengu.models.base.hosts.process import Process
+from sengu.models.base.network.arp import NeighbourEntry
 from sengu.models.base.network.connection import End
+from sengu.sim.clock import FOREVER_NS, NS_PER_S, from_seconds
 from sengu.sim.engine import Kernel
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, computed
@@ -19,25 +26,25 @@ from sengu.sim.state import Entity, computed
 if TYPE_CHECKING:
     from sengu.models.application.application import Application
 
-
-class BackendShare(NamedTuple):
-    """A backend, the probability that a request tries it first, and an optional proxy."""
-
-    backend: Application
-    share: float
-    proxy: Process | None = None
-    is_ordered: bool = False
-    """Whether the backends are always tried in the same order."""
+SLOW_NS: Final = NS_PER_S
+"""Heuristic: the delay from which a request counts as degraded."""
 
 
 class Call(Entity):
-    """The calls that one instance makes to another application."""
+    """The calls that one instance makes to another application, whose instances are ``backends``.
+
+    ``neighbours`` has the ARP entry of each backend on the local network, and ``checks`` the
+    passive health check of each backend, if the client uses them.
+    """
 
     process: Final[Process]
     callee: Final[str]
     spec: Final[CallSpec]
     network: Final[Network]
     resolve: Final[Callable[[], tuple[BackendShare, ...]]]
+    neighbours: Final[Mapping[Application, NeighbourEntry]]
+    checks: Final[Mapping[Application, PassiveCheck]]
+    connections: Final[KeepAlive | None]
 
     def __init__(
         self,
@@ -47,6 +54,7 @@ class Call(Entity):
         spec: CallSpec,
         network: Network,
         resolve: Callable[[], tuple[BackendShare, ...]],
+        backends: Sequence[Application] = (),
     ) -> None:
         super().__init__(kernel, f"{process.path}/{callee}")
         self.process = process
@@ -54,23 +62,99 @@ class Call(Entity):
         self.spec = spec
         self.network = network
         self.resolve = resolve
+        tried = backends if spec.tries_next_address and spec.is_by_name else ()
+        self.neighbours = self._watch_neighbours(tried)
+        self.checks = self._check_passively(tried) if spec.library.fail_timeout_ns else {}
+        self.connections = (
+            KeepAlive(f"{self.path}/keep-alive", process, spec, lambda: self.dial, self._reaches)
+            if spec.keep_alive
+            else None
+        )
+
+    def _watch_neighbours(
+        self, backends: Sequence[Application]
+    ) -> dict[Application, NeighbourEntry]:
+        sites, own = self.network.site_of, self.process.host.name
+        return {
+            backend: NeighbourEntry(f"{self.path}/arp/{host.name}", host)
+            for backend in backends
+            if sites[(host := backend.process.host).name] == sites[own]
+        }
+
+    def _check_passively(self, backends: Sequence[Application]) -> dict[Application, PassiveCheck]:
+        return {
+            backend: PassiveCheck(
+                self.kernel,
+                f"{self.path}/check/{backend.process.path}",
+                partial(self._failure_ns, BackendShare(backend, 0.0)),
+                partial(self._reaches, BackendShare(backend, 0.0)),
+                self.spec.library.fail_timeout_ns,
+                from_seconds(len(backends) / self.spec.request_rate),
+            )
+            for backend in backends
+        }
+
+    # Routing -----------------------------------------------------------------------------------
 
     @computed
     def shares(self) -> tuple[BackendShare, ...]:
-        """The backends that get the requests. ``tries-next-address`` skips unreachable ones."""
+        """The backends at which the requests end, whether or not they are answered there."""
+        if (connections := self.connections) is None:
+            if not self.spec.tries_next_address:
+                return self.resolve()
+            return self.dial.shares_within(self.spec.deadline_ns)
+        if not (share := connections.unconnected_share):
+            return connections.working
+        return (*connections.working, *scale(self.dial.shares_within(self._deadline_ns), share))
+
+    @computed
+    def dial(self) -> Dial:
+        """The result of opening a connection now."""
         targets = self.resolve()
         if not self.spec.tries_next_address:
-            return targets
-        reachable = [target for target in targets if self._reaches(target)]
-        weight = sum(target.share for target in reachable)
-        if not reachable:
-            return targets
-        if weight == 0 and reachable[0].is_ordered:
-            return (BackendShare(reachable[0].backend, 1.0),)
-        # No reachable address is ever tried first, so all of them get an equal share.
-        if weight == 0:
-            return tuple(BackendShare(target.backend, 1 / len(reachable)) for target in reachable)
-        return tuple(BackendShare(target.backend, target.share / weight) for target in reachable)
+            return Dial(targets)
+        if self.checks and len(targets) > 1:
+            targets = scale([peer for peer in targets if not self._is_skipped(peer)], 1.0)
+        return dial(self.spec, [(target, self._outcome(target)) for target in targets])
+
+    @property
+    def is_slow(self) -> bool:
+        """Whether any requests wait noticeably for an address that does not answer."""
+        if not (self.spec.tries_next_address and self.process.running):
+            return False
+        if self.connections is not None and not self.connections.unconnected_share:
+            return False
+        is_probing = any(check.is_probing for check in self.checks.values())
+        return is_probing or self.dial.delays[-1][0] >= SLOW_NS
+
+    @property
+    def _deadline_ns(self) -> int:
+        is_in_time = self.connections is not None and self.connections.in_time.due
+        return FOREVER_NS if is_in_time else self.spec.deadline_ns
+
+    def _is_skipped(self, target: BackendShare) -> bool:
+        return self.checks[target.backend].is_skipped
+
+    def _failure_ns(self, target: BackendShare) -> int | None:
+        """Return the time until a request to ``target`` fails; None if no failure is recorded."""
+        outcome = self._outcome(target)
+        if outcome == "answered" or not self.process.running:
+            return None
+        if all(peer.backend is not target.backend for peer in self.resolve()):
+            return None
+        failure_ns = attempt_ns(self.spec, outcome)
+        return failure_ns if failure_ns < (self.spec.timeout or FOREVER_NS) else None
+
+    def _outcome(self, target: BackendShare) -> Outcome:
+        end = End(self.process, self.network)
+        if target.proxy is not None:
+            if (outcome := end.call(target.proxy)) != "answered":
+                return outcome
+            end = End(target.proxy, self.network)
+        outcome = end.call(target.backend.process)
+        entry = self.neighbours.get(target.backend)
+        is_unreachable = outcome == "silent" and entry is not None and entry.has_failed
+        return "unreachable" if is_unreachable else outcome
 
     def _reaches(self, target: BackendShare) -> bool:
         proxy, process = target.proxy, target.backend.process
@@ -78,6 +162,8 @@ class Call(Entity):
         if proxy is None:
             return client.receives_from(process)
         return client.receives_from(proxy) and End(proxy, self.network).receives_from(process)
+
+    # Load and success --------------------------------------------------------------------------
 
     @computed
     def has_live_backend(self) -> bool:

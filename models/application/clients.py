@@ -13,7 +13,7 @@ from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Final, Literal
 
 _TCP_TIMEOUT: Final = "924600ms"
-_SYN_TIMEOUT: Final = "131s"
+SYN_TIMEOUT: Final = "131s"
 # redis/connection.py, ConnectionPool: the default max_connections, effectively unlimited.
 _NO_LIMIT: Final = 2**31
 
@@ -44,7 +44,7 @@ class Client:
         is_jvm: bool = False,
         fetches_slots: Literal["never", "in order", "in random order"] = "never",
         sentinel_overrides: Mapping[str, object] = MappingProxyType({}),
-        connect_timeout: str = _SYN_TIMEOUT,
+        connect_timeout: str = SYN_TIMEOUT,
         read_timeout: str = _TCP_TIMEOUT,
         **values: Any,
     ) -> None:

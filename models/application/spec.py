@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any, ClassVar, Final, Literal, get_args
 
 from pydantic import ConfigDict, Field, TypeAdapter, ValidationError, model_validator
 
 from sengu.models.application.clients import CLIENTS, ClientName
+from sengu.models.application.http_clients import HTTP_CLIENTS, HttpClient, HttpClientName
 from sengu.models.base.spec.base import (
     FieldError,
     Name,
@@ -40,6 +42,12 @@ Resolver = Literal[
 TCP_DEFAULT_TIMEOUT_NS: Final = from_seconds(924.6)
 """The time after which Linux drops a connection with unacknowledged data (``tcp_retries2`` 15)."""
 
+SYN_TIMEOUT_NS: Final = from_seconds(131)
+"""The time after which Linux gives up on a connection attempt (``tcp_syn_retries`` 6)."""
+
+_PATIENCE_NS: Final = from_seconds(30)
+"""Heuristic: without a timeout, a request that waits this long counts as failed."""
+
 _SHORT_LIFETIME_NS: Final = from_seconds(1)
 """The longest lifetime that is modelled as one connection per request (an assumption)."""
 
@@ -47,6 +55,11 @@ Runtime = Literal["libc", "go", "jvm", "nginx", "pool"]
 
 _CACHED_RESOLVERS: Final = ("system", "endpoint")
 """The resolvers whose answers a language runtime caches."""
+
+_NAME_RESOLVERS: Final = ("consul", "system")
+"""The resolvers that return the addresses of an application's instances."""
+
+_ANY_CLIENT: Final = HttpClient()
 
 
 class BufferSpec(StrictModel):
@@ -89,6 +102,12 @@ def _request_interval(values: dict[str, Any]) -> str:
     except (ValidationError, ZeroDivisionError):
         # The rate's own validator reports the error.
         return "1s"
+
+
+def _fill_in(values: dict[str, Any], defaults: Mapping[str, object]) -> dict[str, Any]:
+    """Return the values of a block, with the defaults of the options that it does not set."""
+    explicit = {file_key(key) for key in values}
+    return values | {key: value for key, value in defaults.items() if key not in explicit}
 
 
 class StoreUseSpec(StrictModel):
@@ -226,8 +245,7 @@ class StoreUseSpec(StrictModel):
             defaults |= client.sentinel_overrides
         if values.get("resolver") in _CACHED_RESOLVERS and client.is_jvm:
             defaults["runtime"] = "jvm"
-        explicit = {file_key(key) for key in values}
-        return values | {key: value for key, value in defaults.items() if key not in explicit}
+        return _fill_in(values, defaults)
 
     def split_among(self, parts: int) -> StoreUseSpec:
         """Return the spec for one of ``parts`` servers that share the requests equally."""
@@ -327,7 +345,10 @@ class StoreUseSpec(StrictModel):
 
 
 class CallSpec(StrictModel):
-    """Requests to another application."""
+    """Requests to another application.
+
+    `client` applies the defaults of a known HTTP client; explicit options override them.
+    """
 
     kind: ClassVar[str] = "call"
     short_form: ClassVar[tuple[str, ...] | None] = ("resolver",)
@@ -346,33 +367,79 @@ class CallSpec(StrictModel):
     """
     request_rate: PerSecond = Field(gt=0)
     """The request rate of one calling instance."""
+    client: HttpClientName | None = None
+    """The HTTP client. If it looks up a name, it supplies the defaults for the options below. The
+    application model card lists them.
+    """
     runtime: Runtime = "libc"
-    """The language runtime, which determines when resolver `system` looks up the name again: for
-    each connection (`libc`), when a connection breaks (`pool`), after 5 s (`go`), after 30 s
-    (`jvm`), or only after a restart (`nginx`).
+    """The language runtime, which determines when the name is looked up again: for each connection
+    (`libc`), after 5 s for the hosts file (`go`), after 30 s (`jvm`), or only after a restart
+    (`nginx`). Without `client`, `go` and `nginx` also supply their timeouts, and `pool` is `libc`
+    with `keep-alive`. Default: from `client`, or `libc`
     """
     tries_next_address: YesNo = False
-    """Whether the caller tries the next address if the first one refuses the connection or does not
-    respond.
+    """Whether the caller tries the next address after a refusal or a `connect-timeout`. A hung
+    instance still accepts connections, so only `nginx` gets past it. Default: from `client`, or no
     """
+    keep_alive: YesNo = False
+    """Whether connections are reused. Requests then stay with an instance for as long as it
+    answers, even if the name no longer lists it. Default: from `client`, or no
+    """
+    timeout: PositiveDuration | None = None
+    """The timeout of a whole request, including all connection attempts; for `nginx`, that of its
+    own clients. Default: none, and a request that waits for 30 s counts as failed (assumed)
+    """
+    connect_timeout: PositiveDuration = from_seconds(1)
+    """How long an address that does not respond delays a new connection. `go` divides this time
+    among the addresses, and `curl` gives each half of what is left. Default: from `client`, or `1s`
+    (assumed)
+    """
+    read_timeout: PositiveDuration = TCP_DEFAULT_TIMEOUT_NS
+    """How long `nginx` waits for a reply before it tries the next address. With other clients, a
+    request to a hung instance fails whatever this value. Default: from `client`, or none
+    """
+
+    @model_validator(mode="before")
+    @classmethod
+    def _apply_client_defaults(cls, values: Any) -> Any:
+        """Fill in the options that are not set from the defaults of the client or the runtime."""
+        if not isinstance(values, dict) or values.get("resolver") not in _NAME_RESOLVERS:
+            return values
+        client, runtime = str(values.get("client")), str(values.get("runtime"))
+        if runtime == "pool":
+            values = _fill_in(values, {"keep-alive": True})
+        if client in HTTP_CLIENTS:
+            return _fill_in(values, HTTP_CLIENTS[client].values)
+        defaults = HTTP_CLIENTS.get(runtime, _ANY_CLIENT).values
+        return _fill_in(values, {key: defaults[key] for key in defaults if "timeout" in key})
+
+    @property
+    def library(self) -> HttpClient:
+        """The HTTP client, which the runtimes `go` and `nginx` imply."""
+        return HTTP_CLIENTS.get(self.client or self.runtime, _ANY_CLIENT)
+
+    @property
+    def is_by_name(self) -> bool:
+        """Whether the caller looks up the instances, rather than one proxy or virtual IP."""
+        return self.resolver in _NAME_RESOLVERS
+
+    @property
+    def deadline_ns(self) -> int:
+        """The delay from which a request fails, in ns."""
+        return self.timeout or _PATIENCE_NS
 
     @model_validator(mode="after")
     def _validate_resolver(self) -> CallSpec:
-        by_name = self.resolver in ("consul", "system")
         if self.resolver == "fixed" and self.haproxy is None:
             message = "resolver 'fixed' needs haproxy; for a hosts file, use resolver 'system'"
             raise FieldError(("resolver",), message)
-        if by_name and self.haproxy:
+        if self.is_by_name and self.haproxy:
             message = "a call through haproxy needs resolver 'fixed' or a virtual IP"
             raise FieldError(("resolver",), message)
-        return self
-
-    @model_validator(mode="after")
-    def _validate_runtime(self) -> CallSpec:
-        if self.resolver != "system" and self.runtime != "libc":
-            raise FieldError(
-                ("runtime",), f"runtime applies only to resolver 'system', not '{self.resolver}'"
-            )
+        for name, is_set in (("runtime", self.runtime != "libc"), ("keep_alive", self.keep_alive)):
+            if is_set and not self.is_by_name:
+                message = "applies only to the resolvers 'system' and 'consul'"
+                raise FieldError((name,), f"{file_key(name)} {message}, not '{self.resolver}'")
         return self
 
 

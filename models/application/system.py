@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
+from sengu.models.application.call_advice import propose_next_address, propose_no_dns_cache
 from sengu.models.application.connections.driver import KERNEL, READ_TIMEOUT_KEYS, Driver
 from sengu.models.application.connections.drivers import DRIVERS, find_driver_name
 from sengu.models.application.log_lines import APPLICATION_LOG
@@ -64,21 +65,6 @@ def propose_reconnect(design: DesignSpec, system: System) -> Iterator[ProposedCh
     ]
     if paths:
         yield ProposedChange("Make the clients reconnect after a read-only error", tuple(paths))
-
-
-def propose_next_address(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose that callers try each address of a name, not only the first."""
-    resolver = design.names.resolver if design.names else design.hosts_file
-    multi = "names.resolver.multi=yes" if design.names else "hosts-file.multi=yes"
-    for name, application in design.applications.items():
-        for callee, call in application.calls.items():
-            if call.resolver in ("consul", "system") and not call.tries_next_address:
-                text = f"Make {name} try the next address of {callee} if one does not respond"
-                settings = [f"applications.{name}.calls.{callee}.tries-next-address=yes"]
-                if call.resolver == "system" and resolver and not resolver.multi:
-                    text += ", with multi on in /etc/host.conf"
-                    settings.append(multi)
-                yield ProposedChange(text, tuple(settings))
 
 
 def propose_second_instance(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -157,6 +143,7 @@ APPLICATION: Final = System(
         propose_client_timeout,
         propose_reconnect,
         propose_next_address,
+        propose_no_dns_cache,
         propose_supervisor,
         propose_second_instance,
     ),

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from sengu.models.application.application import Application
-from sengu.models.application.call import BackendShare
+from sengu.models.application.dialing import BackendShare
 from sengu.models.application.spec import StoreUseSpec
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.connection import End, Port

@@ -17,7 +17,7 @@ from collections.abc import Callable
 from typing import Final, Literal, NamedTuple
 
 from sengu.models.base.hosts.thread import Wait, Work
-from sengu.models.base.network.arp import PROBE_TIME_NS, REACHABLE_TIME_NS
+from sengu.models.base.network.arp import ARP_TIMEOUT_NS, PROBE_TIME_NS, REACHABLE_TIME_NS
 from sengu.models.base.network.connection import call_outcome
 from sengu.models.mysql.server import MySqlServer
 from sengu.models.mysqlfailover.spec import ECHOES, MysqlFailoverSpec
@@ -30,7 +30,6 @@ from sengu.sim.tcp import retransmissions_ns, syn_timeout_ns, syn_tries_ns
 # ARP sends three requests one second apart, then fails with EHOSTUNREACH
 # (net.ipv4.neigh.*.mcast_solicit = 3, retrans_time_ms = 1000).
 ARP_TRIES_NS: Final = (0, NS_PER_S, 2 * NS_PER_S)
-ARP_TIMEOUT_NS: Final = 3 * NS_PER_S
 
 
 ConnectOutcome = Literal["open", "denied", "refused", "hung", "silent"]

@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
 # glibc queries without EDNS, and all simulated Consul versions limit such a UDP answer to 3
 # addresses (``udp_answer_limit``).
-_UDP_ANSWER_LIMIT: Final = 3
+UDP_ANSWER_LIMIT: Final = 3
 
 
 class Names:
@@ -143,7 +143,7 @@ def _install(
 
     process = table.make("dnsmasq", host, spec.dnsmasq.restart)
     flush = partial(consul.dns.flush, host)
-    dnsmasq = Dnsmasq(process, spec.dnsmasq, file, ask_agent, _UDP_ANSWER_LIMIT, flush)
+    dnsmasq = Dnsmasq(process, spec.dnsmasq, file, ask_agent, UDP_ANSWER_LIMIT, flush)
     names.dnsmasqs[host] = dnsmasq
     names.templates[host] = ConsulTemplate(
         table.make("consul-template", host, spec.consul_template.restart),

@@ -1,9 +1,9 @@
 """nscd, glibc's lookup cache. Only its negative caching has an effect here.
 
-Source: nscd.conf(5). Positive answers are never stale: those from the hosts file are flushed when
-the file changes, and those from Consul have a TTL of 0. "Not found" is cached for 20 s. Temporary
-failures are assumed not to be cached, because the manual mentions only items that were not found.
-Lookups are assumed to be frequent.
+Source: nscd.conf(5). Positive answers add no staleness: those from the hosts file are flushed when
+the file changes, and those from DNS expire with their TTL, as they do in dnsmasq. "Not found" is
+cached for ``negative-time-to-live``. Temporary failures are assumed not to be cached, because the
+manual mentions only items that were not found. Lookups are assumed to be frequent.
 """
 
 from __future__ import annotations
@@ -11,13 +11,10 @@ from __future__ import annotations
 from typing import Final
 
 from sengu.models.resolver.system_resolver import SystemResolver
-from sengu.sim.clock import NS_PER_S
 from sengu.sim.grid import Regular
 from sengu.sim.state import Entity, state
 from sengu.sim.ticker import Ticker
 from sengu.sim.watch import Watch
-
-NEGATIVE_NS: Final = 20 * NS_PER_S
 
 
 class Nscd(Entity):
@@ -33,7 +30,7 @@ class Nscd(Entity):
         super().__init__(kernel, f"nscd/{resolver.host.name}/{name}")
         self.resolver = resolver
         self.name = name
-        grid = Regular(0, NEGATIVE_NS)
+        grid = Regular(0, resolver.spec.negative_time_to_live)
         self.expiry = Ticker(kernel, f"{self.path}/expiry", grid, self._is_stale, self._expire)
         Watch(kernel, f"{self.path}/missing", self._is_missing, self._cache_miss, initial=False)
         lines = resolver.hosts.addresses
@@ -45,8 +42,8 @@ class Nscd(Entity):
     def _cache_miss(self, missing: bool) -> None:
         if missing and not self.is_negative:
             self.is_negative = True
-            now = self.kernel.now
-            self.expiry.reschedule_ticks(Regular(now + NEGATIVE_NS, NEGATIVE_NS))
+            now, ttl_ns = self.kernel.now, self.resolver.spec.negative_time_to_live
+            self.expiry.reschedule_ticks(Regular(now + ttl_ns, ttl_ns))
 
     def _is_stale(self) -> bool:
         return self.is_negative and not self._is_missing()

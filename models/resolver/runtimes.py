@@ -1,7 +1,6 @@
 """DNS caches of language runtimes, which use a stale answer until it expires.
 
-- ``libc`` looks the name up for each connection. ``pool`` does so when a connection breaks, which
-  is equivalent.
+- ``libc`` looks the name up for each connection. So does ``pool``, which opens fewer of them.
 - ``go`` caches the hosts file for 5 s, uses all its lines, and does not apply rule 9 to IPv4
   (``net/hosts.go`` and ``net/addrselect.go`` in Go's source).
 - ``jvm`` caches an answer for 30 s and a failure for 10 s (the documented defaults of
@@ -140,7 +139,8 @@ class NginxName(CachedName):
         """Look the name up again, as a start or ``nginx -s reload`` does."""
         answer = self.resolver.answer(self.name)
         count = len(answer.addresses)
-        self.cached = answer._replace(shares=(1.0 / count,) * count if count else (), wait_ns=0)
+        shares = (1.0 / count,) * count if count else ()
+        self.cached = answer._replace(shares=shares, wait_ns=0, is_ordered=False)
 
 
 def cached_name(

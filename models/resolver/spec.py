@@ -35,7 +35,9 @@ class ResolverSpec(StrictModel):
     attempts: int = Field(default=2, ge=1)
     """The number of attempts, as in resolv.conf."""
     nscd: YesNo = False
-    """Run nscd, which caches "not found" for 20 s."""
+    """Run nscd, which caches "not found"."""
+    negative_time_to_live: PositiveDuration = from_seconds(20)
+    """How long nscd caches "not found", as for `hosts` in nscd.conf."""
 
     @property
     def silence_ns(self) -> int:

@@ -102,6 +102,11 @@ class SystemResolver(Entity):
         """The number of active faults that have overwritten resolv.conf."""
         return self.host.resolv_conf_lost
 
+    @property
+    def silence_ns(self) -> int:
+        """The time that a lookup takes to fail if the name server does not respond."""
+        return self.spec.silence_ns
+
     # Lookups -----------------------------------------------------------------------------------
 
     def answer(self, name: str) -> NameAnswer:
@@ -141,7 +146,7 @@ class SystemResolver(Entity):
         if reply.status in ("empty", "nxdomain"):
             return NOT_FOUND
         silent = reply.status == "timeout"
-        return NameAnswer("try-again", wait_ns=self.spec.silence_ns if silent else 0)
+        return NameAnswer("try-again", wait_ns=self.silence_ns if silent else 0)
 
     # Hosts file and sorting --------------------------------------------------------------------
 

@@ -56,7 +56,8 @@ def _describe_unknown_name(world: World, target: str, lookup: str | None) -> str
         return ""
     service = design.service_of(target)
     if service is None or design.consul is None:
-        return ""
+        text = f"the name {lookup} does not resolve; Consul has no service for {target}"
+        return text if ".service." in lookup else ""
     correct_name = design.consul.format_dns_name(service)
     return (
         "" if lookup == correct_name else f"the name {lookup} does not resolve; use {correct_name}"

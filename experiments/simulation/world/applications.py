@@ -150,5 +150,8 @@ def _connect_calls(infra: Infrastructure, instance: Application, directory: Dire
     for callee in sorted(instance.spec.calls):
         spec = instance.spec.calls[callee]
         resolve = directory.backends(callee, spec, instance.process)
-        calls.append(Call(infra.kernel, instance.process, callee, spec, infra.network, resolve))
+        backends = directory.applications[callee]
+        calls.append(
+            Call(infra.kernel, instance.process, callee, spec, infra.network, resolve, backends)
+        )
     instance.calls = tuple(calls)

@@ -8,12 +8,13 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from functools import partial
 from itertools import takewhile
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple, get_args
+from typing import TYPE_CHECKING, Final, Literal, get_args
 
 from sengu.models.application.application import Application
-from sengu.models.application.call import BackendShare
+from sengu.models.application.dialing import BackendShare
 from sengu.models.application.spec import CallSpec, Runtime, StoreUseSpec, VipProvider
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.connection import Address, End
@@ -24,25 +25,18 @@ from sengu.models.base.stores.routing_proxies import RoutingProxies, RoutingProx
 from sengu.models.base.stores.store import Store
 from sengu.models.endpoint.endpoints import Endpoints
 from sengu.models.haproxy.proxies import Proxies, backend_resolver, store_resolver
+from sengu.models.names.agent_resolver import AgentResolver
+from sengu.models.names.names import Names
+from sengu.models.resolver.system_resolver import NameAnswer
 from sengu.sim.engine import Kernel
 from sengu.sim.state import Entity, computed
 
 if TYPE_CHECKING:
     from sengu.models.consul.cluster import ConsulCluster
-    from sengu.models.names.names import Names
 
 
 NameState = Literal["right", "empty", "wrong", "double"]
 """The state of a master's published name, as applications see it."""
-
-
-class Answer(NamedTuple):
-    """The result of a lookup: the hosts, each host's probability of being first, and the delay."""
-
-    hosts: tuple[str, ...] = ()
-    shares: tuple[float, ...] = ()
-    wait_ns: int = 0
-    is_ordered: bool = False
 
 
 class Directory:
@@ -59,6 +53,7 @@ class Directory:
         self.network = infra.network
         self.consul: ConsulCluster | None = context.clusters.get("consul")
         self.names = names
+        self.agent_names = Names()
         self.managers = context.managers
         self.applications = context.applications
         self.fronts = context.fronts
@@ -110,29 +105,26 @@ class Directory:
 
     def make_lookup(
         self, resolver: str, name: str, process: Process, runtime: Runtime = "libc"
-    ) -> Callable[[], Answer]:
+    ) -> Callable[[], NameAnswer]:
         """Return a function that resolves ``name`` for a process, using its runtime's cache."""
-        if resolver == "consul":
-            return self._consul_lookup(name, process.host.name)
-        name_service = self.endpoints if resolver == "endpoint" else self.names
+        name_service: Names | Endpoints | None = self.names
+        if resolver == "endpoint":
+            name_service = self.endpoints
+        elif resolver == "consul":
+            name_service = self._agent_names(process.host)
         assert name_service is not None
         cached = name_service.cached_name(process, name, runtime)
+        return lambda: cached.answer
 
-        def resolve_cached() -> Answer:
-            answer = cached.answer
-            return Answer(answer.addresses, answer.shares, answer.wait_ns, answer.is_ordered)
-
-        return resolve_cached
-
-    def _consul_lookup(self, name: str, host: str) -> Callable[[], Answer]:
+    def _agent_names(self, host: Host) -> Names:
+        """Return the name service of the programs that query the Consul agent on their host."""
         assert self.consul is not None
-        dns = self.consul.dns
-
-        def query() -> Answer:
-            hosts = dns.answer(name, host).addresses
-            return Answer(hosts, (1 / len(hosts),) * len(hosts) if hosts else ())
-
-        return query
+        resolvers, hosts = self.agent_names.resolvers, self.design.hosts
+        if host.name not in resolvers:
+            resolvers[host.name] = AgentResolver(
+                host, self.consul.dns, lambda name: hosts[name].address
+            )
+        return self.agent_names
 
     # Stores ----------------------------------------------------------------------------------
 
@@ -167,7 +159,7 @@ class Directory:
             answer = lookup()
             servers: list[Server] = []
             shares = []
-            for address, share in zip(answer.hosts, answer.shares, strict=True):
+            for address, share in zip(answer.addresses, answer.shares, strict=True):
                 server = store.server_on(address)
                 if server is not None:
                     servers.append(server)
@@ -322,7 +314,7 @@ class Directory:
         by_host = {instance.process.host.name: instance for instance in self.applications[callee]}
 
         def resolve() -> tuple[BackendShare, ...]:
-            hosts, shares, _, is_ordered = answer()
+            _, hosts, shares, _, is_ordered = answer()
             pairs = zip(hosts, shares, strict=True)
             return tuple(
                 BackendShare(by_host[host], share, None, is_ordered)
@@ -393,14 +385,14 @@ class PublishedName(Entity):
 
     name: Final[str]
     store: Final[Store]
-    client_lookups: Final[tuple[tuple[Application, Callable[[], Answer]], ...]]
+    client_lookups: Final[tuple[tuple[Application, Callable[[], NameAnswer]], ...]]
 
     def __init__(
         self,
         kernel: Kernel,
         name: str,
         store: Store,
-        client_lookups: tuple[tuple[Application, Callable[[], Answer]], ...],
+        client_lookups: tuple[tuple[Application, Callable[[], NameAnswer]], ...],
     ) -> None:
         super().__init__(kernel, f"name/{name}")
         self.name = name
@@ -411,7 +403,7 @@ class PublishedName(Entity):
     def state(self) -> NameState:
         """The result of resolving the name: "empty", "double", "right" or "wrong"."""
         lookups = (lookup for client, lookup in self.client_lookups if client.process.running)
-        hosts = next(lookups, self.client_lookups[0][1])().hosts
+        hosts = next(lookups, self.client_lookups[0][1])().addresses
         if not hosts:
             return "empty"
         if len(hosts) > 1:
@@ -428,7 +420,7 @@ def published_names(
     directory: Directory,
 ) -> tuple[PublishedName, ...]:
     """Return the names under which applications look up their masters, sorted."""
-    clients: dict[str, list[tuple[Application, Callable[[], Answer]]]] = {}
+    clients: dict[str, list[tuple[Application, Callable[[], NameAnswer]]]] = {}
     store_of: dict[str, Store] = {}
     for name in sorted(applications):
         for instance in applications[name]:

@@ -105,9 +105,9 @@ class ServiceState(Entity):
         return tuple(name for name, share in shares.items() if share < specs[name].down_below)
 
     @computed
-    def is_buffering(self) -> bool:
-        """Whether any instance has requests waiting in a buffer."""
-        return any(instance.is_buffering for instance in self.instances)
+    def is_slow(self) -> bool:
+        """Whether any instance has requests that wait."""
+        return any(instance.is_slow for instance in self.instances)
 
     @computed
     def availability_class(self) -> AvailabilityClass:
@@ -121,7 +121,7 @@ class ServiceState(Entity):
         """The availability class that users experience, whether or not there is a split brain."""
         if self.failing_applications:
             return "down"
-        if self.success_share < 1.0 or self.is_buffering:
+        if self.success_share < 1.0 or self.is_slow:
             return "degraded"
         return "good" if self.is_protected else "unprotected"
 

@@ -1,4 +1,4 @@
-"""A client's ARP cache entry for a virtual IP address.
+"""ARP cache entries of a client: for a virtual IP address, and for a host that has stopped.
 
 Only a gratuitous ARP updates a valid entry at once. Without one, packets go to the old host, which
 drops them, until the entry expires. Linux reconfirms an entry every 15 to 45 s
@@ -22,6 +22,36 @@ from sengu.sim.watch import Watch
 
 REACHABLE_TIME_NS: Final = 15 * NS_PER_S, 45 * NS_PER_S
 PROBE_TIME_NS: Final = 8 * NS_PER_S
+ARP_TIMEOUT_NS: Final = 3 * NS_PER_S
+"""The time until an unanswered ARP request fails with EHOSTUNREACH (``mcast_solicit`` 3)."""
+
+
+def _draw_expiry_ns(entry: Entity) -> int:
+    """Return the time at which an entry expires if its host stops answering now."""
+    confirmed_ns = entry.kernel.stream(entry.path, "confirmed").between(*REACHABLE_TIME_NS)
+    return entry.kernel.now + confirmed_ns + PROBE_TIME_NS
+
+
+class NeighbourEntry(Entity):
+    """A busy client's ARP entry for a host on the same network."""
+
+    expired: Final[Alarm]
+
+    def __init__(self, path: str, host: Host) -> None:
+        super().__init__(host.kernel, path)
+        self.expired = Alarm(host.kernel, f"{path}/expired")
+        Watch(host.kernel, f"{path}/running", lambda: host.running, self._on_running, initial=True)
+
+    @property
+    def has_failed(self) -> bool:
+        """Whether a connection attempt fails within `ARP_TIMEOUT_NS` instead of timing out."""
+        return self.expired.due
+
+    def _on_running(self, is_running: bool) -> None:
+        if is_running:
+            self.expired.disarm()
+        else:
+            self.expired.arm(_draw_expiry_ns(self))
 
 
 class Holder(Protocol):
@@ -102,8 +132,7 @@ class ArpEntry(Entity):
 
     def _on_stale(self, is_stale: bool) -> None:
         if is_stale:
-            confirmed_ns = self.kernel.stream(self.path, "confirmed").between(*REACHABLE_TIME_NS)
-            self.expired.arm(self.kernel.now + confirmed_ns + PROBE_TIME_NS)
+            self.expired.arm(_draw_expiry_ns(self))
         else:
             self.expired.disarm()
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 
 from sengu.models.application.application import Application
-from sengu.models.application.call import BackendShare, Call
+from sengu.models.application.call import Call
+from sengu.models.application.dialing import BackendShare
 from sengu.models.application.spec import ApplicationSpec, CallSpec
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process

@@ -8,9 +8,10 @@ from typing import cast
 
 import pytest
 
-from sengu.experiments.simulation.world.lookups import Answer, PublishedName
+from sengu.experiments.simulation.world.lookups import PublishedName
 from sengu.models.application.application import Application
 from sengu.models.base.stores.store import Store
+from sengu.models.resolver.system_resolver import NameAnswer
 from sengu.sim.clock import to_seconds
 from sengu.sim.engine import Kernel
 from sengu.sim.metering import StateMeter
@@ -44,7 +45,7 @@ def make_name(*views: HostView) -> PublishedName:
     users = tuple(
         (
             cast("Application", SimpleNamespace(process=view)),
-            lambda view=view: Answer(view.hosts),
+            lambda view=view: NameAnswer("found", view.hosts),
         )
         for view in views
     )

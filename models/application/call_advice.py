@@ -1,0 +1,84 @@
+"""Proposed changes for calls: address fallback, its timeouts, and DNS caching.
+
+Each was tried on the real clients (``tests/fidelity/data/hosts-real``).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Final
+
+from sengu.models.base.system import ProposedChange, System
+from sengu.sim.clock import NS_PER_S
+
+if TYPE_CHECKING:
+    from sengu.models.application.spec import CallSpec
+    from sengu.models.assembly.design.design import DesignSpec
+
+_MAX_READ_TIMEOUT_S: Final = 5
+"""Heuristic: the read timeout for nginx, unless its clients give up too early for that."""
+
+
+def propose_next_address(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose that callers try each address of a name, and give up on a silent one quickly."""
+    resolver = design.names.resolver if design.names else design.hosts_file
+    for path, name, callee, call in _calls_by_name(design):
+        if call.client == "java":
+            continue  # HttpURLConnection has no such option
+        addresses = len(design.applications[callee].instances)
+        timeouts = _advised_timeouts(call, addresses)
+        settings = [f"{path}.{key}={seconds}s" for key, _, seconds in timeouts]
+        options = [f"{option} {seconds} s" for _, option, seconds in timeouts]
+        if not call.tries_next_address:
+            settings.insert(0, f"{path}.tries-next-address=yes")
+        # Go reads all lines of the hosts file itself.
+        if call.resolver == "system" and call.runtime != "go" and resolver and not resolver.multi:
+            settings.append(f"{'names.resolver' if design.names else 'hosts-file'}.multi=yes")
+            options.append("multi on in /etc/host.conf")
+        if addresses > 1 and settings:
+            text = f"Make {name} try the next address of {callee} if it cannot connect"
+            if skips_hung := bool(call.library.fail_timeout_ns):
+                text += " or gets no reply"
+            yield ProposedChange(
+                f"{text}, with {' and '.join(options)}" if options else text,
+                tuple(settings),
+                price="slow requests are sent twice"
+                if skips_hung
+                else "a silent host delays new connections, and a hung instance is not skipped",
+            )
+
+
+def propose_no_dns_cache(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose that a JVM looks up the name of a called application for each connection."""
+    for path, name, _, call in _calls_by_name(design):
+        if call.runtime == "jvm":
+            options = "networkaddress.cache.ttl=0 and networkaddress.cache.negative.ttl=0"
+            yield ProposedChange(f"Set {options} in the JVM of {name}", (f"{path}.runtime=libc",))
+
+
+def _calls_by_name(design: DesignSpec) -> Iterator[tuple[str, str, str, CallSpec]]:
+    """Yield the path, caller, callee and spec of each call that looks up a name."""
+    for name, application in design.applications.items():
+        for callee, call in application.calls.items():
+            if call.is_by_name:
+                yield f"applications.{name}.calls.{callee}", name, callee, call
+
+
+def _advised_timeouts(call: CallSpec, addresses: int) -> list[tuple[str, str, int]]:
+    """Return the timeouts to shorten: the design's key, the client's option, and the seconds.
+
+    A silent address should cost 1 s, or the 2 s that are Go's minimum.
+    """
+    client = call.library
+    connect_s = {"all": 1, "half": 2, "equal part": 2 * addresses}[client.per_address]
+    timeouts = []
+    # An assumed timeout is stated too, because the result depends on it.
+    is_assumed = not (client.values or call.tries_next_address)
+    if call.connect_timeout > connect_s * NS_PER_S or (
+        is_assumed and call.connect_timeout == NS_PER_S
+    ):
+        timeouts.append(("connect-timeout", client.connect_option, connect_s))
+    read_s = max(min(_MAX_READ_TIMEOUT_S, call.deadline_ns // 2 // NS_PER_S), 1)
+    if client.fail_timeout_ns and call.read_timeout > read_s * NS_PER_S:
+        timeouts.append(("read-timeout", "proxy_read_timeout", read_s))
+    return timeouts
