@@ -8,7 +8,7 @@ packet loss counts as open; see ``sim/packet_loss.py``.
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
-from typing import Final
+from typing import Final, Literal
 
 from sengu.sim.clock import from_seconds
 from sengu.sim.distributions import Distribution
@@ -18,6 +18,8 @@ from sengu.sim.state import Entity, computed, hidden, state
 from sengu.sim.tcp import SYNS_LINEAR_NS
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
+
+UnreachableHosts = Literal["reported-in-site", "reported", "dropped"]
 
 
 class Path(Entity):
@@ -128,6 +130,7 @@ class Network:
     ``reconnect_delay(site, site)`` the distribution for :class:`Route`. A host reaches itself over
     loopback, which no fault affects.
 
+    ``unreachable_hosts`` says where a silent host is reported; see :meth:`reports_unreachable`.
     ``paths`` and ``routes`` hold the objects created so far.
     """
 
@@ -138,8 +141,10 @@ class Network:
         delay_ns: Callable[[str, str], int],
         reconnect_delay: Callable[[str, str], Distribution],
         syns_ns: tuple[int, ...] = SYNS_LINEAR_NS,
+        unreachable_hosts: UnreachableHosts = "reported-in-site",
     ) -> None:
         self.kernel = kernel
+        self.unreachable_hosts = unreachable_hosts
         self.site_of = dict(sorted(site_of.items()))
         self.delay_ns = delay_ns
         self.reconnect_delay = reconnect_delay
@@ -203,6 +208,16 @@ class Network:
         """
         path = self.path(source, target)
         return bool(path.refusing) and not path.dropping
+
+    def reports_unreachable(self, source: str, target: str) -> bool:
+        """Return whether ``source`` gets "No route to host" once ARP for a silent ``target`` fails.
+
+        Otherwise its packets vanish. Between sites the report comes from the target's router, so it
+        needs an open route.
+        """
+        if self.site_of[source] == self.site_of[target]:
+            return self.unreachable_hosts != "dropped"
+        return self.unreachable_hosts == "reported" and self.route(source, target).open
 
     def fault_path(self, source: str, target: str) -> Path:
         """Return the path from ``source`` to ``target`` for a fault to act on.

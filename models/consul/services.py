@@ -29,6 +29,10 @@ def build_consul(
     """
     spec = infra.design.consul
     assert spec is not None
+    groups = infra.design.mysql.values()
+    nodes = {name: host for group in groups for name, host in group.published_nodes.items()}
+    nodes = {name: host for name, host in nodes.items() if name not in infra.hosts}
+    spec = spec.model_copy(update={"external_nodes": nodes | spec.external_nodes})
     agents = {host: infra.table.make("consul", host, spec.restart) for host in infra.hosts}
     cluster = ConsulCluster(infra.kernel, infra.trace, infra.network, spec, agents)
     for name in sorted(spec.services):

@@ -9,8 +9,8 @@ Transactions that a replica applies and logs count as commits too, because
 ``repl_semi_report_commit`` does not check the thread. Nothing acknowledges them, so a replica times
 out long before its promotion, and its first commit as master does not wait. Replicas log applied
 transactions if they use GTIDs, for which MySQL 5.6 requires ``log-slave-updates``. The SQL thread's
-wait is modelled only if it never times out: the replica then applies nothing, and STOP SLAVE does
-not return (measured with 5.7.20, ``tests/fidelity/data/mysqlfailover-failovers``).
+wait is modelled only if it never times out: the replica then applies nothing, and STOP SLAVE and
+other commits wait behind it (``tests/fidelity/data/mysqlfailover-failovers``).
 """
 
 from __future__ import annotations

@@ -35,6 +35,8 @@ class MySqlServer(Transactions):
     Attributes:
         read_only: the current value. A restart resets it to the persisted or configured value.
         persisted_read_only: the value that survives a restart, or None to use the design's.
+        is_fenced: whether ``read_only`` is on only because the server was fenced.
+        stays_fenced: whether that survives a restart.
         failover_console: the monitor registered in ``mysql.failover_console``, or "". It survives
             restarts.
         sql_running: ``Slave_SQL_Running``; meaningless on a master.
@@ -48,6 +50,8 @@ class MySqlServer(Transactions):
     group: tuple[MySqlServer, ...] = state(())
     persisted_read_only: bool | None = hidden(None)
     read_only: bool = state(False)
+    is_fenced: bool = hidden(False)
+    stays_fenced: bool = hidden(False)
     failover_console: str = hidden("")
     sql_running: bool = state(True)
     attempted_per_s: float = state(0.0)
@@ -81,6 +85,11 @@ class MySqlServer(Transactions):
         return self.process.listening and not self.recovery.running
 
     @property
+    def is_connected_to_master(self) -> bool:
+        """Whether ``Slave_IO_Running`` is Yes."""
+        return self.io_thread.running == "Yes"
+
+    @property
     def is_eligible(self) -> bool:
         """Whether mysqlfailover may promote it: GTIDs are on and the replication account exists."""
         return self.spec.gtid_mode and self.spec.rpl_user
@@ -88,7 +97,7 @@ class MySqlServer(Transactions):
     @property
     def can_become_master(self) -> bool:
         """Whether the server is a replica that may be promoted."""
-        return self.listening and not self.is_master and self.is_eligible
+        return self.listening and not self.is_master and self.spec.gtid_mode
 
     @property
     def display_state(self) -> str:
@@ -276,15 +285,25 @@ class MySqlServer(Transactions):
         discarded = self.received_gtids().sources_ahead_of(cloned)
         self.replace_all(cloned, master.skipped)
         self.change_master(master)
+        if self.is_fenced:
+            self.set_read_only(self._configured_read_only)
         self.record("rebuilt", master=master.address, discarded_sources=len(discarded))
         self.start_slave()
 
     def set_read_only(self, read_only: bool, *, persist: bool = False) -> None:
         """Handle SET GLOBAL read_only. The value survives a restart only if ``persist``."""
         self.read_only = read_only
+        self.is_fenced = self.stays_fenced = False
         if persist:
             self.persisted_read_only = read_only
         self.record("read_only", value="ON" if read_only else "OFF")
+
+    def fence(self, *, persist: bool) -> None:
+        """Turn ``read_only`` on and drop the clients. ``persist`` makes it survive a restart."""
+        if self.process.alive:
+            self.set_read_only(True)
+            self.kill_connections()
+        self.is_fenced, self.stays_fenced = True, persist
 
     def kill_connections(self) -> None:
         """Kill all client connections, as a hook script or an operator would."""
@@ -335,10 +354,15 @@ class MySqlServer(Transactions):
 
     # Lifecycle ---------------------------------------------------------------------------------
 
+    @property
+    def _configured_read_only(self) -> bool:
+        persisted = self.persisted_read_only
+        return self.spec.starts_read_only if persisted is None else persisted
+
     def on_start(self) -> None:
         """Start with the configured read_only and the recorded master."""
-        persisted = self.persisted_read_only
-        self.read_only = self.spec.starts_read_only if persisted is None else persisted
+        self.is_fenced = self.stays_fenced
+        self.read_only = self._configured_read_only or self.is_fenced
         self.semisync.on_start()
         self._record_role()
         self.recovery.on_start()

@@ -20,7 +20,7 @@ from sengu.models.base.spec.base import (
     SupervisorDelay,
     YesNo,
 )
-from sengu.models.base.spec.blocks import Place, require_distinct_hosts
+from sengu.models.base.spec.blocks import Place, listed, require_distinct_hosts
 from sengu.models.base.system import PlacedProgram
 from sengu.models.consul.spec import HooksSpec
 from sengu.models.mysql.system import MYSQL
@@ -91,12 +91,12 @@ class MySqlSpec(StrictModel):
     """Use global transaction IDs, which mysqlfailover and Orchestrator require."""
     rpl_user: YesNo = True
     """Whether the replication account exists on every server, as it does if GRANT is replicated.
-    Without it, mysqlfailover cannot promote any replica.
+    Without it, mysqlfailover promotes a replica only with `force`.
     """
     read_only: YesNo | Literal["replicas"] = False
     """Whether servers start read-only; with `replicas`, only the replicas do. Orchestrator and
     operators turn `read_only` off on the initial master and on any server that they promote.
-    mysqlfailover never turns it off.
+    mysqlfailover does so only with the hook action `make-new-master-writable`.
     """
     super_read_only: YesNo = False
     """Also reject writes from accounts with SUPER; implies `read-only`. Needs MySQL 5.7.8 or later.
@@ -157,7 +157,7 @@ class MySqlSpec(StrictModel):
     """The hosts of the replicas."""
     published: HooksSpec | None = None
     """The Consul names that the scripts of mysqlfailover or Orchestrator move from a failed master
-    to the new one. Needs `consul`.
+    to the new one. They start on the master and the first replica. Needs `consul`.
     """
     restart: SupervisorDelay = None
 
@@ -251,3 +251,27 @@ class MySqlSpec(StrictModel):
             raise FieldError(
                 (*place, "published"), "'published' needs a consul block, but the design has none"
             )
+        self._check_lookups(design, str(place[-1]))
+
+    @property
+    def published_nodes(self) -> dict[str, str]:
+        """The host of each published name at the start, unless `external-nodes` states another."""
+        if self.published is None:
+            return {}
+        names = self.published.master_name, self.published.slave_name
+        return dict(zip(names, (self.master, *self.slaves), strict=False))
+
+    def _check_lookups(self, design: DesignSpec, name: str) -> None:
+        """Raise FieldError if clients look up a Consul node that nothing registers."""
+        if design.consul is None or design.scripts:
+            return
+        registered = {*self.published_nodes, *design.consul.external_nodes}
+        for application, spec in design.applications.items():
+            lookup = spec.stores[name].lookup if name in spec.stores else None
+            node, is_node, _ = (lookup or "").partition(".node.")
+            if is_node and node not in {*registered, *design.hosts}:
+                raise FieldError(
+                    ("applications", application, "stores", name, "lookup"),
+                    f"nothing registers the node '{node}' in Consul, so clients could never "
+                    f"reconnect; the registered names are {listed(sorted(registered))}",
+                )

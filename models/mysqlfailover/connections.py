@@ -1,19 +1,20 @@
 """Network operations of mysqlfailover (connect, query and ping), and their timeouts.
 
 Neither the tool nor Connector/Python sets a timeout. A connect to a silent host fails when Linux
-has exhausted its SYN retries or, on the same network, when ARP fails. A query to a vanished server
-fails after ``tcp_retries2``. If a server accepts the connection but never replies, the tool waits
-forever. Every error counts as a failed connect, be it a refusal, too many connections, a wrong
-password or an unknown name.
+has exhausted its SYN retries or, if the network reports it, when ARP fails. A query to a vanished
+server fails after ``tcp_retries2``. If a server accepts the connection but never replies, the tool
+waits forever. Every error counts as a failed connect, be it a refusal, too many connections, a
+wrong password or an unknown name.
 
-Servers in the tool's site are assumed to be on its network segment. Successful queries take fixed
-times (``QueryTimes`` in ``spec.py``), and a fault that begins and ends within one query is not
-noticed.
+A router that reports a dead host is given the ARP timers of the tool's own host. Successful queries
+take fixed times (``QueryTimes`` in ``spec.py``), and a fault that begins and ends within one query
+is not noticed.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import Final, Literal, NamedTuple
 
 from sengu.models.base.hosts.thread import Wait, Work
@@ -50,11 +51,13 @@ class Link(Entity):
 
     ``incarnation`` identifies the connected mysqld process, and is 0 if the connection is closed.
     ``arp_stale_ns`` is when the server's ARP entry becomes stale, or None if there is no entry.
+    ``is_abandoned`` is true if the tool could not connect at start-up, and so never retries.
     """
 
     server: Final[MySqlServer]
     incarnation: int = state(0)
     arp_stale_ns: int | None = state(None)
+    is_abandoned: bool = state(False)
 
     def __init__(self, kernel: Kernel, path: str, server: MySqlServer) -> None:
         super().__init__(kernel, path)
@@ -62,7 +65,7 @@ class Link(Entity):
 
     def open(self) -> None:
         """Connect to the current mysqld process."""
-        self.incarnation = self.server.process.incarnation
+        self.incarnation, self.is_abandoned = self.server.process.incarnation, False
         self.record_reply(self.kernel.now)
 
     def record_reply(self, at_ns: int) -> None:
@@ -172,9 +175,9 @@ class Connections:
     def ask(self, link: Link) -> Work[bool]:
         """Send a query on the open connection, and return whether it was answered.
 
-        The query fails at once if the connection is closed or its mysqld has exited. If the server
-        is unreachable, the query waits for the first retransmission after the partition heals, or
-        until TCP times out.
+        The query fails at once if the connection is closed, its mysqld has exited, or a firewall
+        answers with a reset. If the server is unreachable, the query waits for the first
+        retransmission after the partition heals, or until TCP times out.
         """
         if not link.incarnation:
             return False
@@ -185,8 +188,12 @@ class Connections:
         )
         tries_ns = [sent_ns + after_ns for after_ns in self._retransmissions_ns]
         deadline_ns = deadline_ns if limit_ns is None else min(deadline_ns, limit_ns)
+        is_reset = partial(self.network.refuses, self.host, server.process.host.name)
         while not self.is_reachable(server):
-            yield Wait(deadline_ns, lambda: self.is_reachable(server))
+            if is_reset():
+                link.close()
+                return False
+            yield Wait(deadline_ns, lambda: self.is_reachable(server) or is_reset())
             retries_ns = [at_ns for at_ns in tries_ns if at_ns >= self.kernel.now]
             yield Wait(min([*retries_ns, deadline_ns]))
             if self.kernel.now >= deadline_ns:
@@ -240,7 +247,7 @@ class Connections:
         """
         retries, syns_ns = self.spec.tcp_syn_retries, self._syns_ns(link.server)
         tries_ns, fails_ns = syn_tries_ns(retries, syns_ns), syn_timeout_ns(retries, syns_ns)
-        if self._is_neighbour(link.server):
+        if self.is_reported(link.server):
             unknown_ns = tries_ns
             if link.arp_stale_ns is not None:
                 arp_stale_ns = link.arp_stale_ns - opened_ns
@@ -266,9 +273,9 @@ class Connections:
     def _syns_ns(self, server: MySqlServer) -> tuple[int, ...]:
         return self.network.route(self.host, server.process.host.name).syns_ns
 
-    def _is_neighbour(self, server: MySqlServer) -> bool:
-        sites = self.network.site_of
-        return sites[self.host] == sites[server.process.host.name]
+    def is_reported(self, server: MySqlServer) -> bool:
+        """Return whether a failed ARP lookup ends a connect to this server, if it is silent."""
+        return self.network.reports_unreachable(self.host, server.process.host.name)
 
     def _cap_by_timeout(self, duration_ns: int) -> int:
         limit_ns = self.spec.connector_timeout

@@ -15,7 +15,7 @@ from functools import lru_cache
 from itertools import accumulate
 from typing import Final, NamedTuple
 
-from sengu.models.mysqlfailover.spec import ECHOES, PINGTIME_NS
+from sengu.models.mysqlfailover.spec import PINGTIME_NS
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.grid import Stepped
 
@@ -52,6 +52,7 @@ class Cycle(NamedTuple):
     """The durations of the parts of a monitoring cycle, in ns.
 
     ``probes_ns`` are the probe times of a silent replica after the report; empty if there is none.
+    ``pings_master`` is false if a script replaces the check and the ping.
     """
 
     alive_check_ns: int
@@ -61,6 +62,12 @@ class Cycle(NamedTuple):
     interval_ns: int
     daemon: bool
     probes_ns: tuple[int, ...] = ()
+    pings_master: bool = True
+
+    @property
+    def ping_ns(self) -> int:
+        """The duration of the ping. Without one it is 1 ns, because ticks must be distinct."""
+        return PINGTIME_NS if self.pings_master else 1
 
     @property
     def ticks(self) -> tuple[Tick, ...]:
@@ -75,7 +82,7 @@ class Cycle(NamedTuple):
     @property
     def slaves_checked_ns(self) -> int:
         """The end of the check for errant transactions, in ns after the start of the cycle."""
-        return self.alive_check_ns + PINGTIME_NS + self.errant_check_ns
+        return self.alive_check_ns + self.ping_ns + self.errant_check_ns
 
     @property
     def _wake_offset_ns(self) -> int:
@@ -107,7 +114,7 @@ class Cycle(NamedTuple):
 def _build_ticks(cycle: Cycle) -> tuple[Tick, ...]:
     steps_ns = (
         cycle.alive_check_ns,
-        PINGTIME_NS,
+        cycle.ping_ns,
         cycle.errant_check_ns,
         cycle.report_master_ns,
         cycle.report_slaves_ns,
@@ -116,7 +123,7 @@ def _build_ticks(cycle: Cycle) -> tuple[Tick, ...]:
     ticks = [Tick(end_ns, step) for step, end_ns in enumerate(ends_ns)]
     if cycle.probes_ns:
         checked_ns, reported_ns = ends_ns[MASTER_CHECKED], ends_ns[SLAVES_REPORTED]
-        echoes_ns = range(NS_PER_S, ECHOES * NS_PER_S, NS_PER_S)
+        echoes_ns = range(NS_PER_S, cycle.ping_ns, NS_PER_S)
         ticks += [Tick(checked_ns + echo_ns, MASTER_PINGED, echo_ns) for echo_ns in echoes_ns]
         ticks += [
             Tick(reported_ns + probe_ns, SLAVES_REPORTED, probe_ns) for probe_ns in cycle.probes_ns

@@ -6,7 +6,7 @@ main consequences:
 - The tool connects to the candidates without error handling, so it exits if one of them is down.
 - It promotes the first eligible server, not the most advanced one. That server fetches missing
   transactions from the others, but a timeout of this step is ignored.
-- Nothing stops the old master from accepting writes.
+- Only a hook can stop the old master from accepting writes.
 - Any exception terminates the tool and leaves the topology half changed.
 
 In the model, only CHANGE MASTER, waits and name lookups take time.
@@ -44,6 +44,7 @@ def fail_over(tool: MysqlFailover) -> Work[None]:
     yield from _check_slaves_status(tool)
     yield from _prepare_candidate(tool, new)
     tool.record("creating-replication-user", server=new.address)
+    yield from _await_sql_thread(tool, new)
     # From here on the tool regards the new server as the master, even if a later step fails.
     tool.watched = new
     if not (yield from tool.connections.connect(tool.link(new))):
@@ -70,15 +71,20 @@ def _choose_candidate(tool: MysqlFailover) -> Work[MySqlServer]:
         if not (yield from connections.connect(tool.link(candidate))):
             tool.record("candidate-unreachable", server=candidate.address)
             raise ProgramExit("candidate-unreachable")
-        if candidate.is_eligible:
+        if _is_eligible(tool, candidate):
             return candidate
         tool.record("candidate-not-eligible", server=candidate.address)
     if tool.mode == "auto":
         for slave in tool.slaves:
-            if (yield from connections.ask(tool.link(slave))) and slave.is_eligible:
+            if (yield from connections.ask(tool.link(slave))) and _is_eligible(tool, slave):
                 return slave
     tool.record("no-candidate-found")
     raise ProgramExit("no-candidate-found")
+
+
+def _is_eligible(tool: MysqlFailover, server: MySqlServer) -> bool:
+    """With ``--force``, a missing account is only a warning (``_check_candidate_eligibility``)."""
+    return server.is_eligible or tool.command_line.force
 
 
 # Steps 4 and 5: check the replicas and catch up --------------------------------------------------
@@ -135,6 +141,8 @@ def _catch_up(tool: MysqlFailover, new: MySqlServer, slave: MySqlServer) -> Work
     # FLUSH TABLES WITH READ LOCK on the replica has no timeout.
     yield from _query(tool, slave, "flush-tables")
     needed_ns = new.fetch_from(slave)
+    if tool.spec.clears_read_only and slave.read_only:
+        slave.set_read_only(False)
     # --timeout applies to each source UUID in turn.
     limit_ns = sources * tool.spec.timeout
     tool.record("catching-up", server=new.address, source=slave.address)
@@ -146,11 +154,15 @@ def _catch_up(tool: MysqlFailover, new: MySqlServer, slave: MySqlServer) -> Work
     yield from _stop_slave(tool, new)
 
 
-def _stop_slave(tool: MysqlFailover, slave: MySqlServer) -> Work[None]:
-    """Send STOP SLAVE, which waits without a timeout for the SQL thread to finish its commit."""
+def _await_sql_thread(tool: MysqlFailover, slave: MySqlServer) -> Work[None]:
+    """Wait without a timeout for the SQL thread's commit, as CREATE USER and STOP SLAVE do."""
     if slave.is_sql_thread_blocked:
-        tool.record("stop-slave-blocked", slave=slave.address)
+        tool.record("statement-blocked", slave=slave.address)
         yield Wait(None, lambda: not slave.is_sql_thread_blocked)
+
+
+def _stop_slave(tool: MysqlFailover, slave: MySqlServer) -> Work[None]:
+    yield from _await_sql_thread(tool, slave)
     if slave.process.alive:
         slave.stop_slave()
 

@@ -8,16 +8,25 @@ failure is only logged.
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, NamedTuple, TypeAlias
+from dataclasses import dataclass
+from functools import partial
+from typing import TYPE_CHECKING, NamedTuple, TypeAlias, cast
 
+from sengu.models.base.fencing.actions import Fencing, HookCall
+from sengu.models.base.fencing.names import ACTIONS
+from sengu.models.base.fencing.spec import FencingSpec
 from sengu.models.base.hosts.thread import ProgramExit, Wait, Work
+from sengu.models.base.network.connection import End
+from sengu.models.consul.http_api import HttpApi
+from sengu.models.consul.scripts import deregister_master_db, register_master_db
+from sengu.models.consul.spec import HooksSpec
 from sengu.models.mysql.server import MySqlServer
 
 if TYPE_CHECKING:
     from sengu.models.mysqlfailover.tool import MysqlFailover
 
-Hook: TypeAlias = Callable[[MySqlServer, "MySqlServer | None", Callable[[int], object]], object]
-"""``hook(old, new, done)`` starts a script, and calls ``done(exit_code)`` when it ends."""
+Hook: TypeAlias = Callable[["MysqlFailover", MySqlServer, "MySqlServer | None"], Work[int]]
+"""``hook(tool, old, new)`` runs a script on the tool's thread, and returns its exit code."""
 
 
 class Hooks(NamedTuple):
@@ -43,18 +52,8 @@ def run_script(
     """Run a script, wait for it without a timeout, and return its exit code."""
     if hook is None:
         return 0
-    tool.script_serial += 1
-    number = tool.script_serial
-    tool.script_exit_code = None
-
-    def on_exit(code: int) -> None:
-        if number == tool.script_serial:
-            tool.script_exit_code = code
-
     tool.record(name, old=old.address, new="" if new is None else new.address)
-    hook(old, new, on_exit)
-    yield Wait(None, lambda: tool.script_exit_code is not None)
-    code = _exit_code(tool)
+    code = yield from hook(tool, old, new)
     threshold = tool.spec.script_threshold
     if threshold is not None and code >= threshold and name != "exec-fail-check":
         tool.record("script-failed", script=name, code=code)
@@ -63,5 +62,68 @@ def run_script(
     return code
 
 
-def _exit_code(tool: MysqlFailover) -> int:
-    return 0 if tool.script_exit_code is None else tool.script_exit_code
+def await_exit(
+    tool: MysqlFailover, start: Callable[[Callable[[int], object]], object]
+) -> Work[int]:
+    """Call ``start(done)``, and return the exit code once it calls ``done(code)``."""
+    tool.script_serial += 1
+    number = tool.script_serial
+    tool.script_exit_code = None
+
+    def on_exit(code: int) -> None:
+        if number == tool.script_serial:
+            tool.script_exit_code = code
+
+    start(on_exit)
+    yield Wait(None, lambda: tool.script_exit_code is not None)
+    return cast("int", tool.script_exit_code)
+
+
+@dataclass(frozen=True)
+class ActionScript:
+    """A script that runs the named actions of a design in order.
+
+    With ``aborts``, it ends the tool if the old master cannot be fenced. ``consul`` is the local
+    agent with the published names, for the case study's scripts (slides 69 and 70).
+    """
+
+    actions: tuple[str, ...]
+    fencing: Fencing
+    spec: FencingSpec
+    consul: tuple[HttpApi, HooksSpec] | None
+    aborts: bool
+
+    def __call__(self, tool: MysqlFailover, old: MySqlServer, new: MySqlServer | None) -> Work[int]:
+        """Run the actions, and return the highest exit code of the Consul scripts."""
+        call = HookCall(End(tool.process, tool.connections.network), self.spec, old, new)
+        code = 0
+        for action in self.actions:
+            if action not in ACTIONS:
+                code = max(code, (yield from self._update_consul(action, tool, new)))
+            elif not (yield from self.fencing.run(action, call, aborts=self.aborts)):
+                raise ProgramExit("fencing-failed")
+        return code
+
+    def _update_consul(
+        self, action: str, tool: MysqlFailover, new: MySqlServer | None
+    ) -> Work[int]:
+        assert self.consul is not None
+        if action == "deregister-master-db.sh":
+            return (yield from await_exit(tool, partial(deregister_master_db, *self.consul)))
+        if new is None:
+            return 0
+        register = partial(register_master_db, *self.consul, new.process.host.name)
+        return (yield from await_exit(tool, register))
+
+
+@dataclass(frozen=True)
+class MasterQuery:
+    """A script for ``--exec-fail-check`` that fails unless the master answers in time."""
+
+    timeout_ns: int
+
+    def __call__(self, tool: MysqlFailover, old: MySqlServer, new: MySqlServer | None) -> Work[int]:
+        """Query the master, and return the exit code."""
+        outcome = partial(tool.connections.connect_outcome, old)
+        yield Wait(tool.kernel.now + self.timeout_ns, lambda: outcome() not in ("silent", "hung"))
+        return int(outcome() != "open")

@@ -148,7 +148,7 @@ class Loop:
     # Liveness check --------------------------------------------------------------------------
 
     def _check_master(self) -> Work[None]:
-        if self.tool.hooks.exec_fail_check is None and self.tool.master_link.incarnation:
+        if self.tool.master_link.incarnation:
             yield from self.tool.connections.sleep(self.tool.current_cycle().alive_check_ns)
 
     def _on_master_checked(self) -> Work[None]:
@@ -267,7 +267,7 @@ class Loop:
         """Query a replica, reconnect if necessary, and ping it if it is dead or misconfigured."""
         tool = self.tool
         answered = yield from tool.connections.ask(link)
-        if not answered:
+        if not (answered or link.is_abandoned):
             answered = yield from tool.connections.connect(link)
         yield from self._ping_if_due(link, answered)
 

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from typing import ClassVar, Final
 
+from sengu.models.base.fencing.actions import Fencing
+from sengu.models.base.fencing.names import MAKE_WRITABLE
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
@@ -14,12 +16,10 @@ from sengu.models.base.stores.store import Clusters
 from sengu.models.base.system import Lane
 from sengu.models.consul.cluster import ConsulCluster
 from sengu.models.consul.http_api import HttpApi
-from sengu.models.consul.scripts import deregister_master_db, register_master_db
 from sengu.models.consul.spec import HooksSpec
 from sengu.models.mysql.semisync import BLOCKED_REPLICA
-from sengu.models.mysql.server import MySqlServer
 from sengu.models.mysql.store import MySqlStore
-from sengu.models.mysqlfailover.hooks import Hooks
+from sengu.models.mysqlfailover.hooks import ActionScript, Hooks, MasterQuery
 from sengu.models.mysqlfailover.spec import MonitorSpec
 from sengu.models.mysqlfailover.tool import MysqlFailover
 from sengu.sim.network import Network
@@ -38,14 +38,17 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         super().__init__(infra, store)
         self.network = infra.network
         consul: ConsulCluster | None = clusters.get("consul")
+        self.fencing = fencing = Fencing(infra, store)
         tools = []
         for name, spec in sorted(infra.design.mysqlfailover.items()):
             if spec.of != store.name:
                 continue
             process = infra.table.make(name, spec.host, spec.restart)
-            hooks = Hooks()
-            if store.spec.published is not None and consul is not None:
-                hooks = _create_hooks(spec, store.spec.published, consul.http(spec.host))
+            published = store.spec.published
+            names = (consul.http(spec.host), published) if consul and published else None
+            hooks = _create_hooks(spec, fencing, names)
+            if MAKE_WRITABLE in spec.actions:
+                store.first_master.read_only = False
             tool = MysqlFailover(process, infra.network, spec, store.on_hosts, hooks)
             process.start()
             tool.settle()
@@ -60,6 +63,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
             tool.process.running
             and tool.process.host.name != lost_host
             and tool.mode != "fail"
+            and tool.has_usable_slave
             and not any(slave.is_sql_thread_blocked for slave in tool.slaves)
             and tool.master.process.host.name == lost_host
             for tool in self.programs
@@ -85,6 +89,9 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         if any(tool.is_blocked for tool in self.programs):
             return BLOCKED_REPLICA
         modes = {tool.mode for tool in self.programs if tool.process.alive}
+        is_down = all(tool.phase in ("gone", "starting") for tool in self.programs)
+        if is_down and self.fencing is not None and self.fencing.obstacle:
+            return self.fencing.obstacle
         if not modes:
             hosts = ", ".join(tool.process.host.name for tool in self.programs)
             return f"mysqlfailover on {hosts} is not running"
@@ -99,7 +106,10 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
             tool.master.process.host.running for tool in self.programs
         ):
             return ""
-        return "its query to an unresponsive host blocks until TCP times out"
+        gap = "its query to an unresponsive host blocks until TCP times out"
+        if any(tool.connections.is_reported(tool.master) for tool in self.programs):
+            return gap
+        return f"{gap} (assumed: the network drops the packets silently; see unreachable-hosts)"
 
     @property
     def detection_ns(self) -> int:
@@ -131,6 +141,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
             and (
                 not tool.process.alive
                 or tool.is_blocked
+                or any(tool.link(slave).is_abandoned and slave.listening for slave in tool.slaves)
                 or tool.mode == "fail" != tool.spec.failover_mode
                 or (tool.phase == "calm" and tool.master.address != master.address)
             )
@@ -142,7 +153,10 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         return own_host.running and self.network.route(own_host.name, master_host.name).open
 
     def restart(self, master: Server) -> None:
-        """Restart each monitor with --force and the current topology."""
+        """Restart each monitor with --force and the current topology, and move any address."""
+        if self.fencing is not None:
+            self.fencing.has_aborted = False
+            self.fencing.place_addresses(master)
         slaves = tuple(
             host for host, server in self.store.on_hosts.items() if server.master is master
         )
@@ -180,20 +194,18 @@ def _can_fail_over(tool: MysqlFailover) -> bool:
     return tool.mode != "fail" and tool.connections.connect_outcome(tool.master) != "open"
 
 
-def _create_hooks(monitor: MonitorSpec, spec: HooksSpec, api: HttpApi) -> Hooks:
-    """Create the case study's two hooks on the monitor's host (slides 69 and 70)."""
-
-    def before(old: MySqlServer, new: MySqlServer | None, done: Callable[[int], object]) -> None:
-        deregister_master_db(api, spec, done)
-
-    def after(old: MySqlServer, new: MySqlServer | None, done: Callable[[int], object]) -> None:
-        assert new is not None
-        register_master_db(api, spec, new.process.host.name, done)
-
-    return Hooks(
-        exec_before=before if monitor.exec_before else None,
-        exec_after=after if monitor.exec_after else None,
-    )
+def _create_hooks(
+    spec: MonitorSpec, fencing: Fencing, consul: tuple[HttpApi, HooksSpec] | None
+) -> Hooks:
+    """Create the scripts that a design names."""
+    scripts = {
+        name: ActionScript(
+            actions, fencing, spec.fencing, consul, name == "exec_before" and spec.aborts_unfenced
+        )
+        for name, actions in spec.hooks.items()
+        if actions
+    }
+    return Hooks(MasterQuery(spec.fencing.timeout) if spec.exec_fail_check else None, **scripts)
 
 
 def start_mysqlfailover(

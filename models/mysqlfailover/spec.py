@@ -8,10 +8,18 @@ and Linux's tcp(7). ``--connection-timeout`` is omitted because it never reaches
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, Annotated, ClassVar, Literal, Self
+from typing import TYPE_CHECKING, Annotated, ClassVar, Literal, Self, get_args
 
 from pydantic import AfterValidator, Field, model_validator
 
+from sengu.models.base.fencing.names import Action, list_actions
+from sengu.models.base.fencing.spec import (
+    FencingSpec,
+    actions_validator,
+    check_abort,
+    check_actions,
+    warn_if_unmoved,
+)
 from sengu.models.base.spec.base import (
     DistributionField,
     Duration,
@@ -52,6 +60,9 @@ def _require_minimum_interval(value_ns: int) -> int:
     return value_ns
 
 
+ConsulScript = Literal["deregister-master-db.sh", "register-master-db.sh"]
+_Action = Literal[Action, ConsulScript]
+_Hook = Annotated[_Action | tuple[_Action, ...] | None, actions_validator(get_args(_Action))]
 _Seconds = Annotated[PositiveDuration, AfterValidator(_require_whole_seconds)]
 _Interval = Annotated[_Seconds, AfterValidator(_require_minimum_interval)]
 
@@ -118,7 +129,9 @@ class MysqlFailoverSpec(StrictModel):
     script_threshold: int | None = None
     """The lowest exit code at which a script counts as failed. Default: exit codes are ignored"""
     force: YesNo = False
-    """Stay in the configured mode even if another monitor is registered on the master."""
+    """Stay in the configured mode even if another monitor is registered on the master, and accept
+    a candidate without the replication account.
+    """
     pedantic: YesNo = False
     """Exit if a replica is dead, has stopped or has errant transactions."""
     tcp_syn_retries: int = Field(default=6, ge=1, le=8)
@@ -180,6 +193,14 @@ class MysqlFailoverSpec(StrictModel):
         return self.version == "1.6.5"
 
     @property
+    def clears_read_only(self) -> bool:
+        """Whether a replica is left writable after the candidate has caught up with it.
+
+        ``set_read_only`` in ``server.py`` has no effect in 1.5.3 and 1.6.2.
+        """
+        return self.version == "1.6.5"
+
+    @property
     def reconnects_to_unregister(self) -> bool:
         """Whether a clean exit reconnects to the master to remove its registration."""
         return self.version == "1.6.5"
@@ -193,22 +214,59 @@ class MonitorSpec(MysqlFailoverSpec):
     """
 
     short_form: ClassVar[tuple[str, ...] | None] = ("host",)
+    other_names: ClassVar[Mapping[str, str]] = dict.fromkeys(
+        ("fence", "stonith"), "fencing is a hook action, as in exec-before: power-off-old-master"
+    )
     host: Name = Field(examples=["c"])
     """The host that runs mysqlfailover."""
     of: Name
     """The MySQL group to monitor."""
-    exec_before: Literal["deregister-master-db.sh"] | None = None
-    """The script that runs before a promotion and removes the master's name from Consul. Needs
-    `published` in the MySQL group.
+    exec_fail_check: Literal["query-master"] | None = None
+    """A script that replaces the tool's own checks. `query-master` sends one query, and starts the
+    failover if there is no reply within `fencing.timeout`. Version 1.5.3 never runs it.
     """
-    exec_after: Literal["register-master-db.sh"] | None = None
-    """The script that runs after a promotion and points the master's Consul name to the new master.
-    Needs `published` in the MySQL group.
+    exec_before: _Hook = None
+    """The actions that run before the promotion, in order: [fencing](../../models/fencing.md), or
+    `deregister-master-db.sh`, which removes the master's `published` name from Consul.
+    """
+    exec_after: _Hook = None
+    """The actions that run after the promotion, such as `register-master-db.sh`, which points the
+    `published` name to the new master.
+    """
+    exec_post_failover: _Hook = None
+    """The actions that run 5 s after the failover. They also run, without a new master, before the
+    tool exits in `fail` mode.
+    """
+    fencing: FencingSpec = FencingSpec()
+    """The options of these actions. By default, a failover continues if fencing fails, unless
+    `script-threshold` is 1 in a version before 1.6.5.
     """
     restart: DistributionField | None = None
     """The delay before a supervisor restarts the tool. Without a supervisor, the tool stays down
     and the master is unmonitored. The tool restarts in `fail` mode unless `force` is set.
     """
+
+    @property
+    def hooks(self) -> dict[str, tuple[str, ...]]:
+        """The actions of each hook, by the name of its field."""
+        names = "exec_before", "exec_after", "exec_post_failover"
+        return {name: list_actions(getattr(self, name)) for name in names}
+
+    @property
+    def actions(self) -> set[str]:
+        """The actions of all hooks."""
+        return {action for actions in self.hooks.values() for action in actions}
+
+    @property
+    def aborts_unfenced(self) -> bool:
+        """Whether the tool exits if it cannot fence the old master before the promotion.
+
+        The script is assumed to exit with 1. Version 1.6.5 only logs that, so a script that is to
+        abort the failover must kill the tool.
+        """
+        if self.fencing.on_failure is not None:
+            return self.fencing.on_failure == "abort"
+        return self.script_threshold in (0, 1) and not self.survives_scripts
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
         """Yield the monitor's process, which is named after this block, and its host."""
@@ -225,8 +283,19 @@ class MonitorSpec(MysqlFailoverSpec):
             for number, host in enumerate(getattr(self, key)):
                 require_server(host, watched.hosts, (*place, key, number))
         require_server(self.master, watched.hosts, (*place, "master"))
-        if (self.exec_before or self.exec_after) and watched.published is None:
+        if self.actions & {*get_args(ConsulScript)} and watched.published is None:
             raise FieldError(place, f"the scripts require the key 'published' in mysql '{self.of}'")
+        for name, actions in self.hooks.items():
+            check_actions(design, (*place, name), actions, self.of, (self.host,))
+        check_abort(self.fencing, place, self.hooks["exec_before"], "exec-before")
+        if self.exec_fail_check is not None and self.version == "1.5.3":
+            raise FieldError(
+                (*place, "exec_fail_check"),
+                "mysqlfailover 1.5.3 accepts this script but never runs it; use 1.6.2 or later",
+            )
+        monitors = (other for other in design.mysqlfailover.values() if other.of == self.of)
+        all_actions = {action for monitor in monitors for action in monitor.actions}
+        warn_if_unmoved(design, self.of, all_actions, "exec-after")
         if watched.version == "5.7" and self.version in ("1.5.3", "1.6.2"):
             raise FieldError(
                 (*place, "version"),

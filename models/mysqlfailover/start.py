@@ -62,8 +62,10 @@ def start_up(tool: MysqlFailover) -> Work[None]:
     if not (yield from connections.connect(tool.master_link)):
         raise ProgramExit("master-unreachable")
     for slave in tool.slaves:
-        # An unreachable replica is ignored until a health report reconnects to it.
-        yield from connections.connect(tool.link(slave))
+        if not (yield from connections.connect(tool.link(slave))):
+            # ``_connect_to_servers`` keeps no object for it, so ``get_health`` never reconnects.
+            tool.link(slave).is_abandoned = True
+            tool.record("cannot-connect-to-slave", slave=slave.address)
     yield from discover(tool)
     for name in tool.command_line.candidates:
         link = tool.link(tool.servers[name])

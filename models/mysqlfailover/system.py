@@ -1,17 +1,48 @@
-"""System descriptor for mysqlfailover: labels and timeline lanes."""
+"""System descriptor for mysqlfailover: labels, timeline lanes and proposed changes."""
 
 from __future__ import annotations
 
-from typing import Final
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import propose_host_move, propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
-from sengu.models.base.system import Fields, System, label_by_name
+from sengu.models.base.fencing.changes import HookSetting, propose_address_move, propose_power_off
+from sengu.models.base.fencing.names import ACTIONS, MAKE_WRITABLE, MOVE_ADDRESS
+from sengu.models.base.system import Fields, ProposedChange, System, label_by_name
 from sengu.models.mysqlfailover.log_lines import MYSQLFAILOVER_LOG
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.design.design import DesignSpec
 
 
 def _label_exit(event: str, fields: Fields) -> str:
     return f"exit: {fields['reason']}"
+
+
+def propose_hooks(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose the hook actions that the tool lacks: fencing, and completing the promotion."""
+    for name, spec in design.mysqlfailover.items():
+        before = HookSetting(f"mysqlfailover.{name}", "exec-before", spec.exec_before)
+        after = HookSetting(before.block, "exec-after", spec.exec_after)
+        group, is_made_writable = design.mysql[spec.of], MAKE_WRITABLE in spec.actions
+        writable = () if is_made_writable else (after.prepend(MAKE_WRITABLE),)
+        if group.starts_read_only and writable:
+            text = f"Turn read_only off on the new master of {spec.of} in --exec-after"
+            yield ProposedChange(text, writable, note="the script runs SET GLOBAL read_only = 0")
+        if group.read_only is not True:
+            yield ProposedChange(
+                f"Start each server of {spec.of} read-only, and make the new master writable "
+                "in --exec-after",
+                (f"mysql.{spec.of}.read-only=yes", *writable),
+                "split_brain_s",
+                note="set read_only in each my.cnf; the script runs SET GLOBAL read_only = 0. A "
+                "master that restarts before it is replaced stays read-only until an operator acts",
+            )
+        if spec.host != group.master:
+            yield from propose_power_off(spec.of, before, spec.fencing)
+        if MOVE_ADDRESS not in spec.actions:
+            yield from propose_address_move(design, spec.of, after)
 
 
 MYSQLFAILOVER: Final = System(
@@ -51,6 +82,7 @@ MYSQLFAILOVER: Final = System(
         "exec-after": label_by_name,
         "failover-complete": label_by_name,
         "exit": _label_exit,
+        **dict.fromkeys(ACTIONS, label_by_name),
     },
     milestones={
         "db_suspected": "master-may-be-down",
@@ -60,6 +92,6 @@ MYSQLFAILOVER: Final = System(
         "db_failover_complete": "failover-complete",
         "db_monitor_exit": "exit",
     },
-    changes=(propose_host_move, propose_supervisor),
+    changes=(propose_hooks, propose_host_move, propose_supervisor),
     log=MYSQLFAILOVER_LOG,
 )

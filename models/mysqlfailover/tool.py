@@ -15,7 +15,7 @@ from sengu.models.base.hosts.thread import Thread, Wait
 from sengu.models.mysql.server import MySqlServer
 from sengu.models.mysqlfailover.connections import Connections, Link
 from sengu.models.mysqlfailover.cycle import AWAKE, Cycle
-from sengu.models.mysqlfailover.hooks import Hooks
+from sengu.models.mysqlfailover.hooks import Hooks, MasterQuery
 from sengu.models.mysqlfailover.loop import Loop
 from sengu.models.mysqlfailover.spec import PINGTIME_NS, FailoverMode, MysqlFailoverSpec
 from sengu.models.mysqlfailover.start import register, start_up, unregister, unregister_slaves
@@ -144,6 +144,11 @@ class MysqlFailover(Entity):
         is_failing_over = self.phase == "failing-over"
         return is_failing_over and any(slave.is_sql_thread_blocked for slave in self.slaves)
 
+    @property
+    def has_usable_slave(self) -> bool:
+        """Whether the tool knows a replica that it could connect to."""
+        return not all(self.link(slave).is_abandoned for slave in self.slaves)
+
     def link(self, server: MySqlServer) -> Link:
         """Return the connection to a server."""
         return self.links[server.address]
@@ -161,7 +166,7 @@ class MysqlFailover(Entity):
             "refused",
             "denied",
         )
-        return dead or self.connections.is_responsive(link)
+        return dead or link.is_abandoned or self.connections.is_responsive(link)
 
     def stays_silent(self, slave: MySqlServer) -> bool:
         """Return whether a replica is unresponsive, and each cycle's probe takes the same time.
@@ -172,11 +177,15 @@ class MysqlFailover(Entity):
         """
         is_eligible = len(self.slaves) == 1 and self.spec.ping_answered
         link = self.link(slave)
-        gone = is_eligible and not link.incarnation and link.arp_stale_ns is None
+        gone = (
+            is_eligible
+            and not (link.incarnation or link.is_abandoned)
+            and link.arp_stale_ns is None
+        )
         return gone and self.connections.connect_outcome(slave) == "silent"
 
     def new_slaves(self) -> tuple[MySqlServer, ...]:
-        """Return the master's replicas that discovery would add now."""
+        """Return the replicas that discovery would add now: those connected to the master."""
         if not self.spec.discover_slaves_login:
             return ()
         return tuple(
@@ -185,6 +194,7 @@ class MysqlFailover(Entity):
             if server is not self.master
             and server not in self.slaves
             and server.master is self.master
+            and server.is_connected_to_master
             and self.connections.connect_outcome(server) == "open"
         )
 
@@ -207,7 +217,7 @@ class MysqlFailover(Entity):
         """Return whether a cycle that starts now would run normally."""
         link = self.master_link
         return (
-            self.hooks.exec_fail_check is None
+            isinstance(self.hooks.exec_fail_check, MasterQuery | None)
             and link.is_current
             and self.connections.connect_outcome(self.master) == "open"
             and all(
@@ -246,6 +256,7 @@ class MysqlFailover(Entity):
             interval_ns=self.spec.interval,
             daemon=self.spec.daemon,
             probes_ns=probes_ns,
+            pings_master=self.hooks.exec_fail_check is None,
         )
 
     # Skipping ticks --------------------------------------------------------------------------
@@ -342,6 +353,7 @@ class MysqlFailover(Entity):
         """Reset all state to that of the command line, because nothing else survives a restart."""
         for link in self.links.values():
             link.close()
+            link.is_abandoned = False
         self.mode = self.spec.failover_mode
         line = self.command_line
         self.watched = self.servers[line.master]

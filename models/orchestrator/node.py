@@ -6,9 +6,11 @@ Source: ``ContinuousDiscovery`` in ``orchestrator.go``; ``runEmergentOperations`
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
+from sengu.models.base.fencing.actions import HookCall
+from sengu.models.base.fencing.names import FENCING_ACTIONS, list_actions
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.hosts.thread import Thread, Wait, Work
 from sengu.models.base.network.connection import End
@@ -218,7 +220,13 @@ class Orchestrator(Entity):
             # leader is therefore blocked too, if this leader is lost during the recovery.
             self.cluster.block_recoveries(started_ns)
         self.process.record("recover-dead-master", server=dead.address)
-        yield self._sleep(self.spec.pre_failover_processes)
+        before = self.spec.pre_failover_processes
+        if not isinstance(before, str | tuple):
+            yield self._sleep(before)
+        elif not (yield from self._run_hook(list_actions(before), dead, None)):
+            # The recovery stays registered, so it is retried only after its active period.
+            self.cluster.block_recoveries(started_ns)
+            return
         probes = self._replicas
         if not is_manual and self.cluster.has_blocked_replica:
             yield Wait(self.kernel.now + _STATEMENT_TIMEOUT_NS)
@@ -242,9 +250,28 @@ class Orchestrator(Entity):
         self.cluster.record_recovery(dead, started_ns)
         if chosen is None or not self.probes[chosen].is_responsive:
             self.process.record("no-replica-promoted", server=dead.address)
-        elif applies:
+            return
+        if applies:
             self._promote(chosen)
+        after = list_actions(self.spec.post_failover_processes)
+        yield from self._run_hook(after, dead, chosen)
+        if applies:
             yield from self._demote_old_source(dead)
+
+    def _run_hook(
+        self, actions: Iterable[str], old: MySqlServer, new: MySqlServer | None
+    ) -> Work[bool]:
+        """Run a hook, and return whether the recovery continues (``executeProcesses``).
+
+        Only a failure before the promotion, when there is no ``new`` source yet, can abort it.
+        """
+        fencing, call = self.cluster.fencing, HookCall(self.end, self.spec.fencing, old, new)
+        aborts = new is None and self.spec.fencing.on_failure != "continue"
+        assert fencing is not None
+        for action in actions:
+            if not (yield from fencing.run(action, call, aborts=aborts)):
+                return False
+        return True
 
     def _stop_replicas_gracefully(self, replicas: Sequence[Probe]) -> Work[None]:
         """Stop the IO threads, and wait a limited time for the relay logs to be applied."""
@@ -347,6 +374,10 @@ class Orchestrator(Entity):
             if self.probes[server].is_responsive:
                 server.change_master(chosen)
                 server.start_slave()
+        after = list_actions(self.spec.post_failover_processes)
+        yield from self._run_hook(
+            [name for name in after if name not in FENCING_ACTIONS], old, chosen
+        )
 
     # Process lifecycle -------------------------------------------------------------------------
 

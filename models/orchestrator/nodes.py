@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from typing import ClassVar, Final, cast
 
+from sengu.models.base.fencing.actions import Fencing
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.server import Server
 from sengu.models.base.people.on_call import PROMOTE, OnCall
@@ -77,6 +78,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
         kernel, self.spec = infra.kernel, infra.design.orchestrator[store.name]
         self.network, self.consul = infra.network, clusters.get("consul")
         self.sites = {name: host.site for name, host in infra.design.hosts.items()}
+        self.fencing = Fencing(infra, store)
         store.first_master.read_only = False
         self.lag_alarms = {
             server: self._create_lag_alarm(server) for server in store.servers.values()
@@ -252,6 +254,8 @@ class Orchestrators(ManagerOf[MySqlStore]):
             return "Orchestrator reaches neither the source nor a replica"
         if self.has_blocked_replica and self.leader.analysis in DEAD:
             return BLOCKED_REPLICA
+        if self.fencing is not None and self.fencing.obstacle and self.blocker:
+            return self.fencing.obstacle
         return _BLOCKERS.get(self.blocker, "")
 
     @property
@@ -344,7 +348,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
 
         if on_call is not None and not self.has_manual_failover:
             on_call.add_alert(f"{PROMOTE}/{self.store.name}", is_failover_blocked, request_recovery)
-        return ()
+        return super().assign_operators(infra, on_call)
 
 
 def start_orchestrator(

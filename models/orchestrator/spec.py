@@ -6,10 +6,18 @@ The defaults are from ``newConfiguration`` in ``go/config/config.go``.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, ClassVar, Literal, Self
+from typing import TYPE_CHECKING, Annotated, ClassVar, Literal, Self
 
 from pydantic import Field, model_validator
 
+from sengu.models.base.fencing.names import ACTIONS, FENCING_ACTIONS, Action, list_actions
+from sengu.models.base.fencing.spec import (
+    FencingSpec,
+    actions_validator,
+    check_abort,
+    check_actions,
+    warn_if_unmoved,
+)
 from sengu.models.base.spec.base import (
     DistributionField,
     Duration,
@@ -51,6 +59,11 @@ class OrchestratorSpec(StrictModel):
         "raft-nodes": "hosts",
         "nodes": "hosts",
         "raft": "raft-enabled",
+        "post-master-failover-processes": "post-failover-processes",
+        **dict.fromkeys(
+            ("fence", "stonith"),
+            "fencing is a hook action, as in pre-failover-processes: power-off-old-master",
+        ),
     }
     tunable: ClassVar[Mapping[str, tuple[str, str]]] = {
         "instance_poll_seconds": ("1s", "10s"),
@@ -97,8 +110,20 @@ class OrchestratorSpec(StrictModel):
     """Make the chosen replica a writable source. Otherwise an operator has to do that."""
     recover_non_writeable_master: YesNo = False
     """Turn `read_only` off on a source that has replicas, for example after a restart."""
-    pre_failover_processes: DistributionField = Fixed(0.0)
-    """The duration of the hooks that run before a failover."""
+    pre_failover_processes: Annotated[
+        Action | tuple[Action, ...] | DistributionField,
+        actions_validator(ACTIONS, allows_duration=True),
+    ] = Fixed(0.0)
+    """The [actions](../../models/fencing.md) that run before a failover, in order, or the duration
+    of other hooks.
+    """
+    post_failover_processes: Annotated[
+        Action | tuple[Action, ...] | None, actions_validator(ACTIONS)
+    ] = None
+    """The actions that run after a promotion. A planned takeover runs them too, but fences nothing.
+    """
+    fencing: FencingSpec = FencingSpec()
+    """The options of these actions. By default, a failover is aborted if fencing fails."""
     restart: SupervisorDelay = None
 
     @model_validator(mode="after")
@@ -144,3 +169,16 @@ class OrchestratorSpec(StrictModel):
         require_one_per_host("Orchestrator of", design.orchestrator, place)
         for host in self.promotion_rules:
             require_server(host, design.mysql[name].hosts, (*place, "promotion_rules", host))
+        before = list_actions(self.pre_failover_processes)
+        after = list_actions(self.post_failover_processes)
+        check_actions(design, (*place, "pre_failover_processes"), before, name, self.hosts)
+        check_actions(design, (*place, "post_failover_processes"), after, name, self.hosts)
+        for action in before:
+            if action not in FENCING_ACTIONS:
+                raise FieldError(
+                    (*place, "pre_failover_processes"),
+                    f"{action} needs the new source, which Orchestrator has not chosen yet; "
+                    "move it to post-failover-processes",
+                )
+        check_abort(self.fencing, place, before, "pre-failover-processes")
+        warn_if_unmoved(design, name, after, "post-failover-processes")

@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fencing.changes import HookSetting, propose_address_move, propose_power_off
+from sengu.models.base.fencing.names import ACTIONS
 from sengu.models.base.system import HALTED, ProposedChange, System, label_by_name
 from sengu.models.mysql.system import FAST_DETECTION
 from sengu.models.orchestrator.log_lines import ORCHESTRATOR_LOG
@@ -40,6 +42,17 @@ def propose_advised_settings(design: DesignSpec, system: System) -> Iterator[Pro
             yield ProposedChange(text, (makes_writable,), price=price)
 
 
+def propose_hooks(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose fencing before a failover, and moving the clients' address after it."""
+    for name, spec in design.orchestrator.items():
+        before = HookSetting(
+            f"orchestrator.{name}", "pre-failover-processes", spec.pre_failover_processes
+        )
+        after = HookSetting(before.block, "post-failover-processes", spec.post_failover_processes)
+        yield from propose_power_off(name, before, spec.fencing)
+        yield from propose_address_move(design, name, after)
+
+
 ORCHESTRATOR: Final = System(
     singular="Orchestrator",
     plural="Orchestrators",
@@ -52,8 +65,8 @@ ORCHESTRATOR: Final = System(
         "Step durations are fitted to real 3.2.6 failovers; six blocked recoveries were predicted.",
     ),
     omits=(
-        "The effects of hooks, chained replicas and the backend database are left out. For "
-        "Raft, only the majority and the election time are simulated."
+        "Hooks other than the named actions, chained replicas and the backend database are left "
+        "out. For Raft, only the majority and the election time are simulated."
     ),
     process="orchestrator",
     selector="orchestrator",
@@ -80,9 +93,16 @@ ORCHESTRATOR: Final = System(
             *("UnreachableMaster", "UnreachableMasterWithLaggingReplicas", "DeadMaster"),
             *("DeadMasterAndSomeReplicas", "DeadMasterAndReplicas", "recovery-blocked"),
             *("no-filter-matches", "no-replica-promoted", "graceful-master-takeover"),
+            *ACTIONS,
         ),
         label_by_name,
     ),
     log=ORCHESTRATOR_LOG,
-    changes=(propose_advised_settings, propose_voter_move, propose_more_voters, propose_supervisor),
+    changes=(
+        propose_advised_settings,
+        propose_hooks,
+        propose_voter_move,
+        propose_more_voters,
+        propose_supervisor,
+    ),
 )

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
+from sengu.models.base.fencing.names import find_store_addresses
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.stores.fronts import Addresses, Announce, BuildContext, VirtualAddress
@@ -49,6 +50,11 @@ class MovedAddress(Entity):
         """Handle ``ip address add`` or ``del``. Clients keep using their ARP entries."""
         self.has_address = has_address
 
+    def take(self) -> None:
+        """Add the address, and announce it with a gratuitous ARP."""
+        self.set(True)
+        self.announce(self)
+
 
 def build_lane(address: MovedAddress, name: str) -> Lane:
     """Return the timeline lane of an address on one host."""
@@ -61,19 +67,26 @@ def build_lane(address: MovedAddress, name: str) -> Lane:
 
 
 def start_addresses(infra: Infrastructure, context: BuildContext) -> Addresses:
-    """Assign each address to the first of its hosts."""
+    """Assign each address to the first of its hosts, and let the failover hooks move it."""
+    moved: dict[str, tuple[MovedAddress, ...]] = {}
 
     def start(name: str, hosts: tuple[str, ...]) -> VirtualAddress:
         def holders(announce: Announce) -> tuple[MovedAddress, ...]:
-            return tuple(
+            moved[name] = tuple(
                 MovedAddress(name, _kernel_process(infra, name, host), announce, host == hosts[0])
                 for host in hosts
             )
+            return moved[name]
 
         return VirtualAddress(infra, name, holders)
 
     blocks = sorted(infra.design.address.items())
-    return Addresses((start(name, spec.hosts) for name, spec in blocks), build_lane)
+    addresses = Addresses((start(name, spec.hosts) for name, spec in blocks), build_lane)
+    for store, manager in context.managers.items():
+        if manager.fencing is not None:
+            names = sorted({*find_store_addresses(infra.design, store)})
+            manager.fencing.addresses = tuple(holder for name in names for holder in moved[name])
+    return addresses
 
 
 def _kernel_process(infra: Infrastructure, name: str, host: str) -> Process:

@@ -7,6 +7,7 @@ from typing import Final
 
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
+from sengu.models.base.hosts.thread import Wait, Work
 from sengu.models.mysqlfailover.hooks import Hook, Hooks
 from sengu.models.mysqlfailover.spec import MysqlFailoverSpec
 from sengu.models.mysqlfailover.tool import MysqlFailover
@@ -41,6 +42,8 @@ class FakeServer(Entity):
     fetch_s: float = state(0.0)
     is_replicating: bool = state(False)
     is_sql_thread_blocked: bool = state(False)
+    is_connected_to_master: bool = state(True)
+    read_only: bool = state(False)
     statements: tuple[str, ...] = hidden(())
 
     def __init__(self, process: Process) -> None:
@@ -117,16 +120,15 @@ class Script:
         self.kernel = kernel
         self.lasts_s = lasts_s
         self.code = code
-        self.rank = kernel.claim_rank(f"script/{name}")
+        self.name = name
         self.calls: list[tuple[float, str, str]] = []
 
-    def __call__(
-        self, old: FakeServer, new: FakeServer | None, done: Callable[[int], object]
-    ) -> None:
-        """Record the call, and schedule the script's exit."""
+    def __call__(self, tool: MysqlFailover, old: FakeServer, new: FakeServer | None) -> Work[int]:
+        """Record the call, and wait for the script's exit."""
         now = self.kernel.now
         self.calls.append((to_seconds(now), old.address, "" if new is None else new.address))
-        self.kernel.call_at(now + from_seconds(self.lasts_s), self.rank, lambda: done(self.code))
+        yield Wait(now + from_seconds(self.lasts_s))
+        return self.code
 
 
 class FailoverWorld:

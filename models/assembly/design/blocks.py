@@ -91,6 +91,13 @@ class NetworkSpec(StrictModel):
     by a WAN, or offices with ordinary internet connections. This setting is used to select a
     suitable profile. Default: inferred from the site names or the latency
     """
+    unreachable_hosts: Literal["reported-in-site", "reported", "dropped"] = "reported-in-site"
+    """What happens to packets for a dead or partitioned host. `reported-in-site`: within a site,
+    ARP fails and a connect ends with "No route to host"; between sites, packets are dropped
+    silently. `reported`: routers also report a dead host at another site. `dropped`: nothing is
+    reported, as behind a firewall that passes ARP. A program without timeouts, such as
+    mysqlfailover, needs 1 to 2 min to detect a reported host, and 16 min otherwise.
+    """
     tcp_syn_linear_timeouts: Literal[0, 4] = 4
     """The Linux sysctl of the same name, which controls SYN retransmissions and is 4 since kernel
     6.5. Use 0 for older kernels, which back off exponentially from the first attempt.

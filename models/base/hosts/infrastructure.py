@@ -43,7 +43,12 @@ def build_network(kernel: Kernel, design: DesignSpec) -> Network:
     linear = design.network.tcp_syn_linear_timeouts > 0
     syns_ns = SYNS_LINEAR_NS if linear else SYNS_DOUBLING_NS
     return Network(
-        kernel, site_of, delay_ns, lambda site, other_site: _RETRIED_EVERY_SECOND, syns_ns
+        kernel,
+        site_of,
+        delay_ns,
+        lambda site, other_site: _RETRIED_EVERY_SECOND,
+        syns_ns,
+        design.network.unreachable_hosts,
     )
 
 

@@ -18,10 +18,11 @@ from sengu.models.base.spec.commands import Command
 from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters, Store
 from sengu.models.base.system import Lane
-from sengu.sim.state import Entity, computed
+from sengu.sim.state import Entity, computed, hidden
 from sengu.sim.ticker import Ticker
 
 if TYPE_CHECKING:
+    from sengu.models.base.fencing.actions import Fencing
     from sengu.models.base.people.on_call import OnCall
     from sengu.models.base.people.operator import Operator
     from sengu.models.base.stores.runbook import Runbook
@@ -49,6 +50,8 @@ class ManagerOf(Entity, Generic[D_co]):
     """The commands that scripts can send to its programs."""
     store: Final[D_co]  # type: ignore[misc]  # see StoreOf
     has_manual_failover: Final[bool]
+    fencing: Fencing | None = hidden(None)
+    """The actions of its hooks, if it supports any."""
 
     def __init__(self, infra: Infrastructure, store: D_co) -> None:
         super().__init__(infra.kernel, f"manager/{store.name}")
@@ -123,7 +126,8 @@ class ManagerOf(Entity, Generic[D_co]):
     @property
     def fencing_gap(self) -> str:
         """A clause that explains why a replaced master still accepts writes."""
-        return "nothing fences the old master"
+        outcome = self.fencing.outcome if self.fencing is not None else ""
+        return outcome or "nothing fences the old master"
 
     @property
     def detection_ns(self) -> int:
@@ -249,6 +253,8 @@ class ManagerOf(Entity, Generic[D_co]):
 
     def assign_operators(self, infra: Infrastructure, on_call: OnCall | None) -> Iterable[Operator]:
         """Set up manual maintenance, and return the operators who act without being paged."""
+        if self.fencing is not None:
+            self.fencing.assign_operators(on_call)
         return ()
 
     def set_runbook(self, runbook: Runbook) -> None:

@@ -87,7 +87,13 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
         "already runs the ProxySQL of 'invoices'",
         ("galera.more=[db09]", "hosts.db09=west", "proxysql.more=[api01]"),
     ),
+    (
+        "Orchestrator has not chosen yet",
+        ("orchestrator.reviews.pre-failover-processes=make-new-master-writable",),
+    ),
     # MySQL and its monitor.
+    ("nothing registers the node 'x'", (f"{STORES}.shop-db.lookup=x.node.dc1.consul",)),
+    ("never runs it", ("mysqlfailover.monitor.exec-fail-check=query-master",)),
     ("slaves: a host is listed twice", ("mysql.shop-db.slaves=[db02, db02]",)),
     ("'published' needs a consul block", ("consul=null", "names=null")),
     ("unknown mysql 'x'", ("mysqlfailover.monitor.of=x",)),

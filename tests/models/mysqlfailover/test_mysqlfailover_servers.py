@@ -61,3 +61,72 @@ def test_no_candidate_fix_blocks_the_replicas() -> None:
         fixes = [fix.settings for fix in candidate_fixes(parse_design(PAIR, sets), ())]
         endless = [fix for fix in fixes if any("timeout=infinite" in setting for setting in fix)]
         assert endless == [semi_sync("master")]
+
+
+FORCED = "mysqlfailover.monitor.force=yes"
+
+
+def test_a_replica_that_is_down_at_start_up_is_never_reconnected() -> None:
+    """If this fails, a monitor that started too early would seem to protect the master."""
+    faults = "restart mysql@b at 10s after 20s", "restart monitor@mon at 12s after 3s"
+    assert (
+        not run_faults(PAIR, *faults, until_s=90, sets=(FORCED,)).world.managers["db"].is_protected
+    )
+    assert (
+        writers(run_faults(PAIR, *faults, "down mysql@a at 90s", until_s=300, sets=(FORCED,))) == ""
+    )
+
+
+def test_discovery_skips_a_stopped_replica() -> None:
+    """If this fails, a replica that has not replicated since its restart would be promoted."""
+    faults = "restart mysql@b at 10s after 2s", "restart monitor@mon at 20s after 2s", DEAD
+    options = "slaves=[]", "discover-slaves-login=yes", "force=yes"
+    sets = tuple(f"mysqlfailover.monitor.{option}" for option in options)
+    assert writers(run_faults(PAIR, *faults, until_s=300, sets=sets)) == "b"
+    stopped = (*sets, "mysql.db.skip-slave-start=yes")
+    assert writers(run_faults(PAIR, *faults, until_s=300, sets=stopped)) == ""
+
+
+@pytest.mark.parametrize(("force", "writing"), [("no", ""), ("yes", "b")])
+def test_force_accepts_a_candidate_without_the_replication_account(
+    force: str, writing: str
+) -> None:
+    """If this fails, `force` would affect only the registration."""
+    sets = "mysql.db.rpl-user=no", f"mysqlfailover.monitor.force={force}"
+    assert writers(run_faults(PAIR, DEAD, until_s=300, sets=sets)) == writing
+
+
+@pytest.mark.parametrize(("version", "read_only"), [("1.6.2", True), ("1.6.5", False)])
+def test_catching_up_clears_read_only_on_the_supplier(version: str, read_only: bool) -> None:
+    """If this fails, a replica would seem protected from writes after a failover by 1.6.5."""
+    options = "slaves=[b, web]", "read-only=replicas", "version=5.6"
+    sets = *(f"mysql.db.{option}" for option in options), f"mysqlfailover.monitor.version={version}"
+    trial = run_faults(PAIR, "cut a-b at 30s", DEAD, until_s=300, sets=sets)
+    assert trial.world.stores["db"].servers["mysql@web"].read_only == read_only
+
+
+@pytest.mark.parametrize(
+    ("site", "network", "is_quick"),
+    [
+        ("x", "reported-in-site", True),
+        ("x", "dropped", False),
+        ("y", "reported-in-site", False),
+        ("y", "reported", True),
+    ],
+)
+def test_a_dead_host_is_detected_quickly_only_if_it_is_reported(
+    site: str, network: str, is_quick: bool
+) -> None:
+    """If this fails, the assumption that turns 1 min into 16 min could not be changed."""
+    design = PAIR.replace("[a, b, mon, web]", f"{{a: {site}, b: x, mon: x, web: x}}")
+    sets = (f"network.unreachable-hosts={network}",)
+    trials = [
+        run_faults(design, "down a at 60s", until_s=660, sets=sets, replication=n) for n in range(6)
+    ]
+    assert any(writers(trial) == "b" for trial in trials) == is_quick
+
+
+def test_a_reset_ends_an_open_connection() -> None:
+    """If this fails, a firewall rule added during the tool's ping would delay it for 15 min."""
+    for at_s in range(60, 78, 2):
+        assert writers(run_faults(PAIR, f"cut mon-a at {at_s}s refuse", until_s=130)) == "ab"
