@@ -93,7 +93,14 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ),
     # MySQL and its monitor.
     ("nothing registers the node 'x'", (f"{STORES}.shop-db.lookup=x.node.dc1.consul",)),
-    ("never runs it", ("mysqlfailover.monitor.exec-fail-check=query-master",)),
+    (
+        "never runs it",
+        (
+            "mysqlfailover.monitor.exec-fail-check=query-master",
+            "mysqlfailover.monitor.version=1.5.3",
+            "mysql.shop-db.version=5.6",
+        ),
+    ),
     ("slaves: a host is listed twice", ("mysql.shop-db.slaves=[db02, db02]",)),
     ("'published' needs a consul block", ("consul=null", "names=null")),
     ("unknown mysql 'x'", ("mysqlfailover.monitor.of=x",)),
