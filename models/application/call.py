@@ -33,8 +33,8 @@ SLOW_NS: Final = NS_PER_S
 class Call(Entity):
     """The calls that one instance makes to another application, whose instances are ``backends``.
 
-    ``neighbours`` has the ARP entry of each backend on the local network, and ``checks`` the
-    passive health check of each backend, if the client uses them.
+    ``neighbours`` has the ARP entry of each backend, and ``checks`` its passive health check,
+    if the client uses them.
     """
 
     process: Final[Process]
@@ -63,23 +63,16 @@ class Call(Entity):
         self.network = network
         self.resolve = resolve
         tried = backends if spec.tries_next_address and spec.is_by_name else ()
-        self.neighbours = self._watch_neighbours(tried)
+        self.neighbours = {
+            backend: NeighbourEntry(f"{self.path}/arp/{backend.process.path}", backend.process.host)
+            for backend in tried
+        }
         self.checks = self._check_passively(tried) if spec.library.fail_timeout_ns else {}
         self.connections = (
             KeepAlive(f"{self.path}/keep-alive", process, spec, lambda: self.dial, self._reaches)
             if spec.keep_alive
             else None
         )
-
-    def _watch_neighbours(
-        self, backends: Sequence[Application]
-    ) -> dict[Application, NeighbourEntry]:
-        sites, own = self.network.site_of, self.process.host.name
-        return {
-            backend: NeighbourEntry(f"{self.path}/arp/{host.name}", host)
-            for backend in backends
-            if sites[(host := backend.process.host).name] == sites[own]
-        }
 
     def _check_passively(self, backends: Sequence[Application]) -> dict[Application, PassiveCheck]:
         return {
@@ -153,8 +146,10 @@ class Call(Entity):
             end = End(target.proxy, self.network)
         outcome = end.call(target.backend.process)
         entry = self.neighbours.get(target.backend)
-        is_unreachable = outcome == "silent" and entry is not None and entry.has_failed
-        return "unreachable" if is_unreachable else outcome
+        if outcome != "silent" or entry is None or not entry.has_failed:
+            return outcome
+        hosts = self.process.host.name, target.backend.process.host.name
+        return "unreachable" if self.network.reports_unreachable(*hosts) else outcome
 
     def _reaches(self, target: BackendShare) -> bool:
         proxy, process = target.proxy, target.backend.process

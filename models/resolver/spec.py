@@ -5,9 +5,9 @@ Defaults are glibc's: ``RES_TIMEOUT`` and ``RES_DFLRETRY`` in ``resolv/resolv.h`
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Annotated, ClassVar, Literal
+from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal
 
-from pydantic import Field
+from pydantic import Field, model_validator
 
 from sengu.models.base.spec.base import FieldError, Name, PositiveDuration, StrictModel, YesNo
 from sengu.models.base.spec.blocks import Place, listed
@@ -15,6 +15,8 @@ from sengu.sim.clock import from_seconds
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
+
+_NEGATIVE_TTL_NS: Final = from_seconds(20)
 
 
 class ResolverSpec(StrictModel):
@@ -36,8 +38,14 @@ class ResolverSpec(StrictModel):
     """The number of attempts, as in resolv.conf."""
     nscd: YesNo = False
     """Run nscd, which caches "not found"."""
-    negative_time_to_live: PositiveDuration = from_seconds(20)
+    negative_time_to_live: PositiveDuration = _NEGATIVE_TTL_NS
     """How long nscd caches "not found", as for `hosts` in nscd.conf."""
+
+    @model_validator(mode="after")
+    def _validate_nscd(self) -> ResolverSpec:
+        if not self.nscd and self.negative_time_to_live != _NEGATIVE_TTL_NS:
+            raise FieldError(("negative_time_to_live",), "negative-time-to-live needs nscd: yes")
+        return self
 
     @property
     def silence_ns(self) -> int:

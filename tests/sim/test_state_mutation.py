@@ -54,6 +54,7 @@ IN_CONSUL = (
 )
 BY_HAND = ("etcd=null", "patroni={}", "operator={alert-after: 1min, promote-by-hand: [pg]}")
 CALL = "applications.bar-app.calls.foo-app"
+MULTI = "names.resolver.multi=yes"
 NAMES = ("names.resolver.nscd=yes", "names.consul-template.wait={min: 2s}")
 CLUSTER = (
     "applications.web.stores.cache.client=redis-py",
@@ -92,6 +93,7 @@ WORLDS: tuple[tuple[str, int, tuple[str, ...]], ...] = (
     ("cloudnative-pg", 0, ()),
     ("aurora", 0, ()),
     *(("deck-names", 0, (f"{CALL}.runtime={runtime}",)) for runtime in ("go", "jvm", "nginx")),
+    *(("deck-names", 0, (f"{CALL}.client={client}", MULTI)) for client in ("go", "nginx")),
 )
 SAMPLE = 4
 

@@ -96,7 +96,8 @@ class NetworkSpec(StrictModel):
     ARP fails and a connect ends with "No route to host"; between sites, packets are dropped
     silently. `reported`: routers also report a dead host at another site. `dropped`: nothing is
     reported, as behind a firewall that passes ARP. A program without timeouts, such as
-    mysqlfailover, needs 1 to 2 min to detect a reported host, and 16 min otherwise.
+    mysqlfailover, needs 1 to 2 min to detect a reported host, and 16 min otherwise. For calls
+    between applications, a partition is always silent.
     """
     tcp_syn_linear_timeouts: Literal[0, 4] = 4
     """The Linux sysctl of the same name, which controls SYN retransmissions and is 4 since kernel

@@ -33,7 +33,7 @@ def _draw_expiry_ns(entry: Entity) -> int:
 
 
 class NeighbourEntry(Entity):
-    """A busy client's ARP entry for a host on the same network."""
+    """The ARP entry of a host that is in constant use. It fails only if the host stops running."""
 
     expired: Final[Alarm]
 

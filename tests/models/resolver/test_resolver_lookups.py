@@ -98,10 +98,13 @@ def test_a_host_without_the_programs_finds_nothing() -> None:
 # nscd ----------------------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("nscd", ["yes", "no"])
-def test_nscd_delays_the_return_of_a_name(nscd: str) -> None:
+@pytest.mark.parametrize(
+    ("options", "unknown_s"),
+    [({"nscd": "yes"}, 20.0), ({"nscd": "yes", "negative-time-to-live": "45s"}, 45.0), ({}, 3.0)],
+)
+def test_nscd_delays_the_return_of_a_name(options: dict[str, str], unknown_s: float) -> None:
     """If this fails, nscd's negative cache has no effect, or has one without nscd."""
-    world = _world(nscd=nscd)
+    world = _world(**options)
     name = "foo-db-master.node.dc1.consul"
     # consul-template is dead on this host, so the file lacks the line and only Consul has the name.
     world.process("consul-template@d").stop()
@@ -115,7 +118,7 @@ def test_nscd_delays_the_return_of_a_name(nscd: str) -> None:
     catalogue.register_node("foo-db-master", "db02")
     world.run(60.0)
     assert [status for _, status in history] == ["found", "not-found", "found"]
-    assert history[2][0] - history[1][0] == pytest.approx(20.0 if nscd == "yes" else 3.0, abs=0.01)
+    assert history[2][0] - history[1][0] == pytest.approx(unknown_s, abs=0.01)
 
 
 def test_nscd_is_flushed_when_the_file_changes() -> None:

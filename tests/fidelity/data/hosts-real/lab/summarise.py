@@ -42,7 +42,7 @@ groups = defaultdict(list)
 for trial, path in enumerate(sys.argv[1:], 1):
     with open(path) as file:
         for row in csv.DictReader(file):
-            row |= {key: float(row[key]) for key in ("sent_s", "latency_s")}
+            row |= {key: float(row[key] or "inf") for key in ("sent_s", "latency_s")}
             row["ok"] = row["result"] in ("a", "b", "c")
             groups[row["scenario"], row["caller"], trial].append(row)
 table = [

@@ -168,7 +168,7 @@ for tick in range(-2 * WARM_UP_S, 2 * max(map(length_s, SCENARIOS))):
                 url = f"http://127.0.0.1:{PORTS[multi]}/{scenario}"
             requests.append([scenario, caller, tick / 2 + 0.25, "", "unfinished"])
             callers[caller, multi].stdin.write(f"{len(requests) - 1} {url}\n")
-time.sleep(7)
+time.sleep(12)
 with open(OUTPUT, "w") as file:
     csv.writer(file).writerows([["scenario", "caller", "sent_s", "latency_s", "result"], *requests])
 print(f"{len(requests)} requests; the schedule lagged by at most {worst_lag:.2f} s")
