@@ -30,16 +30,18 @@ _HOST_FAULTS: Final = ("down", "down", "isolate", "hang")
 _DURATIONS: Final = ("20s", "3min", "20min", "3h")
 
 
-def list_variants(name: str) -> Iterator[tuple[str, DesignSpec]]:
-    """Yield the design and each valid variant, with its setting. Operators stay on call."""
-    yield "", design_of(name)
-    for setting in _list_settings(design_of(name), ""):
-        try:
-            design = load_design(name, (setting,))[1]
-        except SenguError:
-            continue
-        if design.operator is None or design.operator.on_call:
-            yield setting, design
+def list_settings(name: str) -> list[str]:
+    """Return the settings that change one switch of a design; the first is empty."""
+    return ["", *_list_settings(design_of(name), "")]
+
+
+def load_variant(name: str, setting: str) -> DesignSpec | None:
+    """Return a design with a setting, or None if it is invalid or has nobody on call."""
+    try:
+        design = load_design(name, (setting,) if setting else ())[1]
+    except SenguError:
+        return None
+    return design if design.operator is None or design.operator.on_call else None
 
 
 def _list_settings(block: object, path: str) -> Iterator[str]:
@@ -111,9 +113,13 @@ def find_lasting_harm(design: DesignSpec, seed: int, episodes: int) -> str | Non
         recorder.classes.close()
         return sum(map(recorder.class_seconds, ("down", "split-brain", "degraded")))
 
-    if run_until(600):
+    run_until(60)
+    writes_per_day = recorder.acked.total() * DAY_S / 60
+    # The initial connections can hide a design whose clients never find the master.
+    for pool in (pool for instance in world.instances for pool in instance.pools):
+        pool.disconnect("operator")
+    if run_until(300) < run_until(600):
         return None
-    writes_per_day = recorder.acked.total() * DAY_S / 600
     is_durable = not any(store.is_volatile for store in world.stores.values())
     for start_s in range(DAY_S, episodes * _EPISODE_S, _EPISODE_S):
         offsets_s = (0, random.choice([5, 60, 900]))[: random.randint(1, 2)]
