@@ -180,6 +180,13 @@ class RedisRunbook(RunbookOf[RedisStore]):
             return chosen
         return super().authoritative_server()
 
+    def start_server(self, server: Server) -> None:
+        """Start a server. A master without persistence would empty its replicas, so replace it."""
+        is_empty_master = self.store.is_volatile and server is self.authoritative_server()
+        if is_empty_master and self.promotable_replicas():
+            self.restore_from_authoritative()
+        super().start_server(server)
+
     def restore_from_authoritative(self) -> None:
         """Repoint all servers and monitors. If no master is left, promote the newest replica."""
         running = [server for server in self.store.servers.values() if server.process.running]

@@ -219,9 +219,12 @@ class Sentinels(ManagerOf[RedisStore]):
         return f"redis-cli -h {host} -p 26379"
 
     def restart(self, master: Server) -> None:
-        """Point the Sentinels that monitor another server to this master."""
+        """Point all Sentinels to this master, in a new epoch that the dead ones adopt later."""
+        epoch = max(sentinel.current_epoch for sentinel in self.group.members) + 1
         for sentinel in self.group.members:
             if sentinel.process.running and sentinel.master != master.address:
+                sentinel.adopt_epoch(epoch)
+                sentinel.config_epoch = epoch
                 sentinel.switch_master(master.address)
 
     def assign_operators(self, infra: Infrastructure, on_call: OnCall | None) -> Iterator[Operator]:

@@ -122,3 +122,45 @@ def test_a_replaced_master_never_returns_as_a_writer(
     assert recorder.split_brains == 0
     assert recorder.writes_lost < recorder.acked.total() / DAY_S
     assert world.world.service.availability_class == "good"
+
+
+@pytest.mark.parametrize(
+    ("design", "store", "faults"),
+    [
+        (HOSTS_FILE, "redis.cache", ("kill redis@a at 1h",)),
+        (
+            TOKENS,
+            "redis.tokens",
+            ("down s2@r2 at 50min for 1h", "down s3@r3 at 50min for 1h", "kill redis@r1 at 1h"),
+        ),
+    ],
+    ids=("manual", "sentinel"),
+)
+def test_an_empty_redis_master_is_replaced_before_it_is_started(
+    design: str, store: str, faults: tuple[str, ...]
+) -> None:
+    """If this fails, operators wipe the replicas of a master that has no persistence."""
+    sets = (f"{store}.{option}" for option in ("restart=null", "save=''", "appendonly=no"))
+    world = run(design, *sets, faults=faults, until_s=DAY_S)
+    recorder = world.close()
+    assert recorder.writes_lost < recorder.acked.total() / DAY_S
+    assert world.world.service.availability_class == "good" and not recorder.split_brains
+
+
+def test_the_last_resort_overrides_sentinels_that_follow_a_replica() -> None:
+    """If this fails, Redis servers that replicate each other are left without a master."""
+    world = run("sentinel-3-hosts", faults=(), until_s=60.0)
+    servers = world.world.stores["foo"].servers
+    for sentinel in world.world.managers["foo"].programs[1:]:
+        sentinel.process.stop()
+    servers["redis@a"].replicaof(servers["redis@b"])
+    world.run_until(DAY_S)
+    ((_, fields),) = world.log("restores-service")
+    assert world.world.managers["foo"].programs[0].master == fields["server"]
+    assert world.world.service.availability_class == "unprotected"
+
+
+def test_a_design_that_fails_without_faults_does_not_escalate() -> None:
+    """If this fails, operators keep restarting a design that can never work."""
+    world = run("deck-names", "applications.foo-app.capacity=1/s", faults=(), until_s=HOUR_S)
+    assert world.world.service.availability_class == "down" and not world.log("escalated")
