@@ -7,8 +7,7 @@ from typing import TYPE_CHECKING
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.stores.dcs import Items
-from sengu.models.base.stores.fronts import Addresses, Announce, BuildContext, Front, VirtualAddress
-from sengu.models.base.stores.store import Store
+from sengu.models.base.stores.fronts import Addresses, Announce, BuildContext, VirtualAddress
 from sengu.models.base.system import Lane
 from sengu.models.consul.cluster import ConsulCluster
 from sengu.models.etcd.cluster import EtcdCluster
@@ -39,19 +38,6 @@ def start_vip_manager(infra: Infrastructure, context: BuildContext) -> Addresses
     return Addresses(
         (start(*entry) for entry in sorted(infra.design.vip_manager.items())), _build_lane
     )
-
-
-def find_stale_daemons(addresses: Front | None, store: Store) -> list[Process]:
-    """Return the running vip-managers that wrongly hold or lack the address until restarted."""
-    masters = [server.process.host for server in store.writable_masters]
-    if not isinstance(addresses, Addresses) or len(masters) != 1:
-        return []
-    return [
-        daemon.process
-        for address in addresses.values()
-        for daemon in address.holders
-        if daemon.process.running and daemon.has_address != (daemon.process.host in masters)
-    ]
 
 
 def _start_daemons(

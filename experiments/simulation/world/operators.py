@@ -24,7 +24,6 @@ from sengu.models.base.people.on_call import (
 from sengu.models.base.people.operator import DAILY_CHECK, DEFAULT_OPERATOR, Operator, RestoreSpec
 from sengu.models.base.stores.runbook import Runbook
 from sengu.models.consul.services import add_deregistration_alert
-from sengu.models.vip_manager.addresses import find_stale_daemons
 from sengu.sim.distributions import Fixed
 from sengu.sim.repair import Crew
 from sengu.sim.watch import Watch
@@ -106,11 +105,7 @@ def start_operators(
     for name, runbook in sorted(runbooks.items()):
         if on_call is not None:
             static_address = world.directory.static_addresses[name]
-            addresses = world.frontends.get("vip_manager") if name in infra.design.patroni else None
-            is_misrouted = partial(find_stale_daemons, addresses, runbook.store)
-            add_stuck_client_alert(
-                on_call, _store_pools(world, name), runbook, static_address, is_misrouted
-            )
+            add_stuck_client_alert(on_call, _store_pools(world, name), runbook, static_address)
     for name, runbook in sorted(runbooks.items()):
         if on_call is not None:
             if name in spec.promote_by_hand:

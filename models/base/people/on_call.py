@@ -215,17 +215,13 @@ def start_dead_programs(
 
 
 def add_stuck_client_alert(
-    on_call: OnCall,
-    pools: tuple[Pool, ...],
-    runbook: Runbook,
-    static_address: StaticAddress,
-    find_misrouted: Callable[[], Iterable[Process]],
+    on_call: OnCall, pools: tuple[Pool, ...], runbook: Runbook, static_address: StaticAddress
 ) -> None:
     """Add an alert for clients of a store that keep failing, whatever the cause.
 
     The operator makes the master writable and publishes its name, corrects client settings that
-    point to another server, restarts the programs that ``find_misrouted`` returns and the clients
-    that have cached a wrong address, and resets all stuck connections.
+    point to another server, restarts clients that have cached a wrong address, and resets all stuck
+    connections.
     """
     store = runbook.store
     is_manual = store.name in on_call.spec.promote_by_hand
@@ -244,8 +240,6 @@ def add_stuck_client_alert(
             operator.record(
                 "corrects-settings", store=store.name, server=static_address.server.address
             )
-        for program in find_misrouted():
-            operator.restart(program)
         for pool in pools:
             if _has_cached_wrong_server(pool, runbook):
                 operator.restart(pool.process)

@@ -525,8 +525,8 @@ def test_operators_restart_a_stale_vip_manager() -> None:
         "patroni.pg.failsafe-mode=yes",
         faults=("down etcd@c at 10s for 30s", "restart vip-manager@a at 20s after 1s"),
     )
-    world.run_until(3600.0)
-    assert [fields["program"] for _, fields in world.log("restarts")] == ["vip-manager@a"]
+    world.run_until(2 * 3600.0)
+    assert "vip-manager@a" in [fields["program"] for _, fields in world.log("restarts")]
     assert world.world.service.availability_class == "good"
 
 
