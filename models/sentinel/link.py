@@ -179,8 +179,17 @@ class Link(Entity):
 
     # Lifecycle -------------------------------------------------------------------------------
 
-    def reset(self) -> None:
-        """Reset the link for a new instance record. It connects at the next tick.
+    def next_attempt_ns(self) -> int:
+        """Return the earliest time of a new connection: since 3.2, 1 s after the last attempt."""
+        now, last_ns = self.kernel.now, None
+        if not self.connected:
+            last_ns = self.reconnect.grid.last_tick_at_or_before(now)
+        elif (first_ns := self._first_attempt_ns(now)) is not None and first_ns <= now:
+            last_ns = now - (now - first_ns) % REOPENED_EVERY_NS
+        return now if self.every_tick or last_ns is None else max(now, last_ns + RECONNECT_NS)
+
+    def reset(self, wait_ns: int = 0) -> None:
+        """Reset the link for a new instance record. It connects at the next tick after ``wait_ns``.
 
         A PING counts as pending from the start (``createInstanceLink`` and
         ``sentinelResetMaster``), in case the connection never succeeds.
@@ -189,7 +198,7 @@ class Link(Entity):
         self.last_silence = None
         self._stop_repeating_info()
         self._mark_ping_pending()
-        self._restart_reconnect_timer()
+        self._restart_reconnect_timer(wait_ns)
 
     def settle(self) -> None:
         """Initialise the steady state: connected, with no pending PING."""
@@ -338,13 +347,13 @@ class Link(Entity):
         uniform = self.kernel.stream(self.path, purpose).uniform_at(self.kernel.now)
         return round(_STANDARD_NORMAL.inv_cdf(uniform) * DRIFT_SD_S * NS_PER_S)
 
-    def _reset_reconnect_phase(self) -> None:
-        self.reconnect_phase_ns = self.kernel.now
+    def _reset_reconnect_phase(self, wait_ns: int = 0) -> None:
+        self.reconnect_phase_ns = self.kernel.now + wait_ns
         if not self.every_tick:
             self.reconnect_drift_ns = self._draw_drift_ns("reconnect-drift")
 
-    def _restart_reconnect_timer(self) -> None:
-        self._reset_reconnect_phase()
+    def _restart_reconnect_timer(self, wait_ns: int = 0) -> None:
+        self._reset_reconnect_phase(wait_ns)
         if not self.every_tick:
             self.reconnect.reschedule_ticks(self._reconnect_grid(self._current_ticks()))
 

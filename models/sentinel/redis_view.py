@@ -400,9 +400,9 @@ class RedisView(Entity):
 
     # Lifecycle -------------------------------------------------------------------------------
 
-    def reset(self) -> None:
-        """Clear all recorded information about the server, as after a master switch."""
-        self.link.reset()
+    def reset(self, wait_ns: int = 0) -> None:
+        """Clear all recorded information about the server, and reconnect after ``wait_ns``."""
+        self.link.reset(wait_ns)
         self.sentinel.get_channel(self).restart_schedule(self.kernel.now)
         self.wrong_role.disarm()
         self.seen = None

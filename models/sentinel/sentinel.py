@@ -291,13 +291,15 @@ class Sentinel(Entity):
     def switch_master(self, address: str) -> None:
         """Switch to a new master, resetting the records of Redis servers but not of peers.
 
-        The master's record keeps its INFO and hello schedules, because
+        The master's record keeps its INFO, hello and reconnection schedules, because
         ``sentinelResetMasterAndChangeAddress`` changes only its address. The new master is
-        therefore polled when the old one was due, and the replicas at once. The peers' replies
-        about the old master remain valid for their 5 s.
+        therefore contacted when the old one was due, and the replicas at the next tick. The peers'
+        replies about the old master remain valid for their 5 s, so a ``down-after-milliseconds``
+        that ends before the connection is made starts a second failover (redis issue 8607).
         """
         old, info_ns = self.master, self.master_view.last_answer_ns()
         last_published_ns = self.get_channel(self.master_view).last_published_ns()
+        wait_ns = self.master_view.link.next_attempt_ns() - self.kernel.now
         view = next((view for view in self.views if view.address == address), None)
         if view is None:
             view = known_instances.add_redis(self, self.group.instances[address])
@@ -306,7 +308,8 @@ class Sentinel(Entity):
         self.master_view = view
         self.odown = False
         for record in self.views:
-            record.reset()
+            # At least a nanosecond, because the leader switches at the end of a tick.
+            record.reset(max(1, wait_ns) if record is view else 1)
         view.inherit_schedules(info_ns, last_published_ns)
         self.event_loop.flush_config()
 
