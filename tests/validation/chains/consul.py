@@ -1,27 +1,31 @@
 """Real Consul, consul-template and dnsmasq, configured from a design.
 
-Together with glibc (``resolver.py``) they form the path from a Redis master to its name.
+Together with glibc (``resolver.py``) they form the path from a Redis master to its name. A design
+without a ``names`` block gets only dnsmasq, as the cache in front of each agent.
 """
 
 from __future__ import annotations
 
 import json
 import subprocess
+from pathlib import Path
 from typing import Any, Final
 
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.resolver.spec import ResolverSpec
 from sengu.sim.clock import to_seconds
 from tests.validation.chains.cluster import wait_until
 from tests.validation.chains.hosts import WORK, Hosts, Program
 from tests.validation.chains.resolver import (
     CONSUL_DNS_PORT,
+    DNSMASQ_PORT,
     ask_consul,
     install_resolver_files,
     read_hosts_file,
 )
 
-PROGRAMS: Final = ("consul", "consul-template", "dnsmasq", "host", "redis-cli")
-"""The programs that must be on the PATH."""
+PROGRAMS: Final = ("consul", "dnsmasq", "host", "redis-cli")
+"""The programs that must be on the PATH; a ``names`` block also needs consul-template."""
 
 # Agents start at random times within serf's reconnect interval, so their timers are out of phase.
 _STAGGER_S: Final = 30.0
@@ -49,7 +53,7 @@ _DNS_CONDITIONS: Final = {
     "yield": "! host -W 1 {name} | grep ' has ' | grep -qv ' {address}$'",
 }
 _CHECK: Final = """exec 2>/dev/null
-{dns_condition} && redis-cli info replication | grep -q '^role:master' || exit 2
+{dns_condition} && redis-cli info replication | grep -q '^role:master' || exit {code}
 """
 
 
@@ -61,18 +65,19 @@ class ConsulNames:
 
     def __init__(self, design: DesignSpec, store: str, hosts: Hosts) -> None:
         service = design.service_of(store)
-        if design.consul is None or design.names is None or service is None:
-            raise ValueError(f"the lab needs a Consul service for {store}, and a names block")
+        if design.consul is None or service is None:
+            raise ValueError(f"the lab needs a Consul service for {store}")
         if len(design.consul.services) > 1 or design.consul.external_nodes:
             raise ValueError("the lab supports one Consul service, and no external nodes")
-        if design.names.dnsmasq.init != "bare" or design.names.resolver.nscd:
+        if design.names and (design.names.dnsmasq.init != "bare" or design.names.resolver.nscd):
             raise ValueError("the lab runs dnsmasq without an init system (bare), and no nscd")
-        if design.names.consul_template.order != "by-name":
+        if design.names and design.names.consul_template.order != "by-name":
             raise ValueError("the lab's template supports only the order by-name")
         self.consul, self.names, self.service = design.consul, design.names, service
         self.hosts, self.addresses = hosts, hosts.network.addresses
         self.redis_hosts = (design.redis[store].master, *design.redis[store].replicas)
-        self.template_hosts = tuple(self.names.hosts or design.hosts)
+        self.template_hosts = tuple(self.names.hosts or design.hosts) if self.names else ()
+        self.port = CONSUL_DNS_PORT if self.names else DNSMASQ_PORT
         self.service_name = self.consul.format_dns_name(service)
         self.untagged_name = f"{service}.service.{self.consul.datacenter}.consul"
 
@@ -83,13 +88,13 @@ class ConsulNames:
         async def dns_has_master() -> bool:
             network, name = self.hosts.network, self.service_name
             answers = [await ask_consul(network, host, name) for host in self.addresses]
-            return all(addresses == master for _, addresses in answers)
+            return all(master[0] in addresses for _, addresses in answers)
 
         async def files_have_master() -> bool:
             name = self.untagged_name
             return all(read_hosts_file(host, name) == master for host in self.template_hosts)
 
-        install_resolver_files(self.names.resolver)
+        install_resolver_files(self.names.resolver if self.names else ResolverSpec())
         for host in self.hosts.draws.shuffled([*self.addresses]):
             self._start_agent(host)
             await self.hosts.pause(2 * _STAGGER_S / len(self.addresses))
@@ -97,6 +102,10 @@ class ConsulNames:
             self._start_template(host)
         await wait_until("the master in DNS", dns_has_master)
         await wait_until("the master in the hosts files", files_have_master)
+        # At a random point of the TTL, and only now: a cached miss would outlast the set-up.
+        for host in () if self.names else self.addresses:
+            await self.hosts.pause(to_seconds(self.consul.service_ttl_ns(self.service)) / 2)
+            self._start_dnsmasq(host)
 
     def _start_agent(self, host: str) -> None:
         spec = self.consul
@@ -113,6 +122,9 @@ class ConsulNames:
             "dns_config": {
                 "allow_stale": spec.allows_stale,
                 "max_stale": _format_duration(spec.max_stale_ns),
+                "only_passing": spec.dns_config.only_passing,
+                "service_ttl": {"*": _format_duration(spec.service_ttl_ns(self.service))},
+                "soa": {"min_ttl": round(to_seconds(spec.dns_config.soa.min_ttl))},
             },
             "gossip_lan": {
                 "probe_interval": _format_duration(spec.gossip.probe_interval),
@@ -134,24 +146,36 @@ class ConsulNames:
         assert check is not None
         condition = _DNS_CONDITIONS[check.script]
         condition = condition.format(name=self.service_name, address=self.addresses[host])
-        script = self.hosts.write(host, "check.sh", _CHECK.format(dns_condition=condition))
+        text = _CHECK.format(dns_condition=condition, code=check.exit_code)
+        script = self.hosts.write(host, "check.sh", text)
         definition = {
             "name": check.name,
             "args": ["sh", str(script)],
             "interval": _format_duration(check.interval_ns),
             "timeout": _format_duration(check.timeout_ns(self.consul.simulated_era)),
             "status": check.status,
+            "failures_before_critical": check.failures_before_critical,
+            "success_before_passing": check.success_before_passing,
+            "deregister_critical_service_after": _format_duration(
+                check.deregister_critical_service_after
+            ),
         }
         return {"name": self.service, "tags": service.tags, "check": definition}
 
-    def _start_template(self, host: str) -> None:
-        spec = self.names.consul_template
-        text = _TEMPLATE.replace("DATACENTER", self.consul.datacenter)
-        template = self.hosts.write(host, "hosts.ctmpl", text)
+    def _start_dnsmasq(self, host: str) -> Path:
+        """Start dnsmasq, and return the script that restarts it."""
         script = self.hosts.write(host, "restart-dnsmasq.sh", f"#!/bin/sh\n{_RESTART_DNSMASQ}")
         script.chmod(0o755)
         # The script exits once dnsmasq runs as a daemon. As a program, it also runs at each boot.
         self.hosts.start(Program("dnsmasq", host, str(script), None))
+        return script
+
+    def _start_template(self, host: str) -> None:
+        assert self.names is not None
+        spec = self.names.consul_template
+        text = _TEMPLATE.replace("DATACENTER", self.consul.datacenter)
+        template = self.hosts.write(host, "hosts.ctmpl", text)
+        script = self._start_dnsmasq(host)
         command = "GOMAXPROCS=1 consul-template -consul-addr 127.0.0.1:8500"
         command += f" -template {template}:{WORK / host / 'hosts'}:{script}"
         if spec.wait is not None:
@@ -162,7 +186,7 @@ class ConsulNames:
 
     def versions(self) -> dict[str, str]:
         """Return the version of each program."""
-        word_of = {"consul": 1, "consul-template": 1, "dnsmasq": 2}
+        word_of = {"consul": 1, "dnsmasq": 2} | ({"consul-template": 1} if self.names else {})
         versions = {}
         for program, word in word_of.items():
             output = subprocess.check_output([program, "-v"], text=True, stderr=subprocess.STDOUT)

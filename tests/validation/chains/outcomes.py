@@ -29,7 +29,10 @@ _TOLERANCE_S, _TOLERANCE = 5.0, 0.25
 
 
 class Chain(NamedTuple):
-    """Faults in the syntax of ``sengu inject``; ``design`` may also name a file in DATA."""
+    """Faults in the syntax of ``sengu inject``.
+
+    ``design`` may also name a file in DATA, and may be followed by ``--set`` options.
+    """
 
     design: str
     faults: tuple[str, ...]
@@ -75,9 +78,10 @@ class Outcome(NamedTuple):
 
 
 @cache
-def _load_design(name: str) -> DesignSpec:
+def _load_design(text: str) -> DesignSpec:
+    name, *overrides = text.split(" --set ")
     measured = DATA / f"{name}.yaml"
-    return load_design(str(measured) if measured.exists() else name, ())[1]
+    return load_design(str(measured) if measured.exists() else name, overrides)[1]
 
 
 def parse_chain(row: dict[str, str]) -> Chain:

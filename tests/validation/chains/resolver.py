@@ -17,6 +17,7 @@ from tests.validation.chains.hosts import WORK
 from tests.validation.chains.network import Network, enter_host, run
 
 CONSUL_DNS_PORT: Final = 8600
+DNSMASQ_PORT: Final = 53
 
 _PROBE_S: Final = 0.25
 _ANSWER_S: Final = 0.5
@@ -64,12 +65,14 @@ def read_hosts_file(host: str, name: str) -> list[str]:
     return [words[0] for words in lines if name in words[1:]]
 
 
-async def ask_consul(network: Network, host: str, name: str) -> tuple[str, list[str]]:
-    """Query the Consul agent of a host; return the status and the sorted addresses."""
+async def ask_consul(
+    network: Network, host: str, name: str, port: int = CONSUL_DNS_PORT
+) -> tuple[str, list[str]]:
+    """Query the Consul agent of a host, or its cache; return the status and sorted addresses."""
     labels = b"".join(bytes([len(label)]) + label.encode() for label in name.split("."))
     query = struct.pack(">6H", 1, 0x100, 1, 0, 0, 0) + labels + struct.pack(">BHH", 0, _TYPE_A, 1)
     with network.udp_socket(host) as connection:
-        connection.connect(("127.0.0.1", CONSUL_DNS_PORT))
+        connection.connect(("127.0.0.1", port))
         try:
             connection.send(query)
             async with asyncio.timeout(_ANSWER_S):
@@ -98,7 +101,12 @@ def parse_answer(packet: bytes, offset: int) -> tuple[str, list[str]]:
 
 
 async def probe_name(
-    network: Network, host: str, name: str, now_s: Callable[[], float], events: list[Event]
+    network: Network,
+    host: str,
+    name: str,
+    port: int,
+    now_s: Callable[[], float],
+    events: list[Event],
 ) -> None:
     """Append an event whenever a name changes in a host's DNS or hosts file."""
     previous: dict[str, Event] = {}
@@ -113,7 +121,7 @@ async def probe_name(
     while True:
         time_s = now_s()
         record(time_s, f"hosts@{host}", "hosts-entry", read_hosts_file(host, name))
-        status, addresses = await ask_consul(network, host, name)
+        status, addresses = await ask_consul(network, host, name, port)
         by_host = sorted(addresses, key=network.hosts_at.__getitem__)
         record(time_s, f"consul@{host}", "dns-answer", by_host, status=status)
         await asyncio.sleep(time_s + _PROBE_S - now_s())

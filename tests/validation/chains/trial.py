@@ -34,6 +34,7 @@ from tests.validation.chains.truth import PROBE_S, Ack, Observations
 _MIN_REST_S: Final = 2.0
 _RANDOM_REST_S: Final = 10.0
 _PROBE_ANSWER_S: Final = 1.0
+_BY_NAME: Final = ("system", "consul")
 
 
 class Writer(NamedTuple):
@@ -94,8 +95,11 @@ class LabTrial:
             self.zero_s, self.hosts.late_s = time.time() + rest_s, 0.0
             clients = [*map(self._write, self.writers), *map(self._observe, self.probes)]
             clients += [
-                probe_name(self.hosts.network, host, name, self._now_s, self.events)
+                probe_name(
+                    self.hosts.network, host, name, self.names.port, self._now_s, self.events
+                )
                 for host, name in self.lookups.items()
+                if self.names is not None
             ]
             tasks += map(group.create_task, clients)
             tasks += [group.create_task(fault.inject(self.zero_s)) for fault in self.faults]
@@ -149,7 +153,7 @@ class LabTrial:
     async def _connect(self, writer: Writer) -> Client:
         """Connect to the master. As in glibc clients, the timeout does not cover the lookup."""
         host, use, cluster = writer.host, writer.use, self.cluster
-        if use.resolver == "system" and isinstance(cluster, RedisSentinel):
+        if use.resolver in _BY_NAME and isinstance(cluster, RedisSentinel):
             connecting = cluster.connect_to(host, await look_up(host, self.lookups[host]))
         else:
             connecting = cluster.connect(host, use)
@@ -188,7 +192,7 @@ def _find_writers(design: DesignSpec, store: str) -> Iterator[Writer]:
         for name, host in group.instances.items():
             by_proxy = use.haproxy is not None and host in proxies
             by_name = (
-                use.resolver == "system" and use.runtime == "libc" and design.consul is not None
+                use.resolver in _BY_NAME and use.runtime == "libc" and design.consul is not None
             )
             if not (by_name or use.resolver == "sentinel" if design.redis else by_proxy):
                 ways = "the Sentinels, glibc with Consul, or an HAProxy on its own host"
