@@ -18,10 +18,11 @@ from sengu.models.base.files.hosts import host_aliases, own_aliases
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.base.files.programs import ConfiguredProgram, name_pattern
+from sengu.models.base.files.programs import ConfiguredProgram, VersionMarkers, name_pattern
 from sengu.models.base.files.sourced import ASSUMED, as_name
 from sengu.models.base.files.values import is_enabled, read_int
 from sengu.models.consul.config_services import draft_services, registrations, script_commands
+from sengu.sim.clock import format_duration
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -29,12 +30,14 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.draft import Draft
     from sengu.models.assembly.configs.from_design import DesignFileBuilder
     from sengu.models.assembly.configs.inventory import Inventory
+    from sengu.models.consul.spec import CheckSpec
 
 AGENT: Final = Options("consul.ConsulSpec", separator="_", exclude=("era", "commit_time"))
 """The options of the agent and of its ``performance`` section."""
 
 GOSSIP: Final = Options("consul.GossipSpec", separator="_")
-DNS: Final = Options("consul.DnsConfigSpec", separator="_")
+DNS: Final = Options("consul.DnsConfigSpec", separator="_", exclude=("service_ttl",))
+SOA: Final = Options("consul.SoaSpec", separator="_")
 
 
 def _add(draft: Draft) -> None:
@@ -54,7 +57,9 @@ def _add(draft: Draft) -> None:
             subsection = agent.last(section)
             values = draft.options(options, subsection.inside) if subsection else {}
             if values:
-                block |= {key: values} if key else values
+                block |= {key: block.get(key, {}) | values} if key else values
+        if soa := draft.options(SOA, agent.section("dns_config").inside_of("soa")):
+            block["dns-config"] = block.get("dns-config", {}) | {"soa": soa}
     bootstraps = [
         line for agent in agents if (line := agent.last("bootstrap")) and is_enabled(line)
     ]
@@ -132,14 +137,31 @@ def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iter
 
 
 def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
-    """Yield the file that all servers share."""
+    """Yield the file that all servers share, with the services that publish a Redis master."""
     if not store and writer.design.consul is not None:
         servers = writer.design.consul.servers
         path = ["consul", "servers"]
         lines = [writer.line(path, "bootstrap_expect", len(servers))]
         lines += [writer.line(path, "retry_join", host) for host in servers]
+        dns_path = ["consul", "dns-config"]
+        dns_config = writer.options(writer.design.consul.dns_config, dns_path, DNS)
+        lines.append(writer.line(dns_path, "dns_config", inside=dns_config))
+        for name, service in writer.design.consul.services.items():
+            if service.check is not None:
+                lines.append(_write_service(writer, name, service.check))
         yield writer.config(CONSUL_FILES, ["consul"], lines)
         yield writer.unit("consul", writer.design.consul, ["consul"])
+
+
+def _write_service(writer: DesignFileBuilder, name: str, check: CheckSpec) -> Directive:
+    """Return the definition of a Redis master's service, with the settings that rules inspect."""
+    path, key = ["consul", "services", name, "check"], "deregister-critical-service-after"
+    script = f"redis-cli role | grep master || exit {check.exit_code}"
+    lines = [writer.line([*path, "exit-code"], "script", script)]
+    if after_ns := check.deregister_critical_service_after:
+        lines.append(writer.line([*path, key], key.replace("-", "_"), format_duration(after_ns)))
+    inside = [writer.line(path, "name", name), writer.line(path, "check", inside=lines)]
+    return writer.line(path, "service", inside=inside)
 
 
 _KV_CALL: Final = re.compile(r"^[^#\n]*(?:/v1/kv/|\bconsul kv put +)[\"']?([\w./-]+)", re.MULTILINE)
@@ -208,6 +230,9 @@ CONSUL_FILES: Final = ConfiguredProgram(
     known_options=KnownOptions("consul"),
     addresses=(("advertise_addr",), ("bind_addr",)),
     names=(("node_name",),),
+    new_words=VersionMarkers(
+        "consul", "1.7.0", re.compile("failures_before_critical|success_before_passing")
+    ),
     versions=("consul",),
     block="consul",
     locate=_locate,

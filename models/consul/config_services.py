@@ -1,7 +1,8 @@
 """Add the services that Consul agents register to the draft design.
 
 A service with an HTTP check becomes an application, with an instance on each agent that registers
-it. A service whose script checks for the Redis master publishes the master of that Redis group.
+it. A service whose script checks for the Redis master publishes the master of that Redis group. A
+script that is not understood is assumed to do one of the two, and reported as a guess.
 """
 
 from __future__ import annotations
@@ -13,24 +14,27 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.hosts import own_aliases
-from sengu.models.base.files.local_scripts import read_local_script
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.sourced import ASSUMED, Sourced, as_name
 from sengu.models.base.files.values import is_enabled
 from sengu.models.base.spec.assumed import PAGE
+from sengu.models.consul.config_scripts import MASTER, CheckScript, read_script
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.draft import Draft
 
 CHECK: Final = Options("consul.HttpCheckSpec", separator="_", exclude=("name", "id"))
+_SERVICE_TTL: Final = Options("consul.ConsulServiceSpec", separator="_", exclude=("of",))
 
-_MASTER: Final = re.compile("master|primary", re.IGNORECASE)
 _REPLICA: Final = re.compile("slave|replica", re.IGNORECASE)
-_READS_ROLE: Final = re.compile(r"(?:redis|valkey)-cli.*\b(?:role|info)\b", re.IGNORECASE)
-_COUNTS_MASTERS: Final = re.compile(r"\b(?:host|dig|nslookup) .*(?:>|-gt) *1\b", re.DOTALL)
-"""The first condition of the talk's script (slide 47): DNS lists more than one master."""
+_REDIS: Final = re.compile("redis|valkey|6379", re.IGNORECASE)
+_DATA_STORE: Final = re.compile(
+    r"redis|valkey|sentinel|mysql|maria|postgres|psql|pg_|patroni|etcd|\b(?:2?6379|3306|5432)\b",
+    re.IGNORECASE,
+)
+"""Words which show that a service is part of a data store, and not an application."""
 
 
 class Registration(NamedTuple):
@@ -48,6 +52,32 @@ class Registration(NamedTuple):
     def checks(self) -> list[Directive]:
         """The health checks of the service."""
         return [*self.service.each("check"), *self.service.each("checks")]
+
+    @property
+    def tags(self) -> list[str]:
+        """The tags of the service, without placeholders."""
+        return [as_name(tag) for tag in self.service.values("tags") if not is_placeholder(tag)]
+
+    @property
+    def labels(self) -> str:
+        """The name, tags and port, which hint at what the service is."""
+        return " ".join((self.name, *self.tags, self.service.text("port")))
+
+    @property
+    def scripts(self) -> list[tuple[Directive, CheckScript]]:
+        """The script checks, each with its script."""
+        commands = ((check, line) for check in self.checks for line in script_commands(check))
+        return [(check, read_script(command)) for check, command in commands]
+
+    def find_role_check(self, store: str = "") -> tuple[Directive, CheckScript] | None:
+        """Return the check that passes only on a Redis master, as its script or labels suggest."""
+        if _REPLICA.search(self.labels) and not MASTER.search(self.labels):
+            return None
+        for check, script in sorted(self.scripts, key=lambda pair: not pair[1].kind):
+            hints = f"{self.labels} {script.text}"
+            if (self.name == store or _REDIS.search(hints)) and MASTER.search(hints):
+                return check, script
+        return None
 
 
 def registrations(configs: Sequence[Config]) -> Iterator[Registration]:
@@ -76,20 +106,52 @@ def draft_services(draft: Draft, configs: Sequence[Config]) -> dict[str, Any]:
         name = registration.name
         if name in services:
             continue
-        http_check = next((check for check in registration.checks if check.last("http")), None)
-        if http_check is not None and name not in draft.stores:
+        if name not in draft.stores and (check := _find_application_check(registration)):
             copies = [other.config for other in definitions if other.name == name]
             hosts = _instance_hosts(draft, name, copies, configs)
-            origin = draft.origin(*registration.service.each("name"), *http_check.each("http"))
-            options = draft.options(CHECK, http_check.inside)
+            origin = draft.origin(*registration.service.each("name"), *check.each("http"))
+            options = draft.options(CHECK, check.inside)
+            if not check.last("http"):
+                draft.guesses.append(f"that the check of {name} passes while {name} responds")
+                options.setdefault("timeout", Sourced("30s", "the default of a script"))
             services[name] = _build_application_service(draft, name, hosts, origin, options)
-        elif service := _build_redis_master_service(draft, registration, configs, services):
-            services[name] = service
+        elif found := _build_redis_master_service(draft, registration, services):
+            check, services[name] = found
+        else:
+            continue
+        draft.origin(*check.each("script"), *check.each("args"))
+        _report_disabled_scripts(draft, check, configs)
+        services[name] |= _service_ttl(draft, name, configs)
     if not services and not draft.stores:
         hosts = _instance_hosts(draft, "web", (), ())
         interval = {"interval": Sourced(PAGE["interval"], ASSUMED)}
         services["web"] = _build_application_service(draft, "web", hosts, ASSUMED, interval)
     return services
+
+
+def _find_application_check(registration: Registration) -> Directive | None:
+    """Return the HTTP check of a service or, unless it is part of a data store, a script check."""
+    if http_check := next((check for check in registration.checks if check.last("http")), None):
+        return http_check
+    for check, script in registration.scripts:
+        hints = f"{registration.labels} {script.text}"
+        if not _DATA_STORE.search(hints) and not MASTER.search(hints):
+            return check
+    return None
+
+
+def _service_ttl(draft: Draft, name: str, configs: Sequence[Config]) -> dict[str, Sourced]:
+    """Return a service's TTL: that of its name, or else of the longest prefix that ends with ``*``.
+
+    Source: ``GetTTLForService`` in ``agent/dns.go``.
+    """
+    tables = [table for config in configs if (table := config.root.at("dns_config", "service_ttl"))]
+    entries = {line.words[0]: line for table in tables for line in table.inside}
+    draft.origin(*tables, *entries.values())
+    keys = (name, *(f"{name[:end]}*" for end in range(len(name), -1, -1)))
+    line = next((entries[key] for key in keys if key in entries), None)
+    ttl = Directive(("service_ttl", line.value), line.mark) if line else None
+    return draft.options(_SERVICE_TTL, [ttl] if ttl else [])
 
 
 def _build_application_service(
@@ -133,54 +195,44 @@ def _agent_host(draft: Draft, config: Config, configs: Sequence[Config]) -> str:
 
 
 def _build_redis_master_service(
-    draft: Draft, registration: Registration, configs: Sequence[Config], services: dict[str, Any]
-) -> dict[str, Any] | None:
-    """Return the block of a service whose script passes only on the Redis master."""
+    draft: Draft, registration: Registration, services: dict[str, Any]
+) -> tuple[Directive, dict[str, Any]] | None:
+    """Return the check and the block of a service whose script passes only on the Redis master."""
     service, stores = registration.service, draft.blocks.get("redis", {})
-    tags = [as_name(tag) for tag in service.values("tags") if not is_placeholder(tag)]
-    labels = " ".join((registration.name, *tags))
     store = registration.name if registration.name in stores else next(iter(stores), "")
     is_published = any(other["of"].value == store for other in services.values())
-    if not store or is_published or (_REPLICA.search(labels) and not _MASTER.search(labels)):
+    if not store or is_published or (found := registration.find_role_check(store)) is None:
         return None
-    for check in registration.checks:
-        for command in script_commands(check):
-            if script := _classify_role_script(draft, command, f"{labels} {service.text('port')}"):
-                if len(stores) > 1 and store != registration.name:
-                    draft.guesses.append(f"that the service {registration.name} is {store}")
-                draft.origin(*check.each("script"), *check.each("args"))
-                _report_disabled_scripts(draft, check, configs)
-                options = draft.options(CHECK, check.inside)
-                tags.sort(key=lambda tag: not _MASTER.search(tag))  # the first is in the DNS name
-                return {
-                    "of": Sourced(store, draft.origin(*service.each("name"))),
-                    **(
-                        {"tags": Sourced(tags, draft.origin(*service.each("tags")))} if tags else {}
-                    ),
-                    "check": {"name": f"{registration.name}-master", **options, "script": script},
-                }
-    return None
+    check, script = found
+    if len(stores) > 1 and store != registration.name:
+        draft.guesses.append(f"that the service {registration.name} is {store}")
+    options = draft.options(CHECK, check.inside) | _describe_script(draft, script)
+    tags = sorted(registration.tags, key=lambda tag: not MASTER.search(tag))  # the first is in DNS
+    return check, {
+        "of": Sourced(store, draft.origin(*service.each("name"))),
+        **({"tags": Sourced(tags, draft.origin(*service.each("tags")))} if tags else {}),
+        "check": {"name": f"{registration.name}-master", **options},
+    }
 
 
-def _classify_role_script(draft: Draft, command: Directive, labels: str) -> Sourced | None:
-    """Classify a check as one of the simulated scripts; None if it does not test the role."""
-    path, text = read_local_script(command)
-    arguments = " ".join(command.words[1:])
-    text = f"{arguments}\n{text}"
-    if _READS_ROLE.search(text) and _MASTER.search(text):
-        origin = PurePath(path).name or draft.place(command)
-        if not re.search(r"\bexit\W*[2-9]", text):
-            # A check that exits with 1 is a warning, which stays in DNS without only_passing.
-            draft.guesses.append(
-                f"that {origin} exits with 2 on a replica (exit code 1 would keep the replica in "
-                "DNS)"
-            )
-        return Sourced("three-conditions" if _COUNTS_MASTERS.search(text) else "role-only", origin)
-    hints = f"{labels} {arguments}"
-    if path or not (re.search("redis|valkey|6379", hints) and _MASTER.search(hints)):
-        return None
-    draft.guesses.append(f"that the check at {draft.place(command)} passes only on the master")
-    return Sourced("role-only", f"{ASSUMED}, as the script was not provided")
+def _describe_script(draft: Draft, script: CheckScript) -> dict[str, Sourced]:
+    """Return the options of the simulated script, and report what had to be guessed."""
+    origin = script.file or draft.place(script.command)
+    if not script.kind:
+        draft.guesses.append(
+            f"that the check at {draft.place(script.command)} passes only on the master"
+        )
+        reason = "is not understood" if script.file else "was not provided"
+        options = {"script": Sourced("role-only", f"{ASSUMED}, as the script {reason}")}
+    else:
+        options = {"script": Sourced(script.kind, origin)}
+    if script.exit_code == 1:
+        options["exit-code"] = Sourced(1, origin)
+    elif script.exit_code is None and (script.kind or script.file):
+        draft.guesses.append(
+            f"that {origin} exits with 2 on a replica (exit code 1 would keep the replica in DNS)"
+        )
+    return options
 
 
 def _report_disabled_scripts(draft: Draft, check: Directive, configs: Sequence[Config]) -> None:

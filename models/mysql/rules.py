@@ -140,6 +140,7 @@ def same_server_id(deployment: Deployment) -> Iterator[Breach]:
     happens="MySQL does not start: unknown variable. With the `loose_` prefix it starts, and "
     "silently replicates asynchronously.",
     source="https://dev.mysql.com/doc/refman/8.0/en/replication-semisync-installation.html",
+    prevents_start=True,
 )
 def plugin_has_other_words(deployment: Deployment) -> Iterator[Breach]:
     """Find semi-sync options that the loaded plugin lacks. The fix uses the newer names."""

@@ -8,9 +8,14 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.addresses import Address, address_of
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.edits import Edit, format_like, insert_after_word, replace_value
+from sengu.models.base.files.edits import (
+    Edit,
+    LineEdit,
+    format_like,
+    insert_after_word,
+    replace_value,
+)
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.formats.lines import numbered_lines, split_line
 from sengu.models.base.files.groups import Group
 from sengu.models.base.files.hosts import host_aliases, host_of, is_address
 from sengu.models.base.files.known_options import KnownOptions
@@ -22,6 +27,7 @@ from sengu.models.base.files.sourced import ASSUMED, Sourced
 from sengu.models.base.spec.quantities import file_key
 from sengu.models.mysql.config import MYSQL_FILES, STORE, mysql_servers
 from sengu.models.mysql.drafting import read_only_lines, release_origin
+from sengu.models.mysqlfailover.command_line import find_commands, spellings
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -75,6 +81,11 @@ def _add(draft: Draft) -> None:
     """Add the monitor of a source and its replicas."""
     monitors = draft.deployment.of(MYSQLFAILOVER_FILES)
     if not monitors or "mysql" not in draft.blocks:
+        return
+    if failures := [f for f in draft.start_failures if f.rule.name == "monitor-needs-gtids"]:
+        draft.leave_out("mysqlfailover", failures)
+        draft.origin(*monitors[0].root.inside)
+        draft.add_operator(STORE, "a working mysqlfailover")
         return
     command, group = monitors[0].root, draft.blocks["mysql"][STORE]
     host = draft.find_host_for_file(monitors[0])
@@ -144,28 +155,20 @@ def _is_safe_to_keep(option: str) -> bool:
 
 
 def _read(text: str, name: str) -> Directive:
-    """Parse the options of the first mysqlfailover command, without credentials."""
-    call: list[Directive] = []
-    joined = re.sub(r"\\\n", lambda _: "  ", text)
-    login_paths = dict(_login_paths(joined))
-    for mark, line in numbered_lines(joined, name):
-        if line.startswith("#") or "mysqlfailover" not in line:
-            continue
-        for word in split_line(line[line.index("mysqlfailover") :], mark, comments=True)[1:]:
-            if word.startswith("--"):
-                key, _, value = word.removeprefix("--").partition("=")
-                column = mark.column + max(line.find(f"--{key}"), 0)
-                call.append(Directive((key,), Mark(name, mark.line, column)))
-            else:
-                value = word
-            if value.strip() and call and call[-1].words in (("exec-before",), ("exec-after",)):
-                # Only the script is kept: its arguments may hold a password.
-                call[-1] = Directive((*call[-1].words, value.split()[0]), call[-1].mark)
-            elif value and call and _is_safe_to_keep(call[-1].words[0]):
-                call[-1] = _format_option(call[-1], value, login_paths)
-        if call:
-            break
-    return Directive((), Mark(name, 1, 1), tuple(call))
+    """Parse the options of the command that starts mysqlfailover, without credentials."""
+    commands = [arguments for arguments in find_commands(text, name) if arguments]
+    with_master = (call for call in commands if any(option.name == "master" for option in call))
+    login_paths = dict(_login_paths(re.sub(r"\\\r?\n", " ", text)))
+    options = []
+    for key, value, mark in next(with_master, commands[0] if commands else []):
+        option = Directive((key,), mark)
+        if value.strip() and key in ("exec-before", "exec-after"):
+            # Only the script is kept: its arguments may hold a password.
+            option = Directive((key, value.split()[0]), mark)
+        elif value and _is_safe_to_keep(key):
+            option = _format_option(option, value, login_paths)
+        options.append(option)
+    return Directive((), Mark(name, 1, 1), tuple(options))
 
 
 def _login_paths(script: str) -> Iterator[tuple[str, str]]:
@@ -212,10 +215,16 @@ def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iter
         wanted = f"--{key}={new_value}"
         line = config.root.last(key)
         if line is not None:
-            yield Edit(line.mark, replace_value((f"--{key}", line.value), new_value), wanted)
+            yield Edit(line.mark, _replace_option(key, line.value, new_value), wanted)
         elif config.root.inside:
             first = config.root.inside[0].mark
             yield Edit(first, insert_after_word("mysqlfailover", wanted), wanted)
+
+
+def _replace_option(key: str, old: str, new: str) -> LineEdit:
+    """Replace the value of an option, however its name is written."""
+    edits = [replace_value((flag, old), new) for flag in spellings(key)]
+    return lambda line: next(filter(None, (edit(line) for edit in edits)), None)
 
 
 def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
@@ -231,7 +240,9 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
 MYSQLFAILOVER_FILES: Final = ConfiguredProgram(
     "mysqlfailover",
     _read,
-    re.compile(r"^[^#\n]*\b(mysqlfailover)\b.*--\w", re.MULTILINE),
+    re.compile(
+        r"^[^#\n]*\b(mysqlfailover)\b(?:.*\\\r?\n(?:[ \t]*[#;].*\n)*+)*.*--\w", re.MULTILINE
+    ),
     in_yaml=True,
     started_as=("mysqlfailover",),
     known_options=KnownOptions("mysqlfailover"),

@@ -21,6 +21,7 @@ _TOOL: Final = "https://github.com/mysql/mysql-utilities/blob/release-1.6.5/mysq
     "mysqlfailover does not start with these servers",
     happens="The monitor exits with an error, so no replica is promoted when the master fails.",
     source=f"{_TOOL}/command/failover_daemon.py",
+    prevents_start=True,
 )
 def monitor_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
     """Find servers that mysqlfailover cannot work with.

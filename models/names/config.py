@@ -190,7 +190,8 @@ def _add_external_nodes(draft: Draft, keys: Mapping[str, Directive]) -> Iterator
                     names["slave-name"] = replica = as_name(call.value)
                     nodes[replica] = Sourced(group["slaves"].value[0], draft.origin(call))
             group["published"] = Sourced(names, origin)
-            _add_monitor_hooks(draft, name, origin)
+            if "mysqlfailover" in draft.blocks:
+                _add_monitor_hooks(draft, name, origin)
         yield PublishedName(
             hook.store, hook.block, rf"{re.escape(name)}(?:\.node{_domain(draft)})?", name
         )

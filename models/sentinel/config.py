@@ -272,6 +272,11 @@ def _add_sentinels(draft: Draft, monitored: MonitoredMaster) -> bool:
 def _is_blocked(draft: Draft, monitored: MonitoredMaster) -> bool:
     """Return whether a setting prevents failovers; report uncertain cases as assumptions."""
     deployment, servers = draft.deployment, draft.deployment.of(REDIS_FILES)
+    refused = [failure for failure in draft.start_failures if failure.rule.name == "refused-line"]
+    sources = {config.name for config in monitored.files}
+    if sources <= {failure.breach.mark.source for failure in refused}:
+        draft.leave_out("Sentinel", [f for f in refused if f.breach.mark.source in sources])
+        return True
     blockers = find_blockers(deployment, servers, monitored.files)
     if not blockers:
         if deployment.older("redis", "6.2") is None:
@@ -370,10 +375,12 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     path, sentinel_path = ("redis", store), ("sentinel", store)
     first_host, *others = sentinel_spec.processes.values()
     master = (spec.master, "6379")
+    key, down_after_ms = "down-after-milliseconds", sentinel_spec.down_after_milliseconds // 10**6
     lines = [
         writer.line(
             [*sentinel_path, "quorum"], "sentinel", "monitor", store, *master, sentinel_spec.quorum
         ),
+        writer.line([*sentinel_path, key], "sentinel", key, store, down_after_ms),
         writer.line(sentinel_path, "sentinel", "myid", "1"),
         writer.line(sentinel_path, "sentinel", "announce-ip", first_host),
         # A design assumes that its processes can reach each other.

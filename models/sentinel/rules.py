@@ -69,6 +69,24 @@ def master_at_localhost(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "warning",
+    "Sentinel may replace the new master right after a failover",
+    happens="Sentinel reconnects at most once a second, so it can mark the new master as down "
+    "before it has reached it. A second failover follows, with two masters and lost writes.",
+    source="https://github.com/redis/redis/issues/8607",
+)
+def down_after_too_short(deployment: Deployment) -> Iterator[Breach]:
+    """Find a ``down-after-milliseconds`` below one second (``sentinelReconnectInstance``)."""
+    for config in deployment.of(SENTINEL_FILES) if not deployment.older("redis", "3.2") else ():
+        for line in config.root.each("sentinel", "down-after-milliseconds"):
+            if len(line.words) == 4 and line.value.isdecimal() and 0 < read_int(line, 0) < 1000:
+                setting = f"{line.words[2]} down-after-milliseconds 2000"
+                instead = "down-after-milliseconds 2000 or more; on each running Sentinel: "
+                values = f"{line.words[2]}: down-after-milliseconds {line.value}"
+                yield Breach(line.mark, values, f"{instead}sentinel set {setting}")
+
+
+@rule(
+    "warning",
     "An isolated master keeps accepting writes",
     happens="The other side promotes a replica while clients near the old master still write to "
     "it. Every write that the old master acknowledged during the partition is lost when the "

@@ -49,6 +49,7 @@ def _lines(deployment: Deployment) -> Iterator[Directive]:
     happens="Redis exits on an unknown option or a wrong number of arguments. A comment needs its "
     "own line: a # after a value counts as more arguments.",
     source=f"{_SOURCE}/config.c",
+    prevents_start=True,
 )
 def refused_line(deployment: Deployment) -> Iterator[Breach]:
     """Find trailing comments, an incomplete ``monitor``, and misspelled statements."""
@@ -81,6 +82,7 @@ def refused_line(deployment: Deployment) -> Iterator[Breach]:
     happens="Sentinel reads the leading digits and ignores the rest: 5s is 5 ms, and 1e4 is 1 ms. "
     "Masters are then constantly marked down, or Sentinel does not start.",
     source=f"{_SOURCE}/sentinel.c",
+    prevents_start=True,
 )
 def number_cut_off(deployment: Deployment) -> Iterator[Breach]:
     """Find numeric values that contain characters other than digits.

@@ -160,7 +160,27 @@ def nodes(*shards: tuple[str, ...]) -> str:
 SENTINEL_MONITOR = f"sentinel monitor shop {A} 6379 2"
 SERVICE = 'service {{ name = "web" check {{ http = "http://localhost" interval = "{}" }} }}'
 
+ROLE_CHECK = (
+    'service {{ name = "shop" check {{ script = "redis-cli role | grep -q master{}" {} }} }}'
+)
+DEREGISTERS = 'deregister_critical_service_after = "{}"'
+
 CASES = {
+    "role-check-only-warns": Case(
+        files(consul=ROLE_CHECK.format("", "")),
+        "shop: the script fails with exit code 1",
+        files(consul=ROLE_CHECK.format("", "") + "\ndns_config { only_passing = true }"),
+    ),
+    "replica-deregistered": Case(
+        files(consul=ROLE_CHECK.format(" || exit 2", DEREGISTERS.format("90m"))),
+        "shop: deregister_critical_service_after 90m",
+        files(consul=ROLE_CHECK.format(" || exit 2", DEREGISTERS.format("0s"))),
+    ),
+    "down-after-too-short": Case(
+        files(sentinel=f"{SENTINEL_MONITOR}\nsentinel down-after-milliseconds shop 999"),
+        "shop: down-after-milliseconds 999",
+        files(sentinel=f"{SENTINEL_MONITOR}\nsentinel down-after-milliseconds shop 1000"),
+    ),
     "duration-without-unit": Case(
         files(consul=SERVICE.format("7")), "interval 7", files(consul=SERVICE.format("7s"))
     ),

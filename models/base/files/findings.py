@@ -46,6 +46,8 @@ class Rule:
         happens: its consequence.
         source: the URL that documents it.
         look: the function that yields its violations.
+        prevents_start: whether a violation may keep a program from starting. A draft leaves that
+            program out or, if the design needs it, is marked as uncertain.
     """
 
     name: str
@@ -54,14 +56,17 @@ class Rule:
     happens: str
     source: str
     look: RuleCheck
+    prevents_start: bool = False
 
 
-def rule(level: Level, title: str, *, happens: str, source: str) -> Callable[[RuleCheck], Rule]:
+def rule(
+    level: Level, title: str, *, happens: str, source: str, prevents_start: bool = False
+) -> Callable[[RuleCheck], Rule]:
     """Turn a function that yields violations into a rule with the same name."""
 
     def decorate(look: RuleCheck) -> Rule:
         name = getattr(look, "__name__", "").replace("_", "-")
-        return Rule(name, level, title, happens, source, look)
+        return Rule(name, level, title, happens, source, look, prevents_start)
 
     return decorate
 

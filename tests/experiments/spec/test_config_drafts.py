@@ -15,6 +15,7 @@ from sengu.experiments.spec.configs.drafts.build import draft_yaml, template, te
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import parse_configs
 from sengu.models.base.files.errors import SpecError
+from tests.support.config_rule_cases import GTIDS
 
 SENTINEL = """\
 port 26379
@@ -144,13 +145,15 @@ MONITOR = """\
 ExecStart=/usr/bin/mysqlfailover --master=root:hunter2@db1:3306 --rpl-user=rpl:hunter2 \\
     --slaves=root:hunter2@db2:3306 --discover-slaves-login root:hunter2 --interval=10
 """
-OPTIONS = "[mysqld]\nserver-id = 1\ngtid_mode = ON\nrpl_semi_sync_source_timeout = 500\n"
+OPTIONS = f"[mysqld]\nserver-id = 1\n{GTIDS}\nrpl_semi_sync_master_timeout = 500\n"
 
 
 def test_mysql_is_read_from_its_options_and_its_monitors() -> None:
     """If this fails, MySQL 8 option names would be ignored, or passwords on a command line would be
     shown.
     """
+    newer = sengu.parse_design(draft(server=OPTIONS.replace("sync_master", "sync_source"))).spec
+    assert newer.mysql["mysql"].rpl_semi_sync_master_timeout == 500_000_000
     text = draft(server=OPTIONS, monitor=MONITOR)
     spec = sengu.parse_design(text).spec
     group, monitor = spec.mysql["mysql"], spec.mysqlfailover["monitor"]

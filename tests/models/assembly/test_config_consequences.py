@@ -158,11 +158,11 @@ def test_a_design_with_a_monitor_needs_gtids() -> None:
     """If this fails, ``monitor-needs-gtids`` would be an error in a file, but not in its design."""
     files = {
         "monitor": f"mysqlfailover --master={A} --slaves={B}",
-        "server": "[mysqld]\ngtid_mode={}",
     }
-    design({**files, "server": "[mysqld]\ngtid_mode=ON"})
-    with pytest.raises(sengu.SpecError, match="needs gtid-mode"):
-        design({**files, "server": "[mysqld]\ngtid_mode=OFF"})
+    rest = "enforce_gtid_consistency\nlog_bin=b\nlog_slave_updates\nmaster_info_repository=TABLE"
+    for mode in ("ON", "OFF"):
+        drafted = design({**files, "server": f"[mysqld]\ngtid_mode={mode}\n{rest}"})
+        assert bool(drafted.spec.mysqlfailover) == (mode == "ON")
 
 
 ZONE = '"topology.kubernetes.io/zone"'
@@ -223,6 +223,9 @@ ELSEWHERE = {
     # test_failover_blockers.py
     *("protected-mode-refuses-peers", "same-sentinel-id", "hostname-not-resolved"),
     "command-renamed",
+    # test_draft_agreement.py
+    *("role-check-only-warns", "replica-deregistered"),
+    "down-after-too-short",  # test_sentinel_second_failover.py
 }
 """Rules with a test of their own above."""
 

@@ -31,7 +31,7 @@ from sengu.models.redis import config as redis
 from sengu.models.redis_cluster import config as redis_cluster
 from sengu.models.sentinel import config as sentinel
 from sengu.models.vip_manager import config as vip_manager
-from tests.support.config_rule_cases import nodes
+from tests.support.config_rule_cases import GTIDS, nodes
 
 REDIS = """\
 appendonly yes
@@ -220,10 +220,12 @@ bootstrap_expect = 3
 datacenter = "paris"
 performance { raft_multiplier = 2 }
 gossip_lan { probe_interval = "2s", suspicion_mult = 3 }
-dns_config { allow_stale = false, max_stale = "10s" }
+dns_config { allow_stale = false, max_stale = "10s", only_passing = true, node_ttl = "5s" }
 service {
   name = "web"
-  check { http = "http://localhost/", interval = "4s", timeout = "2s", status = "passing" }
+  check { http = "http://localhost/", interval = "4s", timeout = "2s", status = "passing"
+    failures_before_critical = 3, success_before_passing = 2
+    deregister_critical_service_after = "5m" }
 }
 """
 
@@ -238,8 +240,12 @@ FILES: dict[str, tuple[dict[str, str], Tables]] = {
         {("redis_cluster", "cache"): redis_cluster.SERVER},
     ),
     "MySQL": (
-        {"my.cnf": MYSQL, "monitor.sh": MONITOR},
-        {("mysql", "mysql"): MYSQL_SERVER, ("mysqlfailover", "monitor"): mysql.MONITOR},
+        {"my.cnf": MYSQL, "orchestrator.conf.json": ORCHESTRATOR},
+        {("mysql", "mysql"): MYSQL_SERVER},
+    ),
+    "mysqlfailover": (
+        {"my.cnf": f"[mysqld]\n{GTIDS}", "monitor.sh": MONITOR},
+        {("mysqlfailover", "monitor"): mysql.MONITOR},
     ),
     "Orchestrator": (
         {"my.cnf": MYSQL, "orchestrator.conf.json": ORCHESTRATOR},
@@ -329,7 +335,8 @@ def test_a_backup_server_stays_a_backup() -> None:
 
 def test_unsupported_options_are_reported() -> None:
     """If this fails, users would trust a design that lacks some of their settings."""
-    files = {"my.cnf": MYSQL, "monitor.sh": f"{MONITOR.rstrip()} --daemon=start --exec-after=/x"}
+    server = f"[mysqld]\n{GTIDS}\nread_only = ON"
+    files = {"my.cnf": server, "monitor.sh": f"{MONITOR.rstrip()} --daemon=start --exec-after=/x"}
     text = draft_yaml(Deployment([parse_configs(text, file)[0] for file, text in files.items()]))
     unsimulated = text.partition("not-simulated:")[2]
     for name in ("read-only", "master-fail-retry", "exec-after"):

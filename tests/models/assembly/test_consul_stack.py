@@ -11,6 +11,7 @@ import sengu
 from sengu.experiments.api.configs import check_configs, read_deployment
 from sengu.models.assembly.configs.programs import program_of
 from sengu.models.assembly.design.design import DesignSpec
+from tests.support.config_rule_cases import GTIDS
 
 TALK = Path(__file__).parent / "data" / "talk"
 BASELINE = Path(__file__).parents[3] / "notebooks" / "baseline.yaml"
@@ -121,7 +122,7 @@ def test_the_one_line_dnsmasq_conf_is_recognised() -> None:
     assert program_of("server=true\n", "server.hcl").name == "Consul"
 
 
-SERVERS = {f"db{n}/my.cnf": f"[mysqld]\nreport_host=db{n}\ngtid_mode=ON\n" for n in (1, 2)}
+SERVERS = {f"db{n}/my.cnf": f"[mysqld]\nreport_host=db{n}\n{GTIDS}\n" for n in (1, 2)}
 MONITOR = "mysqlfailover --master=peer:3306 --slaves=own --daemon=start\n"
 LOGIN_PATHS = (
     "mysql_config_editor set --login-path=own --user=admin --host=db1\n"

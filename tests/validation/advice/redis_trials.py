@@ -61,7 +61,24 @@ service {{
 }}
 """
 
+ROLE_CHECK: Final = CONSUL_SERVICE.replace('"7"', '"7s"').replace(
+    'tcp = "localhost:6379"', 'args = ["sh", "-c", "redis-cli role | grep -q master || exit 2"]'
+)
+DEREGISTERS: Final = 'deregister_critical_service_after = "5m"\n    '
+
 TRIALS: Final[Mapping[str, Trial]] = {
+    "role-check-only-warns": Trial(
+        {"consul.hcl": ROLE_CHECK.replace("exit 2", "exit 1")},
+        (Change("consul.hcl", "exit 1", "exit 2"),),
+    ),
+    "replica-deregistered": Trial(
+        {"consul.hcl": ROLE_CHECK.replace("interval", f"{DEREGISTERS}interval")},
+        (Change("consul.hcl", DEREGISTERS, "", in_words=True),),
+    ),
+    "down-after-too-short": Trial(
+        {"sentinel.conf": SENTINEL_CONF.replace("5000", "500")},
+        (Change("sentinel.conf", "shop 500", "shop 2000", in_words=True),),
+    ),
     "too-few-sentinels-left": Trial(
         {"sentinel.conf": SENTINEL_CONF.replace("6379 2", "6379 3")},
         (Change("sentinel.conf", "6379 3", "6379 2", in_words=True),),

@@ -65,6 +65,7 @@ def nobody_may_take_over(deployment: Deployment) -> Iterator[Breach]:
     "Two servers of one cluster have the same name",
     happens="Patroni does not start on the second one, so the cluster has one replica fewer.",
     source=f"{_DOCS}/yaml_configuration.html#global-universal",
+    prevents_start=True,
 )
 def same_name(deployment: Deployment) -> Iterator[Breach]:
     """Find members with the same ``name`` but different addresses (``patroni/__main__.py``)."""

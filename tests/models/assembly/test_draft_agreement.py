@@ -1,0 +1,212 @@
+"""A draft agrees with the findings for its files, however the files are written."""
+
+from __future__ import annotations
+
+import json
+import re
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import sengu
+from sengu.experiments.api.configs import check_configs, check_design, read_deployment
+from sengu.experiments.commands.inject.answer import plan_trials
+from sengu.experiments.simulation.trials.trial import run_trial
+from sengu.models.assembly.configs.rules.registry import RULES
+from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
+from sengu.sim.clock import NS_PER_S
+
+MY_CNF = "[mysqld]\nlog_bin = bin\nlog_slave_updates\ngtid_mode = ON\nenforce_gtid_consistency\n"
+TABLE = "master_info_repository = TABLE\n"
+SERVERS = "--master=ops@db1 --slaves=ops@db2"
+SENTINEL = "sentinel monitor cache 192.0.2.11 6379 2\nsentinel down-after-milliseconds cache 5000\n"
+ROLE = "redis-cli info | grep -q role:master"
+
+
+def read(root: Path, files: dict[str, str], **versions: str) -> tuple[sengu.Design, set[str]]:
+    """Write the files, and return their draft and the names of the rules that they break."""
+    for name, text in files.items():
+        (root / name).write_text(text)
+    findings = check_configs(read_deployment([root]).configs, versions=versions)
+    design = sengu.parse_design(sengu.draft(root, versions=versions))
+    return design, {finding.rule.name for finding in findings}
+
+
+def milestones(design: sengu.Design, fault: str) -> Any:
+    return sengu.inject(design, fault, until="4min").milestones.iloc[0]
+
+
+# Programs that do not start ----------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    ("options", "version", "starts"),
+    [
+        (TABLE, "5.7", True),
+        ("", "5.7", False),
+        (f"{TABLE}super_read_only = ON", "5.7", False),
+        (TABLE, "8.0", False),
+        (f"{{% if a %}}\n{TABLE}{{% endif %}}", "5.7", True),
+    ],
+)
+def test_a_mysqlfailover_that_cannot_start_does_not_promote(
+    tmp_path: Path, options: str, version: str, starts: bool
+) -> None:
+    """If this fails, a failover would be predicted below the error that rules it out."""
+    files = {"my.cnf": MY_CNF + options, "start.sh": f"mysqlfailover {SERVERS} --force"}
+    design, rules = read(tmp_path, files, mysql=version)
+    assert ("monitor-needs-gtids" not in rules) == starts
+    assert bool(milestones(design, "down mysql@db1 at 60s")["db_failover"]) == starts
+    assert ("mysqlfailover does not start" not in design.spec.provenance.summary_line) == starts
+
+
+def test_a_sentinel_that_cannot_start_does_not_promote(tmp_path: Path) -> None:
+    """If this fails, Sentinels would be simulated although Redis rejects their file."""
+    design, rules = read(tmp_path, {"sentinel.conf": SENTINEL.replace("5000", "5000 # 5 s")})
+    assert "refused-line" in rules
+    assert not design.spec.sentinel
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"sentinel.conf": SENTINEL, "redis.conf": "appendonly yes\nmaxmemory 1gb # of 2\n"},
+        {"sentinel.conf": SENTINEL.replace("5000", "5s")},
+        {"consul.hcl": 'service {\nname = "api"\ncheck {\nhttp = "http://a"\ninterval = "7"\n}\n}'},
+    ],
+)
+def test_a_draft_is_inconclusive_if_it_needs_such_a_program(
+    tmp_path: Path, files: dict[str, str]
+) -> None:
+    """Without its data store or its agents, a design would have nothing to simulate."""
+    design, _ = read(tmp_path, files)
+    assert "that an error is corrected" in " ".join(design.spec.provenance.uncertain)
+
+
+def test_every_rule_about_starting_reaches_the_draft() -> None:
+    """If this fails, a new rule could report that a program does not start, and it would run."""
+    about = {rule for rule in RULES if re.search("does not start", f"{rule.title} {rule.happens}")}
+    blocker = "hostname-not-resolved"  # test_failover_blockers.py
+    assert {rule.name for rule in about if not rule.prevents_start} == {blocker}
+
+
+# The command line of mysqlfailover ---------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        f"mysqlfailover {SERVERS} -i 60 -f fail -p",
+        f"mysqlfailover -vpi60 -ffail {SERVERS} > monitor.log 2>&1 &",
+        "mysqlfailover --master ops@db1 --sl ops@db2 --int 60 --failover=fail --ped",
+        f"#!/bin/sh\nmysqlfailover \\\r\n  {SERVERS} \\\r\n  -i 60 \\\r\n  -f fail -p\r\n",
+        f"[Service]\nExecStart=mysqlfailover \\\n  {SERVERS} \\\n# -i 5 \\\n  -i 60 -f fail -p\n",
+        f"mysqlfailover --daemon=stop\nsu ops -c 'mysqlfailover {SERVERS} -i 60 -f fail -p'",
+        f"/opt/mysqlfailover/mysqlfailover.py -p stray {SERVERS} -i 60 -f fail | logger -i -t a",
+    ],
+)
+def test_equivalent_command_lines_give_one_design(tmp_path: Path, text: str) -> None:
+    """If this fails, a monitor would be missed, or simulated with other options than it has."""
+    design, _ = read(tmp_path, {"my.cnf": MY_CNF + TABLE, "monitor": text})
+    (monitor,) = design.spec.mysqlfailover.values()
+    assert (monitor.master, monitor.slaves, monitor.pedantic) == ("db1", ("db2",), True)
+    assert (monitor.interval, monitor.failover_mode) == (60 * NS_PER_S, "fail")
+    assert not design.spec.provenance.not_simulated
+
+
+def test_an_option_is_edited_where_and_as_it_is_written(tmp_path: Path) -> None:
+    """If this fails, ``sengu tune`` would miss a short option on a continuation line."""
+    (tmp_path / "start.sh").write_text(f"mysqlfailover {SERVERS} \\\n  -i 60\n")
+    (edit,) = MYSQLFAILOVER_FILES.edits(read_deployment([tmp_path]), ["interval"], "5s")
+    assert (edit.mark.line, edit.change("  -i 60")) == (2, "  -i 5")
+
+
+# Consul's checks ---------------------------------------------------------------------------------
+
+
+def consul_files(script: str, dns: object = None, **check: object) -> dict[str, str]:
+    check = {"args": ["./role.sh"], "interval": "7s", **check}
+    service = {"name": "cache", "tags": ["master"], "port": 6379, "check": check}
+    agent = {"server": True, "bootstrap_expect": 3, "enable_local_script_checks": True}
+    return {
+        "consul.json": json.dumps({**agent, "dns_config": dns or {}, "service": service}),
+        "role.sh": f"#!/bin/sh\n{script}\n",
+        "sentinel.conf": SENTINEL,
+        "web.conf": "REDIS_URL=redis://master.cache.service.consul:6379/0",
+    }
+
+
+@pytest.mark.parametrize(
+    ("script", "code", "guess"),
+    [
+        (f"{ROLE} || exit 2", 2, ""),
+        (f"{ROLE} || exit 1", 1, ""),
+        (ROLE, 1, ""),
+        (f"{ROLE}\nexit $?", 1, ""),
+        (f"{ROLE} && exit 0", 1, ""),
+        (f"FAILED=1\n{ROLE} || exit $FAILED", 1, ""),
+        ("CLI=redis-cli\n$CLI info | grep -q role:master || exit 2", 2, ""),
+        (f'[ -n "$1" ] || exit 1\n{ROLE} || exit 2', 2, "exits with 2"),
+        ("exec /opt/bin/probe", 2, "passes only on the master"),
+        ("/opt/bin/probe || exit 1", 1, "passes only on the master"),
+    ],
+)
+def test_a_role_check_keeps_its_interval_and_exit_code(
+    tmp_path: Path, script: str, code: int, guess: str
+) -> None:
+    """If this fails, a script that sengu half understands would drop Consul from the path."""
+    design, rules = read(tmp_path, consul_files(script))
+    check, guessed = design.spec.consul.services["cache"].check, design.spec.provenance.guessed
+    assert (check.interval, check.exit_code) == (7 * NS_PER_S, code)
+    assert ("role-check-only-warns" in rules) == (code == 1)
+    about_script = " ".join(text for text in guessed if re.search("role.sh|the check", text))
+    assert guess in about_script
+    assert bool(about_script) == bool(guess)
+
+
+def test_an_application_keeps_its_script_check(tmp_path: Path) -> None:
+    """If this fails, an assumed service with an assumed interval would replace it."""
+    check = {"script": "/opt/bin/probe", "interval": "7s"}
+    text = json.dumps({"server": True, "service": {"name": "api", "check": check}})
+    design, _ = read(tmp_path, {"consul.json": text})
+    assert design.spec.consul.services["api"].http_check.interval == 7 * NS_PER_S
+    assert "that the check of api passes while api responds" in design.spec.provenance.guessed
+
+
+@pytest.mark.parametrize(
+    ("rule", "bad", "good"),
+    [
+        ("role-check-only-warns", consul_files(ROLE), consul_files(ROLE, {"only_passing": True})),
+        (
+            "replica-deregistered",
+            consul_files(f"{ROLE} || exit 2", deregister_critical_service_after="90m"),
+            consul_files(f"{ROLE} || exit 2"),
+        ),
+    ],
+)
+def test_the_draft_shows_the_harm_of_a_finding(
+    tmp_path: Path, rule: str, bad: dict[str, str], good: dict[str, str]
+) -> None:
+    """The rule also applies to the design, and its advice ends the harm."""
+    for files, is_bad in ((bad, True), (good, False)):
+        design, rules = read(tmp_path, files)
+        assert (rule in rules) == is_bad
+        assert (rule in {finding.rule.name for finding in check_design(design)}) == is_bad
+        _, (config,) = plan_trials(design, "down redis@192.0.2.11 at 60s", until="4min")
+        (name,) = run_trial(config).world.service.published
+        assert (name.state != "right") == is_bad
+
+
+def test_thresholds_and_ttls_are_read(tmp_path: Path) -> None:
+    """If this fails, these options would be listed as not simulated."""
+    dns = {"service_ttl": {"*": "5s", "ca*": "9s"}, "node_ttl": "1m", "soa": {"min_ttl": 30}}
+    counts = {"failures_before_critical": 6, "success_before_passing": 3}
+    design, _ = read(tmp_path, consul_files(f"{ROLE} || exit 2", dns, **counts))
+    consul = design.spec.consul
+    assert consul.services["cache"].check.model_dump(include=set(counts)) == counts
+    ttls_ns = consul.service_ttl_ns("cache"), consul.dns_config.node_ttl
+    assert (*ttls_ns, consul.dns_config.soa.min_ttl) == (9 * NS_PER_S, 60 * NS_PER_S, 30 * NS_PER_S)
+    assert not design.spec.provenance.not_simulated
+    with pytest.raises(sengu.SpecError, match=r"Consul 1\.6\.2 has no success_before_passing"):
+        read(tmp_path, {}, consul="1.6.2")
