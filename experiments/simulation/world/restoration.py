@@ -47,8 +47,8 @@ def _assign_addresses(world: World) -> None:
         if eligible:
             target = max(eligible, key=lambda holder: holder.has_address)
             for holder in holders:
-                holder.set(holder is target)
-            target.announce(target)
+                holder.set(False)
+            target.take()
 
 
 def _address_targets(world: World) -> Iterator[tuple[VirtualAddress, set[str]]]:

@@ -13,7 +13,7 @@ from tests.support.people_worlds import ACKNOWLEDGE_S, ESCALATION_S, RESTART_S, 
 DESIGNS = Path(__file__).parent / "small_designs"
 ORDERS, TOKENS, VIP, HOSTS_FILE, POSTGRESQL = (
     str(DESIGNS / f"{name}.yaml")
-    for name in ("orders", "tokens", "vip", "hosts-file", "postgresql-pair")
+    for name in ("orders", "tokens", "redis-vip", "hosts-file", "postgresql-pair")
 )
 ALERT_S, HOUR_S, DAY_S = 120.0, 3600.0, 86_400.0
 LOST_ADDRESS = ("down a at 60s for 5min",)
@@ -31,7 +31,7 @@ def test_a_lost_address_is_restored_after_escalation() -> None:
     ((escalated_s, _),) = world.log("escalated")
     assert escalated_s == 360.0 + ALERT_S + ESCALATION_TIMEOUT_S
     ((restored_s, fields),) = world.log("restores-service")
-    assert (restored_s, fields["server"]) == (escalated_s + ESCALATION_S, "mysql@b")
+    assert (restored_s, fields["server"]) == (escalated_s + ESCALATION_S, "redis@b")
     assert world.world.service.availability_class == "good"
 
 

@@ -46,5 +46,7 @@ def test_every_variant_recovers(name: str) -> None:
 
 def test_an_unattended_design_does_not_recover() -> None:
     """If this fails, the tests above cannot detect lasting harm."""
-    design = design_of(next(name for name in SMALL if "vip" in name), ("operator.on-call=no",))
+    design = design_of(
+        next(name for name in SMALL if "redis-vip" in name), ("operator.on-call=no",)
+    )
     assert "a week after" in str(find_lasting_harm(design, 0, EPISODES))
