@@ -1,28 +1,20 @@
 """Candidate fixes: the changes that are worth simulating in a design.
 
-They come from the systems' own proposals, from their safeguards, and from options that the design
-has changed from the default. ``evaluator.py`` decides what each of them does.
+They come from the systems' own proposals, and from the options of its programs (``options.py``).
+``evaluator.py`` decides what each of them does.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Final, Literal, get_origin
+from collections.abc import Collection, Iterable, Sequence
+from typing import TYPE_CHECKING
 
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.fmea.options import list_option_blocks
 from sengu.models.assembly.systems import SYSTEMS
-from sengu.models.base.spec.blocks import iter_blocks
-from sengu.models.base.spec.quantities import file_key
-from sengu.models.base.system import Harm, ProposedChange
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.base.spec.base import StrictModel
-
-_YES_NO: Final = {True: "yes", False: "no"}
-
-_FACTS: Final = ("version", "traffic")
-"""The keys that describe a system, and are not options that an operator could reset."""
+    from sengu.models.base.system import Harm, ProposedChange
 
 
 def proposed_changes(design: DesignSpec) -> list[ProposedChange]:
@@ -43,35 +35,55 @@ def proposed_changes(design: DesignSpec) -> list[ProposedChange]:
 def candidate_fixes(design: DesignSpec, harms: Sequence[Harm]) -> list[ProposedChange]:
     """Return the changes to try against some harms, in order of preference.
 
-    First come the proposals for these harms, then options reset to their defaults, then
-    safeguards, then all other proposals. Options come before changes to the topology.
+    First come the proposals for these harms, then options reset to their defaults, safeguards,
+    timers, and all other proposals. Options come before changes to the topology.
     """
     proposed = [change for change in proposed_changes(design) if change.against != "hosts"]
-    proposed.sort(key=lambda change: (_changes_topology(change), len(change.settings)))
-    blocks = _program_blocks(design)
-    resets = [
-        change
-        for path, block in blocks
-        for change in _option_changes(path, _list_defaults(block))
-        if not _weakens(change, block)
+    proposed.sort(key=measure_change)
+    changes = [change for harm in harms for change in proposed if change.against == harm]
+    blocks = list_option_blocks(design)
+    options = [
+        *(change for block in blocks for change in block.propose(block.list_defaults())),
+        *(change for block in blocks for change in block.propose(block.spec.safeguards)),
     ]
-    specific = [change for harm in harms for change in proposed if change.against == harm]
-    safeguards = [
-        change for path, block in blocks for change in _option_changes(path, block.safeguards)
-    ]
-    return _filter_supported(design, (*specific, *resets, *safeguards, *proposed))
+    if not harms or "down_s" in harms:
+        options += (change for block in blocks for change in block.propose(block.list_timers()))
+    changes += (change for change in options if not change.price)
+    changes.sort(key=changes_topology)
+    # A proposal describes its change better than the same option does.
+    by_settings = {change.settings: change for change in proposed}
+    changes = [by_settings.get(change.settings, change) for change in changes]
+    return _filter_supported(design, (*changes, *proposed))
 
 
 def guessed_fixes(design: DesignSpec) -> list[ProposedChange]:
     """Return last-resort changes that toggle a boolean option. Those that add risk come last."""
-    changes = [
-        change._replace(price="it turns off a safeguard" * _weakens(change, block))
-        for path, block in _program_blocks(design)
-        for change in _option_changes(path, (*_list_defaults(block), *_list_toggles(block)))
-    ]
     preferred = {change.settings for change in candidate_fixes(design, ())}
-    guesses = (change for change in changes if change.settings not in preferred)
+    guesses = (
+        change
+        for block in list_option_blocks(design)
+        for change in block.propose((*block.list_defaults(), *block.list_toggles()))
+        if change.settings not in preferred
+    )
     return _filter_supported(design, sorted(guesses, key=lambda change: bool(change.price)))
+
+
+def select_involved(
+    design: DesignSpec, changes: Iterable[ProposedChange], involved: Collection[str]
+) -> list[ProposedChange]:
+    """Drop the changes that concern only data stores which took no part in an incident."""
+    others = {
+        store
+        for store in design.stores
+        if involved and not {store, *design.parts_of(store)}.intersection(involved)
+    }
+    unrelated = tuple(
+        f"{block.path}."
+        for block in list_option_blocks(design)
+        if getattr(block.spec, "of", block.path.rpartition(".")[2]) in others
+        and block.path.rpartition(".")[0] != "applications"
+    )
+    return [change for change in changes if not change.settings[-1].startswith(unrelated)]
 
 
 def combine(first: ProposedChange, second: ProposedChange) -> ProposedChange:
@@ -86,6 +98,13 @@ def combine(first: ProposedChange, second: ProposedChange) -> ProposedChange:
     )
 
 
+def are_disjoint(first: ProposedChange, second: ProposedChange) -> bool:
+    """Return whether two changes set different keys, apart from a new host that both use."""
+    keys = {setting.partition("=")[0] for setting in first.settings}
+    shared = keys.intersection(setting.partition("=")[0] for setting in second.settings)
+    return all(key.startswith("hosts.new-") for key in shared)
+
+
 def affects(targets: str, names: Sequence[str]) -> bool:
     """Return whether a fault's targets include one of these names, its processes or its links."""
     return any(
@@ -95,9 +114,18 @@ def affects(targets: str, names: Sequence[str]) -> bool:
     )
 
 
-def _changes_topology(change: ProposedChange) -> bool:
+def measure_change(change: ProposedChange) -> tuple[int, bool, int]:
+    """Return a sort key that puts the smallest change first."""
+    new_hosts = sum(setting.startswith("hosts.") and "={" in setting for setting in change.settings)
+    return new_hosts, changes_topology(change), len(change.settings)
+
+
+def changes_topology(change: ProposedChange) -> bool:
     """Return whether a change adds or moves a host, or alters a list of hosts."""
-    return any(setting.startswith("hosts.") or "=[" in setting for setting in change.settings)
+    return any(
+        setting.startswith("hosts.") or ("=[" in setting and ".exec-" not in setting)
+        for setting in change.settings
+    )
 
 
 def _filter_supported(
@@ -117,42 +145,3 @@ def _filter_supported(
         if not any(setting.partition("=")[0] in missing for setting in change.settings):
             distinct.setdefault(change.settings, change)
     return [*distinct.values()]
-
-
-def _program_blocks(design: DesignSpec) -> list[tuple[tuple[str, ...], StrictModel]]:
-    systems = {file_key(str(program.place[0])) for program in design.programs()}
-    return [(path, block) for path, block in iter_blocks(design) if path and path[0] in systems]
-
-
-def _option_changes(
-    path: Sequence[str], choices: Iterable[Mapping[str, object]]
-) -> Iterator[ProposedChange]:
-    """Yield a change for each choice of options in one block of a design."""
-    block = ".".join(path)
-    for options in choices:
-        words = join_words([f"{key} to {value}" for key, value in options.items()])
-        settings = tuple(f"{block}.{key}={value}" for key, value in options.items())
-        yield ProposedChange(f"Set {words} in {block}", settings)
-
-
-def _weakens(change: ProposedChange, block: StrictModel) -> bool:
-    """Return whether a change of one option turns off a safeguard of its block."""
-    key, _, value = change.settings[0].rpartition(".")[2].partition("=")
-    return value in ("no", "0") and any(key in options for options in block.safeguards)
-
-
-def _list_defaults(block: StrictModel) -> Iterator[Mapping[str, object]]:
-    """Yield the default of each boolean, integer or enum option that the design overrides."""
-    written = block.model_dump(mode="json")  # Durations are strings here, and so are skipped.
-    for name, field in type(block).model_fields.items():
-        value, default = written.get(name), field.default
-        is_plain = isinstance(value, int) or get_origin(field.annotation) is Literal
-        if is_plain and name not in _FACTS and isinstance(default, int | str) and value != default:
-            yield {file_key(name): _YES_NO[default] if isinstance(default, bool) else default}
-
-
-def _list_toggles(block: StrictModel) -> Iterator[Mapping[str, object]]:
-    """Yield each yes-or-no option with its other value."""
-    for name, value in block:
-        if isinstance(value, bool):
-            yield {file_key(name): _YES_NO[not value]}

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.failure_modes import UPGRADE
 from sengu.experiments.fmea.wording import PERSON, FaultRow, OutageDuration, fault_row
-from sengu.experiments.results.formatting import short_number
+from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.simulation.trials.causes import EMPTY_RESTART
 from sengu.experiments.spec.phrases import join_words
 
@@ -15,6 +15,9 @@ if TYPE_CHECKING:
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.models.assembly.design.design import DesignSpec
+
+SLOW_RECOVERY_S: Final = 300.0
+"""Heuristic: a clause states the time from the repair to the recovery if it is this long."""
 
 _CLAUSES: Final = {
     "down": "{} dies",
@@ -118,7 +121,7 @@ def describe_outage(row: FaultRow, *, masterless: bool = False) -> str:
         return (
             f"{row.affected_users} wait {row.downtime_cell}"
             if row.downtime_cell
-            else "users notice nothing"
+            else "no request fails"
         )
     users = "nobody can write" if masterless and not row.share else f"{row.affected_users} are down"
     return f"{users} {_duration(row.worst)}" + ", at worst" * row.down.is_brief
@@ -127,7 +130,14 @@ def describe_outage(row: FaultRow, *, masterless: bool = False) -> str:
 def _duration(duration: OutageDuration) -> str:
     if duration.is_brief:
         return f"for {duration.text}"
-    return "until an operator acts" if duration.ends == PERSON else "until it is repaired"
+    if duration.ends == PERSON:
+        return "until an operator acts"
+    is_slow = duration.seconds >= SLOW_RECOVERY_S
+    return (
+        f"until {format_seconds(duration.seconds)} after it is repaired"
+        if is_slow
+        else "until it is repaired"
+    )
 
 
 def hosts_of_masters(design: DesignSpec) -> dict[str, str]:

@@ -70,6 +70,8 @@ class Consequences:
         both_s: downtime during a split brain.
         failover_s: the time from the fault until a replica accepted writes; None if none did.
         causes: the cause of each harm, as a clause.
+        blocking_stores: the data stores for which users waited.
+        extension_ns: how much longer than usual the trial ran, to include a slow recovery.
         new_masters: the host of each store's master at the end, if it has moved.
     """
 
@@ -89,6 +91,8 @@ class Consequences:
     both_s: float = 0.0
     failover_s: float | None = None
     causes: Mapping[HarmKind, str] = field(default_factory=dict, compare=False)
+    blocking_stores: tuple[str, ...] = field(default=(), compare=False, kw_only=True)
+    extension_ns: int = field(default=0, compare=False, kw_only=True)
     new_masters: Mapping[str, str] = field(default_factory=dict, compare=False)
 
     @property
@@ -100,6 +104,12 @@ class Consequences:
         """Return the size of a harm: seconds, or writes."""
         amounts = {"outage": self.unserved_s, "split brain": self.split_brain_s}
         return amounts.get(harm, self.writes_lost)
+
+    def stores_of(self, harm: HarmKind) -> Iterable[str]:
+        """Return the data stores that take part in a harm."""
+        if harm == "outage":
+            return self.blocking_stores
+        return self.two_masters_s_of if harm == "split brain" else self.writes_lost_of
 
     @property
     def service(self) -> Return:
@@ -168,6 +178,7 @@ class ConsequenceRecorder:
             both_s=to_seconds(trial.recorder.unserved.totals_ns.get(True, 0)),
             failover_s=self._causes.failover_s(trial),
             causes=self._causes.causes(trial),
+            blocking_stores=self._causes.blocking_stores,
             new_masters={
                 name: store.writable_masters[0].process.host.name
                 for name, store in trial.world.stores.items()

@@ -11,13 +11,19 @@ from __future__ import annotations
 import warnings
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
+from functools import cached_property, partial
 from itertools import islice
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.annual.estimator import estimate_year
+from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design
+from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.candidates import affects, combine, proposed_changes
+from sengu.experiments.fmea.changes import MANY_WRITES
 from sengu.experiments.fmea.clauses import describe_effect, describe_fault
 from sengu.experiments.fmea.counterparts import match_faults
+from sengu.experiments.fmea.exposure import FaultRates
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, FailureMode, possible_faults
 from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with
@@ -28,7 +34,9 @@ from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.simulation.trials.causes import HarmKind
+    from sengu.experiments.spec.profile import ProfileSpec
     from sengu.experiments.study.workers import MapInOrder
     from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.base.system import ProposedChange
@@ -51,8 +59,9 @@ class Regression(NamedTuple):
     Attributes:
         fault: its name in the changed design.
         when, effect: the fault and its effect after the change, as clauses.
-        is_serious: its harm has become lasting, total, or a lasting split brain.
+        is_serious: its harm has become lasting or total, or it loses much more data.
         harm: the harm that has grown; None if only redundancy is lost.
+        is_rare: the fault is rare under the evaluator's profile.
     """
 
     fault: str
@@ -60,11 +69,21 @@ class Regression(NamedTuple):
     effect: str
     is_serious: bool
     harm: HarmKind | None = None
+    is_rare: bool = False
+
+    @property
+    def priority(self) -> tuple[bool, bool]:
+        """A sort key that puts serious regressions first, and of those the frequent ones."""
+        return not self.is_serious, self.is_rare
 
     @property
     def text(self) -> str:
         """The fault and its effect, as one clause."""
-        return f"when {self.when}, {self.effect}"
+        return f"when {self.when}{' (a rare fault)' * self.is_rare}, {self.effect}"
+
+
+Settings = tuple[str, ...]
+"""The ``--set`` arguments of a change."""
 
 
 class Scenario(NamedTuple):
@@ -101,7 +120,8 @@ class FixEvaluator:
     """Simulates changes to one design, and caches every trial.
 
     ``outcomes`` is the design's table of single faults, if the caller has it; its seeds then
-    replace those from ``seed`` on. ``lasts_ns`` is the time to repair each fault.
+    replace those from ``seed`` on. ``lasts_ns`` is the time to repair each fault. Annual
+    effects are estimated under ``profile``, by default the design's default profile.
     """
 
     def __init__(
@@ -112,12 +132,36 @@ class FixEvaluator:
         *,
         seed: int = 0,
         lasts_ns: int = REPAIRED_NS,
+        profile: ProfileSpec | None = None,
     ) -> None:
+        self._profile, self._years = profile, dict[tuple[Settings, bool], "YearlyTotal"]()
         self.design, self._map_over, self._lasts_ns = design, map_over, lasts_ns
         self.seeds = outcomes[0].seeds if outcomes else range(seed, seed + TRIALS)
         self._designs: dict[Scenario, DesignSpec | None] = {BASELINE: design.spec}
         self._modes: dict[Scenario, dict[str, FailureMode]] = {}
         self._outcomes = {(BASELINE, outcome.fault, self.seeds): outcome for outcome in outcomes}
+
+    @cached_property
+    def profile(self) -> ProfileSpec:
+        """The failure rates of the annual estimates."""
+        return self._profile or choose_profile(self.design, None).spec
+
+    def estimate_years(self, *changes: Settings, rough: bool = False) -> list[YearlyTotal]:
+        """Return the annual estimate of the design with each of some valid overrides."""
+        new = [*dict.fromkeys(each for each in changes if (each, rough) not in self._years)]
+        designs = [design for settings in new if (design := self.build(Scenario(settings)))]
+        estimate = partial(estimate_year, profile=self.profile, seed=self.seeds.start, rough=rough)
+        for settings, year in zip(new, self._map_over(estimate, designs), strict=True):
+            self._years[settings, rough] = year
+        return [self._years[settings, rough] for settings in changes]
+
+    def annual_effect(self, change: ProposedChange) -> AnnualEffect:
+        """Return the annual effect of a change; it is rough only if no harm seems to rise."""
+        before, after = self.estimate_years((), change.settings, rough=True)
+        if (effect := AnnualEffect(before, after, is_rough=True)).may_lose or effect.losses:
+            before, after = self.estimate_years((), change.settings)
+            return AnnualEffect(before, after)
+        return effect
 
     def build(self, scenario: Scenario) -> DesignSpec | None:
         """Return the design of a scenario, or None if the settings or placement are invalid."""
@@ -201,7 +245,9 @@ class FixEvaluator:
             _find_regression(earlier.get(before), now[after], changed)
             for after, before in dict(suspects).items()
         )
-        return sorted(filter(None, regressions), key=lambda regression: not regression.is_serious)
+        rates = FaultRates(changed, self.profile)
+        rated = (each._replace(is_rare=rates.is_rare(each.fault)) for each in regressions if each)
+        return sorted(rated, key=lambda regression: regression.priority)
 
     def preserve_redundancy(
         self, change: ProposedChange, helps: Callable[[ProposedChange], bool] = lambda change: True
@@ -260,11 +306,17 @@ def _may_be_worse(before: FaultOutcome | None, after: FaultOutcome) -> bool:
 
 
 def is_serious(before: FaultOutcome | None, after: FaultOutcome) -> bool:
-    """Return whether a change makes a fault's harm lasting, total, or a lasting split brain."""
+    """Return whether a change makes a fault's harm lasting or total, or loses much more data."""
     old, new = fault_row(before), fault_row(after)
     was_total, is_total = (not (row.worst.is_brief or row.share) for row in (old, new))
     is_split = old.two_masters.is_brief and not new.two_masters.is_brief
-    return (new.is_lasting and not old.is_lasting) or (is_total and not was_total) or is_split
+    is_lasting = new.is_lasting and not old.is_lasting
+    return is_lasting or (is_total and not was_total) or is_split or loses_far_more(before, after)
+
+
+def loses_far_more(before: FaultOutcome | None, after: FaultOutcome) -> bool:
+    """Return whether a fault loses far more writes after a change."""
+    return fault_row(after).writes_lost > 2 * fault_row(before).writes_lost + MANY_WRITES
 
 
 def _find_regression(

@@ -28,6 +28,9 @@ if TYPE_CHECKING:
 STRATA: Final = 64
 """Heuristic: the quantiles at which a distribution of durations is evaluated."""
 
+RARE_PER_YEAR: Final = 0.01
+"""Heuristic: a rarer fault leads the findings or the verdict only if its annual harm does."""
+
 _IN_TABLE: Final = {"reboot": "down", "shutdown": "down", "disk-stall": "slow"}
 """The most similar kind in the table for each fault kind that only profiles have."""
 
@@ -79,6 +82,17 @@ class FaultRates:
         )
         return Frequency(long, excludes_blips=long < total)
 
+    def is_rare(self, fault: str) -> bool:
+        """Return whether a fault has a rate below `RARE_PER_YEAR`.
+
+        A site is partitioned from all others at most as often as one link is cut.
+        """
+        cuts = [name for name in self._sources if name.startswith("cut ")]
+        faults = cuts if fault.startswith("partition ") else [fault]
+        return (
+            0 < max((self.frequency(name).per_year for name in faults), default=0) < RARE_PER_YEAR
+        )
+
     def annual_harm_s(self, outcome: FaultOutcome, harm: HarmKind) -> float:
         """Estimate a fault's annual harm, in seconds of a full outage; 0 if it has no rate."""
         return sum(
@@ -94,8 +108,9 @@ class FaultRates:
     def _cost_s(self, trial: Consequences, harm: HarmKind, duration_s: float) -> float:
         """Scale a trial's harm to another fault duration, in seconds of a full outage."""
         amount, failover_s = trial.amount_of(harm), trial.failover_s or 0.0
-        if trial.failover_s is None and harm != "outage":
-            failover_s = min(trial.unserved_s, LONG_S)  # multi-master: nothing is promoted
+        if trial.failover_s is None and (harm != "outage" or trial.serving == "by a person"):
+            # No replica became writable, so the time at which the harm began to last is unknown.
+            failover_s = min(trial.unserved_s, LONG_S)
         if not amount:
             return 0.0
         if duration_s < failover_s:

@@ -7,7 +7,7 @@ fixes, and the settings that are shown to matter.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.changes import MANY_WRITES
@@ -16,11 +16,12 @@ from sengu.experiments.fmea.evaluator import Regression, list_costs, summarise_c
 from sengu.experiments.fmea.exposure import FaultRates
 from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.placements import INITIAL, Placement
-from sengu.experiments.fmea.wording import LONG, fault_row
+from sengu.experiments.fmea.wording import LONG, SOME_TIME, OutageDuration, fault_row
 from sengu.experiments.results.formatting import format_rate
 from sengu.experiments.simulation.trials.causes import EMPTY_RESTART, REPLICATION_LAG
 
 if TYPE_CHECKING:
+    from sengu.experiments.fmea.annual_effect import AnnualEffect
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.experiments.spec.profile import ProfileSpec
@@ -33,6 +34,9 @@ SHOWN: Final = 3
 FEW_WRITES: Final = 10
 """Heuristic: up to this many writes may be in flight during a normal failover."""
 
+NOTICEABLE: Final = OutageDuration(SOME_TIME, 15.0)
+"""Heuristic: from this length on, a normal failover can outrank a rare fault."""
+
 
 class Remedy(NamedTuple):
     """A change that was simulated against a finding, and against all other single faults.
@@ -42,12 +46,14 @@ class Remedy(NamedTuple):
         result: the effect of the finding's fault after the change, as a clause.
         remains: another fault of the finding that still does the harm, as a clause; or empty.
         regressions: the other faults that the change makes worse, the most serious first.
+        annual: the annual estimates without and with the change.
     """
 
     change: ProposedChange
     result: str
     remains: str = ""
     regressions: tuple[Regression, ...] = ()
+    annual: AnnualEffect | None = None
 
     @property
     def costs(self) -> tuple[str, ...]:
@@ -65,10 +71,23 @@ class Remedy(NamedTuple):
         sentences = (
             f"{self.change.text}. Then {self.result}.",
             self.remains and f"It still happens when {self.remains}.",
+            self.annual.text if self.annual else "",
             self.cost and f"Cost: {self.cost}.",
             self.change.note and f"Note: {self.change.note}.",
         )
         return " ".join(filter(None, sentences))
+
+    def to_json(self) -> dict[str, object]:
+        """Convert to JSON data."""
+        return {
+            "change": self.change.text,
+            "set": [*self.change.settings],
+            "result": self.result,
+            "remains": self.remains,
+            "costs": [*self.costs],
+            "note": self.change.note,
+            "annual": self.annual.to_json() if self.annual else None,
+        }
 
 
 class Finding(NamedTuple):
@@ -86,6 +105,7 @@ class Finding(NamedTuple):
         placement: where the master is when the fault occurs.
         settings: the overrides that give the design that placement.
         excludes_blips: the profile also has shorter faults of this kind, which ``per_year`` omits.
+        rare_faults: its faults that are rare; see `FaultRates.is_rare`.
     """
 
     harm: HarmKind
@@ -100,6 +120,7 @@ class Finding(NamedTuple):
     placement: Placement = INITIAL
     settings: tuple[str, ...] = ()
     excludes_blips: bool = False
+    rare_faults: tuple[str, ...] = ()
 
     @property
     def title(self) -> str:
@@ -124,6 +145,11 @@ class Finding(NamedTuple):
         return _is_lasting(self.outcome, self.harm)
 
     @property
+    def is_rare(self) -> bool:
+        """Whether its costliest fault is rare."""
+        return self.outcome.fault in self.rare_faults
+
+    @property
     def loses_all_data(self) -> bool:
         """Whether the master restarts empty, and its replicas copy that."""
         return self.outcome.cause_of(self.harm) == EMPTY_RESTART
@@ -132,6 +158,16 @@ class Finding(NamedTuple):
     def seed(self) -> int:
         """The seed of the trial in which the harm is greatest."""
         return self.outcome.seed_of(self.harm)
+
+    @property
+    def amount(self) -> float:
+        """The harm in the worst trial: seconds, or writes."""
+        return max(trial.amount_of(self.harm) for trial in self.outcome.trials)
+
+    @property
+    def stores(self) -> set[str]:
+        """The data stores that take part in the harm; empty if none does."""
+        return {store for trial in self.outcome.trials for store in trial.stores_of(self.harm)}
 
 
 class PlacedTable(NamedTuple):
@@ -177,6 +213,12 @@ def weaknesses_of(outcome: FaultOutcome) -> list[HarmKind]:
     return harms
 
 
+def _delays_of(outcome: FaultOutcome) -> list[HarmKind]:
+    """Return the outage of a normal failover after a crash as a harm, if it is `NOTICEABLE`."""
+    is_crash = outcome.fault.startswith(("down ", "kill "))
+    return ["outage"] if is_crash and NOTICEABLE <= fault_row(outcome).worst < LONG else []
+
+
 def build_finding(
     outcome: FaultOutcome, design: DesignSpec, harm: HarmKind | None = None
 ) -> Finding | None:
@@ -199,16 +241,21 @@ def rank_findings(
     Faults without a rate follow, the worst first, and then those of assumed hosts. The worst
     finding and the first split brain are always among the first `SHOWN`, and a repeated root cause
     comes after all distinct ones. ``moved`` are the tables of other master placements; they add the
-    mechanisms that the initial placement does not have.
+    mechanisms that the initial placement does not have. If rare faults would lead, the costliest
+    normal failover is ranked too.
     """
     rates = FaultRates(design, profile)
     groups: dict[_Group, tuple[PlacedTable, list[FaultOutcome]]] = {}
-    for table in (PlacedTable(INITIAL, design, [*outcomes]), *moved):
-        for group, members in _group(table).items():
+    initial = PlacedTable(INITIAL, design, [*outcomes])
+    for table in (initial, *moved):
+        for group, members in _group(table, weaknesses_of).items():
             groups.setdefault(group, (table, members))
+    if not groups:
+        return []
+    delays = {group: (initial, members) for group, members in _group(initial, _delays_of).items()}
 
     def rank(group: _Group) -> tuple[object, ...]:
-        table, members = groups[group]
+        table, members = groups.get(group) or delays[group]
         annual_s = sum(rates.annual_harm_s(member, group.harm) for member in members)
         badness = max(member.severity for member in members)
         is_split = group.harm == "split brain"
@@ -220,16 +267,24 @@ def rank_findings(
             badness,
         )
 
+    lead = max(groups, key=rank)
+    if _merge(lead, *groups[lead], rates).is_rare:
+        lead = max((lead, *delays), key=rank)
+        groups[lead] = groups.get(lead) or delays[lead]
     findings = [
         _merge(group, *groups[group], rates)._replace(
             settings=groups[group][0].placement.settings(design)
         )
         for group in sorted(groups, key=rank, reverse=True)
     ]
-    if not findings:
-        return []
+    return _order_for_display(findings, design)
+
+
+def _order_for_display(findings: Sequence[Finding], design: DesignSpec) -> list[Finding]:
+    """Move the findings that must be shown to the front, and repeated root causes to the back."""
     splits = [finding for finding in findings if finding.harm == "split brain"]
-    required = {findings.index(finding) for finding in (worst_finding(findings), *splits[:1])}
+    worst = worst_finding(omit_rare(findings))
+    required = {findings.index(finding) for finding in (worst, *splits[:1])}
     by_need = sorted(range(len(findings)), key=lambda index: index not in required)
     firsts: dict[tuple[str, bool], int] = {}
     for index in by_need:
@@ -249,6 +304,11 @@ def _root_cause(finding: Finding, design: DesignSpec) -> tuple[str, bool]:
     cause = finding.outcome.cause_of(finding.harm, hints=True)
     root = cause if finding.harm == "outage" else cause.rpartition(", and ")[2]
     return generalise_cause(root, design), " restarts " in cause and not cause.endswith(")")
+
+
+def omit_rare(findings: Sequence[Finding]) -> list[Finding]:
+    """Return ranked findings without the rare ones, except for the first."""
+    return [*findings[:1], *(finding for finding in findings[1:] if not finding.is_rare)]
 
 
 def worst_finding(findings: Iterable[Finding]) -> Finding:
@@ -279,8 +339,10 @@ class _Group(NamedTuple):
     is_assumed: bool
 
 
-def _group(table: PlacedTable) -> dict[_Group, list[FaultOutcome]]:
-    """Group the weaknesses of one table. The loss of the only site is not one."""
+def _group(
+    table: PlacedTable, select_harms: Callable[[FaultOutcome], list[HarmKind]]
+) -> dict[_Group, list[FaultOutcome]]:
+    """Group some harms of one table, except those of the loss of the only site."""
     design = table.design
     # Configuration files that name no host still describe their data store.
     stores = {program.host for program in design.programs() if program.system.stores_data}
@@ -290,7 +352,7 @@ def _group(table: PlacedTable) -> dict[_Group, list[FaultOutcome]]:
         if len(design.sites) == 1 and outcome.fault == f"down {design.sites[0]}":
             continue
         is_assumed = affected_hosts(outcome, design) <= invented
-        for harm in weaknesses_of(outcome):
+        for harm in select_harms(outcome):
             cause = outcome.cause_of(harm)
             if harm == "outage" and not fault_row(outcome).share:
                 # In "A, and B", B is the reason why no failover ends a total outage.
@@ -339,6 +401,7 @@ def _merge(
         others=tuple(others),
         per_year=frequency.per_year or None,
         excludes_blips=frequency.excludes_blips,
+        rare_faults=tuple(member.fault for member in members if rates.is_rare(member.fault)),
         assumed=group.is_assumed,
         placement=table.placement,
     )

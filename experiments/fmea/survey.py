@@ -22,7 +22,7 @@ from sengu.experiments.fmea.symmetry import DesignParts, equivalence_key
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.simulation.trials.runner import TrialRunner
-from sengu.experiments.simulation.trials.trial import TrialConfig
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig
 from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.experiments.study.worker_map import worker_map
 from sengu.experiments.study.workers import MapInOrder
@@ -30,10 +30,14 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import NS_PER_S, format_duration
 
 AFTER_NS: Final = 600 * NS_PER_S
-"""The time for which a trial continues after the fault ends.
+"""The time for which a trial continues after the fault ends, unless it recovers later.
 
 Redis Sentinel retries a failed failover after twice ``failover-timeout``, 6 min by default.
 """
+
+MAX_EXTENSIONS: Final = 7
+MAX_EXTENSION_EVENTS: Final = 1000
+"""Heuristic: the limits of the wait for a slow recovery. Each extension doubles the wait."""
 
 MAX_WORLDS: Final = 16
 """Heuristic: limits memory. Ten hosts take megabytes, and a run may have 1,000 trials."""
@@ -50,6 +54,8 @@ MIN_SPLIT_BRAIN_S: Final = 0.5
 
 HINT: Final = re.compile(r" \([^()]*\)(?=;|$)")
 """A suspected setting at the end of a cause; see ``simulation/trials/causes.py``."""
+
+_HARMFUL: Final = ("down", "split-brain")
 
 _HOST_NAMED: Final = re.compile(r"(?<= on )[\w.-]+")
 
@@ -284,7 +290,7 @@ def _build_outcome(
     fault: FailureMode, by_seed: Mapping[int, Consequences], *, several: bool
 ) -> FaultOutcome:
     trials = tuple(by_seed[seed] for seed in sorted(by_seed))
-    until = format_duration(_until_ns(fault))
+    until = format_duration(_until_ns(fault) + max(trial.extension_ns for trial in trials))
     return FaultOutcome(fault.name, fault.orders, until, min(by_seed), trials, several)
 
 
@@ -306,6 +312,7 @@ def _translate(
         unserved=trial.unserved._replace(hosts=tuple(hosts)),
         two_masters_s_of=rename_stores(trial.two_masters_s_of),
         writes_lost_of=rename_stores(trial.writes_lost_of),
+        blocking_stores=tuple(names.get(store, store) for store in trial.blocking_stores),
         causes={
             harm: _HOST_NAMED.sub(lambda name: names.get(name[0], name[0]), cause)
             for harm, cause in trial.causes.items()
@@ -347,7 +354,24 @@ def run_batch(batch: TrialBatch) -> tuple[FailureMode, dict[int, Consequences]]:
         runner, recorder = _RUNNERS.get(design, seed)
         trial = runner.run(fault.script, _until_ns(fault))
         results[seed] = recorder.consequences(trial, passes=fault.passes)
+        if results[seed].service == "by a person" and (extension_ns := _await_recovery(trial)):
+            trial = runner.run(fault.script, _until_ns(fault) + extension_ns)
+            slow = recorder.consequences(trial, passes=fault.passes)
+            if slow.service != "by a person":
+                results[seed] = replace(slow, extension_ns=extension_ns)
     return fault, results
+
+
+def _await_recovery(trial: Trial) -> int:
+    """Continue a finished trial; return the extra time within which it recovers, or else 0."""
+    kernel, service = trial.world.kernel, trial.world.service
+    budget, waited_ns = kernel.events + MAX_EXTENSION_EVENTS, 0
+    for doublings in range(MAX_EXTENSIONS):
+        if service.availability_class not in _HARMFUL or kernel.events > budget:
+            break
+        waited_ns = AFTER_NS << doublings
+        kernel.run_until(trial.end_ns + waited_ns)
+    return 0 if service.availability_class in _HARMFUL else waited_ns
 
 
 class _RunnerCache:

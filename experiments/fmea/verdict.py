@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.failure_modes import STOP_ALL
-from sengu.experiments.fmea.findings import FEW_WRITES, build_finding, worst_finding
+from sengu.experiments.fmea.findings import FEW_WRITES, build_finding, omit_rare, worst_finding
 from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.wording import NO_HARM, FaultRow, fault_row
 from sengu.experiments.results.formatting import short_number
@@ -107,9 +107,12 @@ def _describe_recovery(rows: Sequence[FaultRow]) -> str:
     return text + f", losing up to {short_number(lost)} writes" * (lost > FEW_WRITES)
 
 
-def _find_worst_fault(design: DesignSpec, findings: Sequence[Finding]) -> Finding:
-    """Return the worst finding, or a fault of the same kind that loses far more writes."""
-    worst = worst_finding(findings)
+def _find_worst_fault(design: DesignSpec, findings: Sequence[Finding], *, rare: bool) -> Finding:
+    """Return the worst finding, or a fault of the same kind that loses far more writes.
+
+    Rare faults count only with ``rare``, or if they lead the findings.
+    """
+    worst = worst_finding(findings if rare else omit_rare(findings))
     if worst.harm == "outage" or worst.loses_all_data:
         return worst
     rivals = (
@@ -120,6 +123,7 @@ def _find_worst_fault(design: DesignSpec, findings: Sequence[Finding]) -> Findin
         and not finding.assumed
         for outcome in (finding.outcome, *finding.others)
         if not outcome.fault.startswith(STOP_ALL)
+        and (rare or outcome.fault not in finding.rare_faults)
     )
     rival = max(rivals, key=lambda outcome: outcome.writes_lost, default=worst.outcome)
     if rival.writes_lost <= 2 * worst.outcome.writes_lost + FEW_WRITES:
@@ -130,7 +134,8 @@ def _find_worst_fault(design: DesignSpec, findings: Sequence[Finding]) -> Findin
 def _describe_worst(design: DesignSpec, findings: Sequence[Finding]) -> str:
     if not findings:
         return "No single fault is worse than a normal failover."
-    worst = _find_worst_fault(design, findings)
+    worst, overall = (_find_worst_fault(design, findings, rare=rare) for rare in (False, True))
+    lead = "The" if worst.title == overall.title else "Rare faults aside, the"
     row = fault_row(worst.outcome)
     if worst.loses_all_data:
         harm = "the loss of all data"
@@ -141,4 +146,4 @@ def _describe_worst(design: DesignSpec, findings: Sequence[Finding]) -> str:
         noun = "partial outage" if worst.harm == "outage" and row.share else worst.harm
         article = "an" if noun == "outage" else "a"
         harm = f"a lasting {noun}" if worst.is_lasting else f"{article} {noun} of {duration.text}"
-    return f"The worst case is {harm} {worst.when[:1].lower()}{worst.when[1:]}."
+    return f"{lead} worst case is {harm} {worst.when[:1].lower()}{worst.when[1:]}."

@@ -25,18 +25,26 @@ if TYPE_CHECKING:
 _ADVISED_TIMEOUT_NS: Final = 30 * NS_PER_S
 """The timeout for an unresponsive host that `sengu check` recommends."""
 
+_READ_TIMEOUTS_S: Final = (30, 5)
+"""Heuristic: the first of these that is less than half of the present timeout is proposed."""
+
 
 def propose_master_discovery(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose master discovery for clients that use a fixed address."""
+    """Propose master discovery for clients that use a fixed address or a Consul name."""
     for name, application in design.applications.items():
         for store, use in application.stores.items():
             path = f"applications.{name}.stores.{store}.resolver"
-            if use.resolver != "fixed" or use.haproxy is not None:
+            if use.resolver not in ("fixed", "consul", "system") or use.haproxy is not None:
                 continue
-            if store in design.sentinel:
+            if store in design.sentinel and use.runtime == "libc":
                 text = f"Make the clients of {name} ask the Sentinels for the master"
-                yield ProposedChange(text, (f"{path}=sentinel",))
-            elif store in design.postgresql and design.postgresql[store].replicas:
+                lookup = [f"{path.removesuffix('resolver')}lookup=null"] * bool(use.lookup)
+                yield ProposedChange(text, (*lookup, f"{path}=sentinel"))
+            elif (
+                use.resolver == "fixed"
+                and store in design.postgresql
+                and design.postgresql[store].replicas
+            ):
                 driver = _find_driver(design, store, use.client)
                 role = ("target_session_attrs", "read-write") if driver is None else driver.role
                 if role is not None:
@@ -53,6 +61,32 @@ def propose_client_timeout(design: DesignSpec, system: System) -> Iterator[Propo
                 if key:
                     path = f"applications.{name}.stores.{store}.{key}=30s"
                     yield ProposedChange(f"Set {option} in the clients of {name}", (path,))
+
+
+def propose_read_timeout(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose a shorter read timeout, which also ends the wait for a server that hangs."""
+    for name, application in design.applications.items():
+        for store, use in application.stores.items():
+            timeout_s = next(
+                (s for s in _READ_TIMEOUTS_S if use.read_timeout > 2 * s * NS_PER_S), 0
+            )
+            if timeout_s and use.client is None:
+                yield ProposedChange(
+                    f"Set a read timeout of {timeout_s} s in {name}'s clients of {store}",
+                    (f"applications.{name}.stores.{store}.read-timeout={timeout_s}s",),
+                    price=f"queries that take longer than {timeout_s} s fail",
+                )
+
+
+def propose_fresh_lookups(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose a lookup for each connection, where a runtime never repeats its first lookup."""
+    for name, application in design.applications.items():
+        for key, uses in (("stores", application.stores), ("calls", application.calls)):
+            for target in (target for target, use in uses.items() if use.runtime == "nginx"):
+                yield ProposedChange(
+                    f"Make {name} resolve the name of {target} for each new connection",
+                    (f"applications.{name}.{key}.{target}.runtime=libc",),
+                )
 
 
 def propose_reconnect(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -137,10 +171,29 @@ APPLICATION: Final = System(
     },
     observer_lanes={"application": "application", "load": "load"},
     log=APPLICATION_LOG,
+    facts=(
+        "traffic",
+        "calls",
+        "runtime",
+        "read-timeout",
+        "tcp-user-timeout",
+        "connects-on-demand",
+        "pool-size",
+        "min-idle",
+        "pipeline",
+        "newest-first",
+        "notices-closed",
+        "connects-in-turn",
+        "request-time",
+        "passes-silent-hosts",
+        "buffer",
+    ),
     changes=(
         propose_master_discovery,
         propose_host_move,
         propose_client_timeout,
+        propose_read_timeout,
+        propose_fresh_lookups,
         propose_reconnect,
         propose_next_address,
         propose_no_dns_cache,

@@ -157,6 +157,8 @@ class System:
         milestones: the columns of a table of trials, each with the event whose time it shows.
         log: the patterns of the messages that the real program logs during an outage.
         changes: the changes that are tried as fixes (see ``models/base/changes.py``).
+        facts: the keys that describe its environment, or that the real program does not have. They
+            are never proposed as fixes; all other options may be.
         option_releases: the release that introduced each option. An option is not proposed for
             earlier releases.
     """
@@ -192,6 +194,7 @@ class System:
     milestones: Mapping[str, str] = field(default_factory=dict)
     log: ProgramLog | None = None
     changes: tuple[Changes, ...] = ()
+    facts: tuple[str, ...] = ()
     option_releases: Mapping[str, Since] = field(default_factory=dict)
 
 

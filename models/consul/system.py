@@ -1,13 +1,28 @@
-"""System descriptor for Consul: labels and timeline lanes."""
+"""System descriptor for Consul: labels, timeline lanes and proposed changes."""
 
 from __future__ import annotations
 
-from typing import Final
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move
 from sengu.models.base.evidence import Evidence, Level
-from sengu.models.base.system import System
+from sengu.models.base.system import ProposedChange, System
 from sengu.models.consul.log_lines import CONSUL_LOG
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.design.design import DesignSpec
+
+
+def propose_stale_reads(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose the DNS settings that became the defaults in 0.7.1: answers without a leader."""
+    if design.consul is not None and not design.consul.allows_stale:
+        yield ProposedChange(
+            "Set allow_stale to true and max_stale to 87600h in Consul's dns_config",
+            ("consul.dns-config.allow-stale=yes", "consul.dns-config.max-stale=87600h"),
+            price="without a leader, DNS answers may be out of date",
+        )
+
 
 CONSUL: Final = System(
     singular="Consul server",
@@ -37,5 +52,6 @@ CONSUL: Final = System(
     lanes={"consul": {"leader": "nominal", "members failed": "recovering", "no leader": "failed"}},
     observer_lanes={"consul": "Consul"},
     log=CONSUL_LOG,
-    changes=(propose_voter_move, propose_more_voters, propose_supervisor),
+    facts=("era", "latency", "script-run-time", "commit-time"),
+    changes=(propose_voter_move, propose_more_voters, propose_stale_reads, propose_supervisor),
 )

@@ -96,28 +96,17 @@ def propose_lossless_semi_sync(design: DesignSpec, system: System) -> Iterator[P
         )
         slower_ns = min(round_trip_ns(design, group.master, host) for host in group.slaves)
         is_blocked = group.semi_sync != "off" and group.semi_sync_never_times_out
+        changed = options[:1] if is_blocked and group.rpl_semi_sync_slave_enabled else options
         yield ProposedChange(
             f"Use semi-synchronous replication without a timeout in MySQL {name}, "
             f"enabled on the {master} only",
-            tuple(f"mysql.{name}.rpl-semi-sync-{option}" for option in options),
+            tuple(f"mysql.{name}.rpl-semi-sync-{option}" for option in changed),
             "down_s" if is_blocked else "writes_lost",
             slower_ns=slower_ns if group.semi_sync == "off" else 0,
             note="each my.cnf must load the semi-sync plugins. Keep "
             f"rpl_semi_sync_{master}_enabled off on every {replica}, where it blocks the failover, "
             f"and move it to the new {master} once that has a {replica}",
         )
-
-
-def propose_no_restart(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose leaving a crashed master down, so that it cannot return as a second master."""
-    for name in dict.fromkeys(monitor.of for monitor in design.mysqlfailover.values()):
-        if (group := design.mysql[name]).restart is not None:
-            yield ProposedChange(
-                f"Do not restart the MySQL servers of {name} automatically after a crash",
-                (f"mysql.{name}.restart=null",),
-                "split_brain_s",
-                tuple(f"mysql@{host}" for host in group.hosts),
-            )
 
 
 def propose_durable_logs(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -176,7 +165,6 @@ MYSQL: Final = System(
         propose_fewer_replicas,
         propose_semi_sync,
         propose_lossless_semi_sync,
-        propose_no_restart,
         propose_durable_logs,
         propose_supervisor,
     ),

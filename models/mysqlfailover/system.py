@@ -11,9 +11,48 @@ from sengu.models.base.fencing.changes import HookSetting, propose_address_move,
 from sengu.models.base.fencing.names import ACTIONS, MAKE_WRITABLE, MOVE_ADDRESS
 from sengu.models.base.system import Fields, ProposedChange, System, label_by_name
 from sengu.models.mysqlfailover.log_lines import MYSQLFAILOVER_LOG
+from sengu.sim.clock import format_duration
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
+
+_TCP_RETRIES: Final = {"tcp_retries2": 5, "tcp_syn_retries": 2}
+"""Heuristic: with these sysctls, a query or a connection attempt fails within about 13 s."""
+
+
+def propose_tcp_timeouts(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose fewer TCP retries on the tool's host, because its connector has no timeout."""
+    for name, monitor in design.mysqlfailover.items():
+        lower = {key: count for key, count in _TCP_RETRIES.items() if getattr(monitor, key) > count}
+        if lower:
+            sysctls = " and ".join(f"net.ipv4.{key} to {count}" for key, count in lower.items())
+            yield ProposedChange(
+                f"Set {sysctls} on {monitor.host}",
+                tuple(
+                    f"mysqlfailover.{name}.{key.replace('_', '-')}={lower[key]}" for key in lower
+                ),
+                note=f"these sysctls apply to all connections of {monitor.host}",
+            )
+
+
+def propose_fail_check(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose a check script with a timeout, which also detects a mysqld that hangs."""
+    for name, monitor in design.mysqlfailover.items():
+        if monitor.exec_fail_check is None and monitor.version != "1.5.3":
+            yield ProposedChange(
+                f"Check the master of {monitor.of} with an --exec-fail-check script that has a "
+                f"timeout of {format_duration(monitor.fencing.timeout)}",
+                (f"mysqlfailover.{name}.exec-fail-check=query-master",),
+            )
+
+
+def propose_forced_restart(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose a supervisor with ``--force``, without which the tool restarts in mode fail."""
+    for change in propose_supervisor(design, system):
+        force = f"{change.settings[0].rpartition('.')[0]}.force=yes"
+        yield change._replace(
+            text=f"{change.text}, with --force", settings=(*change.settings, force)
+        )
 
 
 def _label_exit(event: str, fields: Fields) -> str:
@@ -92,6 +131,13 @@ MYSQLFAILOVER: Final = System(
         "db_failover_complete": "failover-complete",
         "db_monitor_exit": "exit",
     },
-    changes=(propose_hooks, propose_host_move, propose_supervisor),
+    facts=("query-times", "fencing", "connector-timeout", "pings", "ping-wait"),
+    changes=(
+        propose_hooks,
+        propose_tcp_timeouts,
+        propose_fail_check,
+        propose_host_move,
+        propose_forced_restart,
+    ),
     log=MYSQLFAILOVER_LOG,
 )

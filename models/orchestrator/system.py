@@ -98,6 +98,7 @@ ORCHESTRATOR: Final = System(
         label_by_name,
     ),
     log=ORCHESTRATOR_LOG,
+    facts=("fencing",),
     changes=(
         propose_advised_settings,
         propose_hooks,

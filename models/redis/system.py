@@ -81,6 +81,7 @@ REDIS: Final = System(
     },
     marks={"writes-lost": label_lost_writes},
     log=REDIS_LOG,
+    facts=("dataset",),
     changes=(
         propose_replica,
         propose_fewer_replicas,

@@ -88,6 +88,7 @@ SENTINEL: Final = System(
         "-failover-abort-slave-timeout": label_by_name,
     },
     log=SENTINEL_LOG,
+    facts=("started-apart", "started-ago"),
     changes=(
         propose_majority_quorum,
         propose_voter_move,

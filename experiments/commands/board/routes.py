@@ -32,8 +32,8 @@ from sengu.experiments.commands.review.question import review
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.findings import SHOWN, build_finding, rank_findings
-from sengu.experiments.fmea.remedies import complete_findings, survey_placements
+from sengu.experiments.fmea.findings import SHOWN, build_finding
+from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
 from sengu.experiments.fmea.survey import survey_with
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.study.analysis.assumed_rates import KINDS
@@ -138,8 +138,8 @@ def _handle_remedy(board: BoardState, body: Body, send: Send) -> None:
     design, map_over = board.design(body["text"]), board.simulator.make_mapper(body["sent"])
     spec, profile = design.spec, _build_profile(board, body, design)
     outcomes = survey_with(map_over, spec, list_faults_in_order(spec), board.simulator.seeds)
-    evaluator = FixEvaluator(design, map_over, outcomes)
-    ranked = rank_findings(spec, profile, outcomes, survey_placements(evaluator, profile))
+    evaluator = FixEvaluator(design, map_over, outcomes, profile=profile)
+    ranked = find_weaknesses(evaluator, outcomes)
     unranked = filter(None, (build_finding(outcome, spec) for outcome in outcomes))
     matching = (
         finding for finding in chain(ranked, unranked) if make_finding_key(finding) == body["key"]

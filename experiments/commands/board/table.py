@@ -87,7 +87,9 @@ class FaultTable:
         for side in reversed(sides):  # The baseline's results are usually in the cache.
             self._simulate_faults(side, map_over, seeds, ("",))
         outcomes = [*self._outcomes[0].values()]
-        placements = survey_placements(FixEvaluator(self._subject, map_over, outcomes), profile)
+        placements = survey_placements(
+            FixEvaluator(self._subject, map_over, outcomes, profile=profile)
+        )
         findings = self._rank(profile, placements)
         verdict = design_verdict(self._designs[0], outcomes, findings).text
         self._send_table(

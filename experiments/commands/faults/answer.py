@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Collection, Iterable, Sequence
 from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any
@@ -33,7 +34,7 @@ from sengu.experiments.fmea.findings import (
     harms_of,
     rank_findings,
 )
-from sengu.experiments.fmea.remedies import complete_findings, survey_placements
+from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
 from sengu.experiments.fmea.survey import (
     FaultOutcome,
     select_compounding_pairs,
@@ -288,13 +289,23 @@ class Faults(Rows):
     @cached_property
     def findings(self) -> list[Finding]:
         """The weaknesses, ranked under the default profile; the first three include fixes."""
-        profile = choose_profile(self.design, None).spec
         if self._has_pairs:
-            return rank_findings(self.design.spec, profile, self.found)
+            return rank_findings(
+                self.design.spec, choose_profile(self.design, None).spec, self.found
+            )
         evaluator = FixEvaluator(self.design, map, self.found, lasts_ns=self._lasts_ns)
-        moved = survey_placements(evaluator, profile)
-        ranked = rank_findings(self.design.spec, profile, self.found, moved)
+        ranked = find_weaknesses(evaluator, self.found)
         return [*complete_findings(ranked[:SHOWN], evaluator), *ranked[SHOWN:]]
+
+    def json(self) -> object:
+        """Return the rows. ``fixes`` lists the fixes of the findings that include the fault."""
+        fixes = defaultdict[str, list[object]](list)
+        for number, finding in enumerate(self.findings, 1):
+            if remedy := finding.remedy:
+                about = {"finding": number, "title": finding.title, "cause": finding.cause}
+                for outcome in (finding.outcome, *finding.others):
+                    fixes[outcome.fault].append(about | remedy.to_json())
+        return [row | {"fixes": fixes[row["fault"]]} for row in self.rows]
 
     @property
     def harmful(self) -> list[FaultOutcome]:

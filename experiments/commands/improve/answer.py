@@ -33,7 +33,11 @@ from sengu.experiments.commands.improve.wording import (
     describe_year,
     improvement_table,
 )
-from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.annual_effect import total_harm_s
+from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
+from sengu.experiments.fmea.findings import SHOWN
+from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
+from sengu.experiments.fmea.survey import sort_worst_first
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.study.analysis.assumed_rates import describe_rates
 from sengu.experiments.study.worker_map import worker_map
@@ -70,7 +74,7 @@ def find_improvements(
                 progress.show(lambda: improvement_table(so_far[0], so_far[1:], prices))
 
     def compute_benefit(variant: Variant, baseline: Variant) -> float:
-        reduction_s = variant.reduction("down_s", baseline).estimate
+        reduction_s = total_harm_s(baseline) - total_harm_s(variant)
         return annual_saving(prices, variant, baseline) if any(prices[:2]) else reduction_s
 
     def build(settings: Sequence[str]) -> DesignSpec | None:
@@ -78,7 +82,7 @@ def find_improvements(
         return None if result is None else result.spec
 
     with show_progress(0) as progress, worker_map(read_workers(workers)) as map_over:
-        evaluator = FixEvaluator(design, map_over, seed=root_seed)
+        evaluator = FixEvaluator(design, map_over, seed=root_seed, profile=profile.spec)
 
         def announce(variant: Variant, baseline: Variant) -> None:
             if not (variant := _add_regressions(variant, evaluator)).is_trade_off(baseline):
@@ -94,10 +98,18 @@ def find_improvements(
             announce,
             progress.make_counter,
             evaluator.preserve_redundancy,
-        ).run(compute_benefit)
+        ).run(compute_benefit, _list_fixes(evaluator))
         helpful = [_add_regressions(variant, evaluator) for variant in result.helpful]
     helpful.sort(key=lambda variant: variant.is_trade_off(result.baseline))
     return Improvements(design, profile, result._replace(helpful=helpful), prices)
+
+
+def _list_fixes(evaluator: FixEvaluator) -> Iterator[ProposedChange]:
+    """Yield the fixes of the findings that `sengu FILE` prints."""
+    outcomes = sort_worst_first(evaluator.replay(BASELINE, evaluator.faults(BASELINE)).values())
+    for finding in complete_findings(find_weaknesses(evaluator, outcomes)[:SHOWN], evaluator):
+        if finding.remedy:
+            yield finding.remedy.change
 
 
 def _add_regressions(variant: Variant, evaluator: FixEvaluator) -> Variant:

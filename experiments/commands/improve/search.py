@@ -14,7 +14,7 @@ from typing import Final, NamedTuple
 from sengu.experiments.annual.estimator import estimate_year
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.commands.improve.variant import NOTABLE, Variant, potential_gain
-from sengu.experiments.fmea.candidates import proposed_changes
+from sengu.experiments.fmea.candidates import are_disjoint, proposed_changes
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.workers import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec
@@ -79,13 +79,18 @@ class Search:
         self._seed, self._variants = seed, dict[tuple[Changes, bool], Variant]()
         self._designs: dict[Changes, DesignSpec] = {(): design}
 
-    def run(self, worth: Callable[[Variant, Variant], float]) -> SearchResult:
-        """Evaluate the promising changes; ``worth`` rates a change against the baseline."""
+    def run(
+        self, worth: Callable[[Variant, Variant], float], fixes: Iterable[ProposedChange] = ()
+    ) -> SearchResult:
+        """Evaluate the promising changes, and the ``fixes`` of the design's findings.
+
+        ``worth`` rates a change against the baseline. ``fixes`` is read after the first report.
+        """
         (first,) = self._simulate([()], rough=True)
         safe = map(self._make_safe, self._candidates(first))
         proposed = [(change,) for change in safe if change is not None]
         self._report_first(proposed[:EARLY_CANDIDATES], lambda variant: worth(variant, first))
-        variants = self._evaluate(proposed, first)
+        variants = self._evaluate(dict.fromkeys((*proposed, *zip(fixes))), first)
         (baseline,) = self._simulate([()])
         least_s = min((variant.mean_of("down_s") for variant in variants), default=0.0)
         if least_s > baseline.mean_of("down_s") / 2:
@@ -107,11 +112,15 @@ class Search:
         helpful = [variant for variant in good if not any(other.beats(variant) for other in good)]
         dominated = [variant for variant in good if variant not in helpful]
         ineffective = [variant for variant in variants if variant not in good]
-        if not helpful or not helpful[0].helps("down_s", baseline):
+        best = next((variant for variant in helpful if variant.helps("down_s", baseline)), None)
+        if best is None:
             return SearchResult(baseline, helpful, dominated, ineffective, None, [])
-        best = helpful[0]
         redundant = self._extend_best(best)
-        additions = [variant for variant in redundant if variant.helps("down_s", best)]
+        additions = [
+            variant
+            for variant in redundant
+            if variant.helps("down_s", best) and variant.is_worthwhile(baseline)
+        ]
         helpful += sorted(additions, key=rank)[:1]
         helpful.sort(key=rank)
         return SearchResult(
@@ -139,11 +148,11 @@ class Search:
 
     def _extend_best(self, best: Variant) -> list[Variant]:
         """Try further changes together with the best one."""
-        touched = {path for change in best.changes for path in _paths(change)}
         remaining = [
             change
             for change in self._candidates(best)
-            if change.against == "down_s" and not touched & _paths(change)
+            if change.against == "down_s"
+            and all(are_disjoint(change, each) for each in best.changes)
         ]
         return self._evaluate(
             [(*best.changes, change) for change in remaining[:MAX_ADDITIONS]], best
@@ -209,12 +218,6 @@ def _pair_ineffective_changes(
     pairs = [
         pair
         for pair in combinations(alone, 2)
-        if pair[0].against == pair[1].against != "hosts" and not _paths(pair[0]) & _paths(pair[1])
+        if pair[0].against == pair[1].against != "hosts" and are_disjoint(*pair)
     ]
     yield from pairs[:MAX_PAIRS]
-
-
-def _paths(change: ProposedChange) -> set[str]:
-    """Return the paths that a change sets, except new hosts, which two changes can share."""
-    paths = {setting.partition("=")[0] for setting in change.settings}
-    return {path for path in paths if not path.startswith("hosts.new-")}

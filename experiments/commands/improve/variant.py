@@ -10,10 +10,10 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Final
 
-from sengu.experiments.annual.estimate import HARM_OF, YearlyFault, YearlyTotal
+from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
 from sengu.experiments.annual.harm import NEGLIGIBLE
-from sengu.experiments.api.annual_table import recommend_by_year
 from sengu.experiments.api.prices import list_paid_hosts
+from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.candidates import affects
 from sengu.experiments.fmea.evaluator import Regression
 from sengu.models.assembly.design.design import DesignSpec
@@ -80,8 +80,7 @@ class Variant(YearlyTotal):
 
     def worse(self, baseline: Variant) -> list[str]:
         """Return the harms that increase significantly. Any of them makes a change a trade-off."""
-        recommendation = recommend_by_year({"changed": self, "before": baseline})
-        return [HARM_OF[metric] for metric in recommendation.decisive["before", "changed"]]
+        return AnnualEffect(baseline, self).losses
 
     def is_trade_off(self, baseline: Variant) -> bool:
         """Return whether an annual metric gets worse, or a single fault is no longer tolerated."""
@@ -99,9 +98,9 @@ class Variant(YearlyTotal):
         return reduced
 
     def is_worthwhile(self, baseline: Variant) -> bool:
-        """Return whether the change reduces a harm, or saves hosts without adding harm."""
+        """Return whether the change reduces a harm at a fair cost, or only saves hosts."""
         if self.reduced_harms(baseline):
-            return True
+            return not AnnualEffect(baseline, self).is_harmful
         return self.hosts < baseline.hosts and not self.worse(baseline)
 
     def beats(self, other: Variant) -> bool:

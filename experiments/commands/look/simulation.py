@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from functools import cached_property
-from itertools import chain
 from shlex import join
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.annual.estimator import AnnualEstimator
 from sengu.experiments.api.arguments import read_workers
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.display import Verbatim, format_notes
@@ -16,8 +13,8 @@ from sengu.experiments.api.evidence import describe_evidence
 from sengu.experiments.api.progress import emit
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
 from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.findings import SHOWN, Finding, rank_findings
-from sengu.experiments.fmea.remedies import complete_findings, survey_placements
+from sengu.experiments.fmea.findings import SHOWN, Finding
+from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
 from sengu.experiments.fmea.table import format_finding, format_fix, format_other_findings
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.results.formatting import (
@@ -56,18 +53,17 @@ class FirstLook:
     ) -> None:
         self._design, self._sources, self._workers = design, sources, read_workers(workers)
         self._profile = choose_profile(design, profile)
-        self._annual = AnnualEstimator(design.spec, self._profile.spec)
         self._called = [word, *format_script_args(available_files())]
 
     def run(self, everything: bool) -> None:
         """Print each part as soon as it is simulated; with ``everything``, include the tables."""
         emit("")
         faults = analyse_design(self._design, workers=self._workers, called=self._called)
-        self._print_findings(faults, everything)
+        year = self._print_findings(faults, everything)
         if everything:
             emit(*faults.table_parts(), CAPACITY)
         search = self._print_chain(everything)
-        emit("", *self._describe_year(everything), describe_evidence(self._design.spec))
+        emit("", *self._describe_year(year, everything), describe_evidence(self._design.spec))
         review = f"sengu review {join([*self._called, '--profile', self._profile.word])}"
         emit(Verbatim(f"Next: {review}"))
         if everything:
@@ -78,21 +74,26 @@ class FirstLook:
                 )
             )
 
-    def _print_findings(self, faults: Faults, everything: bool) -> None:
-        """Print the verdict, and then each finding as soon as its fix has been simulated."""
-        spec, printed = self._design.spec, list[Finding]()
+    def _print_findings(self, faults: Faults, everything: bool) -> YearlyTotal:
+        """Print the verdict, findings and fixes as they are found; return the annual estimate."""
+        spec, profile, printed = self._design.spec, self._profile.spec, list[Finding]()
+
+        def print_finding(finding: Finding) -> None:
+            emit(*format_finding(len(printed) + 1, finding))
+
         with worker_map(self._workers, None, short=True) as map_over:
-            evaluator = FixEvaluator(self._design, map_over, faults.found)
-            moved = survey_placements(evaluator, self._profile.spec, self._annual)
-            findings = rank_findings(spec, self._profile.spec, faults.found, moved)
+            evaluator = FixEvaluator(self._design, map_over, faults.found, profile=profile)
+            findings = find_weaknesses(evaluator, faults.found)
             emit(design_verdict(spec, faults.found, findings).text, *[""] * bool(findings))
-            others = findings[SHOWN:] if everything else []
-            listed = chain(complete_findings(findings[:SHOWN], evaluator), others)
-            for number, finding in enumerate(listed, 1):
-                emit(*format_finding(number, finding), *format_fix(finding, printed))
+            for finding in complete_findings(findings[:SHOWN], evaluator, print_finding):
+                emit(*format_fix(finding, printed))
                 printed.append(finding)
-        if not everything:
-            emit(*format_other_findings(findings))
+            if everything:
+                for number, finding in enumerate(findings[SHOWN:], SHOWN + 1):
+                    emit(*format_finding(number, finding))
+            else:
+                emit(*format_other_findings(findings))
+            return evaluator.estimate_years(())[0]
 
     def _print_chain(self, everything: bool) -> str:
         """Print the result of a quick search for chains; return the command for a full search."""
@@ -106,21 +107,17 @@ class FirstLook:
             emit(Verbatim(f"  {chains.replay}"))
         return chains.search
 
-    @cached_property
-    def _yearly_total(self) -> YearlyTotal:
-        return self._annual.estimate()
-
-    def _describe_year(self, everything: bool) -> Iterator[Table | str]:
+    def _describe_year(self, year: YearlyTotal, everything: bool) -> Iterator[Table | str]:
         from sengu.experiments.api.annual_table import describe_year, yearly_table
         from sengu.experiments.api.planning import build_study
 
         notes: list[str] = []
         build_study(self._design, self._profile, years=1, note=notes.append)
         if everything:
-            yield yearly_table(self._yearly_total, "Annual cost of each fault")
-        yield from describe_year(self._yearly_total, self._profile.name)
+            yield yearly_table(year, "Annual cost of each fault")
+        yield from describe_year(year, self._profile.name)
         yield from format_notes(notes)
-        if (share := self._yearly_total.assumed_share(self._design.spec)) >= NOTABLE_SHARE:
+        if (share := year.assumed_share(self._design.spec)) >= NOTABLE_SHARE:
             yield f"{format_percent(share)} of the downtime comes from assumed parts."
 
     def _suggest_commands(self, faults: Faults, search: str) -> Iterator[str]:

@@ -137,7 +137,13 @@ def run_review(
         recommendations = _recommend(stored, annual)
         subject = _choose_subject(annual, recommendations)
         design, reviewed = plan.designs[subject], designs[subject]
-        findings = add_remedies(reviewed.findings[:SHOWN], design, reviewed.outcomes, map_over)
+        findings = add_remedies(
+            reviewed.findings[:SHOWN],
+            design,
+            reviewed.outcomes,
+            map_over,
+            plan.study.points[0].profile,
+        )
         changed = _estimate_fixes(plan, design, findings, map_over)
     return Review(
         plan=plan,
@@ -166,7 +172,7 @@ def _review_design(plan: PagePlan, name: str, execution: Execution) -> DesignRev
     design, study = plan.designs[name], plan.study
     spec, profile = design.spec, study.points[0].profile
     outcomes = single_faults(spec, TRIALS, study.seed, execution)
-    placements = survey_placements(FixEvaluator(design, map, outcomes), profile)
+    placements = survey_placements(FixEvaluator(design, map, outcomes, profile=profile))
     findings = rank_findings(spec, profile, outcomes, placements)
     verdict = design_verdict(spec, outcomes, findings)
     print_status(f"{name}: {verdict.text}")

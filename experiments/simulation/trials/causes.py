@@ -12,7 +12,11 @@ from functools import partial
 from itertools import groupby
 from typing import Final, Literal, NamedTuple
 
-from sengu.experiments.simulation.trials.stale_names import describe_stale_name
+from sengu.experiments.simulation.trials.stale_names import (
+    describe_halted_agent,
+    describe_stale_master_name,
+    describe_stale_name,
+)
 from sengu.experiments.simulation.trials.trial import Trial
 from sengu.experiments.simulation.world.outage_stage import Blocker
 from sengu.experiments.spec.phrases import join_words
@@ -112,6 +116,12 @@ class CauseRecorder:
         }
         return {harm: cause for harm, cause in causes.items() if cause}
 
+    @property
+    def blocking_stores(self) -> tuple[str, ...]:
+        """The data stores that caused an outage; valid after `causes`."""
+        causes = filter(None, self._outages.totals_ns)
+        return tuple(sorted({cause.store for cause in causes if cause.store}))
+
     def failover_s(self, trial: Trial, store: str = "") -> float | None:
         """Return the time from the first fault until a replica accepted writes, if one did.
 
@@ -151,6 +161,8 @@ class CauseRecorder:
         if cause.without_failover:
             return cause.without_failover
         manager = self._world.managers[cause.store]
+        if _describe_read_only_successor(manager):
+            return cause.with_failover
         host = _host(manager.store.first_master)
         targets = {fault.target.rpartition("@")[2] for fault in trial.config.faults}
         if targets & {host, trial.config.design.hosts[host].site, cause.store}:
@@ -174,6 +186,8 @@ class CauseRecorder:
     def _diagnose_store(self, blocker: Blocker, manager: Manager) -> tuple[str, str]:
         """Return two causes of a store's outage: without a later failover, and with one."""
         stage, first = blocker.stage, manager.store.first_master
+        if cause := _describe_read_only_successor(manager):
+            return cause, cause
         if stage == "path":
             cause = self._describe_unreachable(blocker)
             if manager.store.writable_masters != (first,):
@@ -189,6 +203,10 @@ class CauseRecorder:
         if stage in ("detect", "agree", "elect", "promote"):
             is_gone = stage == "detect" and not (first.is_master and first.process.running)
             obstacle = stalled or _describe_hung_manager(manager) or manager.partition_note
+            if stage == "detect" and first.process.alive and not first.process.running:
+                obstacle = obstacle or (
+                    f"{manager.title} does not detect that the master on {_host(first)} hangs"
+                )
             return obstacle, (is_gone and stalled) or _describe_delay(stage, manager)
         if stage in _DELAYS:
             cause = (stage == "false-alarm" and stalled) or _describe_delay(stage, manager)
@@ -224,7 +242,9 @@ class CauseRecorder:
         if proxy is None:
             is_fixed = pool.spec.resolver == "fixed" and not pool.spec.haproxy
             is_stale = is_fixed and not {*masters} & {*pool.resolution.servers}
-            return "clients use a fixed address, and do not follow the failover" * is_stale
+            if is_stale:
+                return "clients use a fixed address, and do not follow the failover"
+            return describe_stale_master_name(self._world, pool)
         client = f"{blocker.instance.name} on {pool.process.host.name}"
         if not route(pool.process.host.name, proxy.host.name).open:
             return f"{client} cannot reach {_process_name(proxy)}"
@@ -283,6 +303,8 @@ class CauseRecorder:
             if stage == "backend":
                 return self._describe_halted(needs)
             return f"{name} cannot reach {_process_name(needs)}"
+        if stage == "publish" and (agent := describe_halted_agent(self._world, instance.process)):
+            return f"{name} cannot resolve names, because {agent}"
         if stage == "publish":
             return f"the name or proxy that {instance.name} calls routes to no backend"
         if stage == "path":
@@ -416,6 +438,19 @@ def _describe_split(manager: Manager, states: Sequence[_StoreState], settled: _S
         return f"{promotes}, {old} restarts as a master, and {gap}"
     condition = "is partitioned" if onset.is_partitioned else "is still a master"
     return f"{promotes} while {old} {condition}, and {gap}"
+
+
+def _describe_read_only_successor(manager: Manager) -> str:
+    """Report that a promoted server still rejects writes; return "" if none does."""
+    store = manager.store
+    if any(not manager.is_superseded(server) for server in store.writable_masters):
+        return ""
+    for server in store.servers.values():
+        is_promoted = server.is_master and server is not store.first_master
+        if is_promoted and server.process.running and server.read_only:
+            hint = f" ({server.refusal[1]})" * bool(server.refusal[1])
+            return f"{manager.title} promotes {_host(server)}, but leaves it read-only{hint}"
+    return ""
 
 
 def _describe_hung_manager(manager: Manager) -> str:

@@ -1,7 +1,7 @@
 """Harm to each data store at the end of a trial: split brain and lost writes.
 
 Some acknowledged writes still exist at that time, but only on a server that has been replaced. They
-count as lost, because that server will discard them when it follows the new master.
+count as lost, because that server can rejoin the new master only without them.
 """
 
 from __future__ import annotations
@@ -146,8 +146,8 @@ def _describe_fate(store: Store, address: str, *, replaced: bool) -> str:
     if not replaced:
         return f"which is {halt}"
     if halt:
-        return f"which is {halt} and will discard them when it returns"
-    return "which has been replaced and will discard them when it follows the new master"
+        return f"which is {halt} and has been replaced; they are lost unless someone recovers them"
+    return "which has been replaced; they are lost unless someone recovers them"
 
 
 class AffectedApplications:

@@ -1,9 +1,10 @@
-"""Explain why a name keeps sending callers to one failed instance of an application."""
+"""Explain why a name keeps sending callers to a failed instance, or clients to an old master."""
 
 from __future__ import annotations
 
 from sengu.experiments.simulation.world.world import World
 from sengu.models.application.call import Call
+from sengu.models.application.pool import Pool
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.connection import End
 
@@ -25,12 +26,33 @@ def describe_stale_name(world: World, backend: Process) -> str:
                 f"the first line for {call.callee} in the hosts file points to an unavailable "
                 "instance, and callers try no other"
             )
-        if _lacks_consul_leader(world, call):
-            return (
-                f"the name of {call.callee} still points to an unavailable instance, "
-                "because its callers cannot reach a Consul leader"
-            )
+        if gap := _describe_consul_gap(world, call.process):
+            name = f"the name of {call.callee}"
+            return f"{name} still points to an unavailable instance, because its callers {gap}"
     return ""
+
+
+def describe_stale_master_name(world: World, pool: Pool) -> str:
+    """Return why the name that a pool looks up is not that of the writable master, or ""."""
+    servers, masters = pool.resolution.servers, world.stores[pool.store].writable_masters
+    if pool.spec.resolver not in ("consul", "system") or {*servers} & {*masters}:
+        return ""
+    name = f"the name of {pool.store}"
+    if pool.spec.runtime == "nginx":
+        return f"clients resolve {name} only at start-up, and keep the old master's address"
+    text = f"{name} {'still points to the old master' if servers else 'does not resolve'}"
+    if agent := describe_halted_agent(world, pool.process):
+        return f"a master accepts writes, but {text}, because {agent}"
+    gap = _describe_consul_gap(world, pool.process)
+    return f"a master accepts writes, but {text}" + f", because its clients {gap}" * bool(gap)
+
+
+def describe_halted_agent(world: World, client: Process) -> str:
+    """Report that the Consul agent on a client's host is not running; return "" if it is."""
+    agent = world.consul.agents.get(client.host.name) if world.consul else None
+    if agent is None or agent.process.running:
+        return ""
+    return f"the local Consul agent {'hangs' if agent.process.alive else 'is down'}"
 
 
 def _uses_static_hosts_file(world: World, call: Call) -> bool:
@@ -39,11 +61,20 @@ def _uses_static_hosts_file(world: World, call: Call) -> bool:
     return is_listed and call.spec.resolver == "system"
 
 
-def _lacks_consul_leader(world: World, call: Call) -> bool:
-    if world.consul is None:
-        return False
-    leader = world.consul.leader
-    return leader is None or not world.network.route(call.process.host.name, leader.host).open
+def _describe_consul_gap(world: World, client: Process) -> str:
+    """Return why Consul cannot update a client's names, as a predicate; "" if it can."""
+    if (consul := world.consul) is None:
+        return ""
+    reachable = [
+        server
+        for server in consul.servers.values()
+        if server.process.running and world.network.route(client.host.name, server.host).open
+    ]
+    if consul.leader in reachable:
+        return ""
+    total, majority = len(consul.servers), len(consul.servers) // 2 + 1
+    count = f": they reach {len(reachable)} of {total} servers, and a quorum is {majority}"
+    return "cannot reach a Consul leader" + count * (len(reachable) < majority)
 
 
 def _describe_failed_fallback(world: World, call: Call, backend: Process) -> str:

@@ -18,6 +18,12 @@ from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.base.system import ProposedChange
 from tests.support.site_designs import TWO_ROOMS
 
+pytestmark = pytest.mark.usefixtures("few_trials")
+
+_CRASH = {"fault": "down", "on": "hosts", "every": "10y", "lasts": "5min", "source": "assumed"}
+HOST_CRASHES = sengu.profile({"title": "Host crashes", "faults": {"crash": _CRASH}}).spec
+"""A profile whose annual estimate is quick."""
+
 REDIS = parse_design("""
 hosts: {a: east, b: west, c: west}
 redis: {shop: {master: a, replicas: [b]}}
@@ -221,11 +227,10 @@ def test_a_split_brain_without_writers_is_not_called_a_loss():
     assert effect == "two masters are writable until it is repaired, but only one is used"
 
 
-@pytest.mark.usefixtures("few_trials")
 def test_findings_cover_the_master_after_a_failover():
     """The loss of the site with two Sentinels would seem harmless."""
     profile, outcomes = Profile.of("two-regions").spec, survey(REDIS, "down a", "down west")
-    moved = survey_placements(FixEvaluator(REDIS, map, outcomes), profile)
+    moved = survey_placements(FixEvaluator(REDIS, map, outcomes, profile=profile))
     findings = rank_findings(REDIS.spec, profile, outcomes, moved)
     finding = next(finding for finding in findings if finding.outcome.fault == "down west")
     assert finding.when == "After a failover to b, when the site west is lost"
@@ -279,7 +284,7 @@ def test_a_partial_fix_is_completed_by_a_second_change():
     outcomes = survey(STALE_SLOTS, "down west", "down east")
     findings = [build_finding(outcome, STALE_SLOTS.spec, "outage") for outcome in outcomes]
     findings.sort(key=lambda finding: "slot map" not in finding.cause)
-    first, second = add_remedies(findings, STALE_SLOTS, outcomes, map)
+    first, second = add_remedies(findings, STALE_SLOTS, outcomes, map, HOST_CRASHES)
     assert {*first.remedy.change.settings} < {*second.remedy.change.settings}
     assert "until" not in second.remedy.result
 
@@ -287,10 +292,10 @@ def test_a_partial_fix_is_completed_by_a_second_change():
 def test_callers_of_a_hosts_file_are_advised_to_try_the_next_address():
     """If this fails, the failure from the talk's hosts file would have no cause and no fix."""
     outcomes = survey(HOSTS_FILE, "down api1", "isolate api1")
-    (finding,) = add_remedies(ranked(HOSTS_FILE, outcomes), HOSTS_FILE, outcomes, map)
+    (finding,) = add_remedies(ranked(HOSTS_FILE, outcomes), HOSTS_FILE, outcomes, map, HOST_CRASHES)
     assert finding.cause.endswith("an unavailable instance, and callers try no other.")
     assert "hosts-file.multi=yes" in finding.remedy.change.settings
-    assert finding.remedy.result == "users notice nothing"
+    assert finding.remedy.result == "no request fails"
 
 
 def test_a_new_member_is_a_backup_if_haproxy_has_one_writer():
@@ -309,7 +314,7 @@ def test_a_weight_that_moves_no_address_is_fixed_with_the_script():
     vip = "{priority: {lb1: 150, lb2: 100}, track-script: {proxy: {of: front, weight: 2}}}"
     design = Design.of(PROXY_PAIR, [f"keepalived.vip={vip}"])
     outcomes = survey(design, "hang haproxy@lb1")
-    (finding,) = add_remedies(ranked(design, outcomes), design, outcomes, map)
+    (finding,) = add_remedies(ranked(design, outcomes), design, outcomes, map, HOST_CRASHES)
     assert "keepalived.vip.track-script.proxy.weight=0" in finding.remedy.change.settings
     assert "until" not in finding.remedy.result
 
@@ -317,12 +322,13 @@ def test_a_weight_that_moves_no_address_is_fixed_with_the_script():
 def test_a_fix_is_simulated():
     """Users would be told to move a host without knowing the result."""
     outcomes = survey(TWO_ROOMS, "down room-b", "down room-a")
-    (lost_site,) = add_remedies(ranked(TWO_ROOMS, outcomes)[:1], TWO_ROOMS, outcomes, map)
+    (lost_site,) = add_remedies(
+        ranked(TWO_ROOMS, outcomes)[:1], TWO_ROOMS, outcomes, map, HOST_CRASHES
+    )
     assert lost_site.title == "When the site room-b is lost, nobody can write until it is repaired."
     assert lost_site.advice.startswith("Put witness at a third site. Then half of the users wait")
 
 
-@pytest.mark.usefixtures("few_trials")
 def test_a_change_that_gives_up_redundancy_is_not_offered_alone():
     """min-replicas-to-write with one replica stops all writes when either host dies."""
     evaluator = FixEvaluator(REDIS, map)
@@ -352,7 +358,7 @@ haproxy: {lb: [lb1]}
 applications: {web: {instances: [app1], stores: [db]}}
 """)
     outcomes = survey(design, "down dc", "down lb1")
-    (proxy,) = add_remedies(ranked(design, outcomes), design, outcomes, map)
+    (proxy,) = add_remedies(ranked(design, outcomes), design, outcomes, map, HOST_CRASHES)
     assert proxy.cause == "haproxy on lb1 is down, and has no redundant instance."
     assert proxy.advice.startswith("Run HAProxy on each host of the application.")
     verdict = design_verdict(design.spec, outcomes, [proxy])
@@ -374,14 +380,14 @@ def test_the_usual_fix_is_offered(design, fault, fix):
     """If this fails, users get no fix for a common mistake, or only half of one."""
     outcomes = survey(design, fault)
     outages = [finding for finding in ranked(design, outcomes) if finding.harm == "outage"]
-    (finding,) = add_remedies(outages, design, outcomes, map)
+    (finding,) = add_remedies(outages, design, outcomes, map, HOST_CRASHES)
     assert fix in finding.advice
 
 
 def test_two_equal_sites_get_a_tiebreaker():
     """Moving a member from one site to the other would only move the weakness."""
     outcomes = survey(TIED_GROUP, "down north", "down south")
-    (finding,) = add_remedies(ranked(TIED_GROUP, outcomes), TIED_GROUP, outcomes, map)
+    (finding,) = add_remedies(ranked(TIED_GROUP, outcomes), TIED_GROUP, outcomes, map, HOST_CRASHES)
     assert finding.advice.startswith("Add a member of db on a new host at a third site.")
 
 

@@ -1,0 +1,148 @@
+"""Changes of single options, derived from the blocks of a design's programs.
+
+Nothing here names an option. The specs supply the types, defaults, tuning ranges and safeguards,
+and `System.facts` excludes the keys that an operator cannot choose.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from typing import TYPE_CHECKING, Final, Literal, NamedTuple, get_args, get_origin
+
+from sengu.experiments.spec.phrases import join_words
+from sengu.models.base.spec.blocks import iter_blocks
+from sengu.models.base.spec.cache import cache_per_design
+from sengu.models.base.spec.quantities import file_key
+from sengu.models.base.system import ProposedChange
+from sengu.sim.clock import NS_PER_S, format_duration, parse_duration
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.design.design import DesignSpec
+    from sengu.models.base.spec.base import StrictModel
+
+SHORT_TIMER_NS: Final = 5 * NS_PER_S
+"""Heuristic: the value proposed for a slow timer. `sengu tune` searches for the best one."""
+
+_YES_NO: Final = {True: "yes", False: "no"}
+
+Options = Mapping[str, object]
+"""New values for some keys of one block."""
+
+
+class OptionBlock(NamedTuple):
+    """A block of a program, with the names of the fields that an operator can choose."""
+
+    path: str
+    spec: StrictModel
+    fields: tuple[str, ...]
+
+    def propose(self, choices: Iterable[Options]) -> Iterator[ProposedChange]:
+        """Yield a change for each choice of options, without those that are set already."""
+        current = {file_key(name): self._format(name) for name in self.fields}
+        for choice in choices:
+            options = {key: value for key, value in choice.items() if current.get(key) != value}
+            if options:
+                words = join_words([f"{key} to {value}" for key, value in options.items()])
+                settings = tuple(f"{self.path}.{key}={value}" for key, value in options.items())
+                price = "it turns off a safeguard" * self._weakens(options)
+                yield ProposedChange(f"Set {words} in {self.path}", settings, price=price)
+
+    def list_defaults(self) -> Iterator[Options]:
+        """Yield the default of each boolean, integer or enum option that the design overrides."""
+        for name in self.fields:
+            default = type(self.spec).model_fields[name].default
+            if isinstance(default, int | str) and self._is_plain(name):
+                yield {file_key(name): _format_value(default)}
+
+    def list_toggles(self) -> Iterator[Options]:
+        """Yield each yes-or-no option that is off, turned on."""
+        return (
+            {file_key(name): "yes"} for name in self.fields if getattr(self.spec, name) is False
+        )
+
+    def list_timers(self) -> Iterator[Options]:
+        """Yield a usual value for each slow timer, and for each that is below its tuning range.
+
+        Timers count if they are tunable, or if the design overrides them.
+        """
+        for name in filter(self._is_duration, self.fields):
+            value_ns, default = getattr(self.spec, name), type(self.spec).model_fields[name].default
+            if name in self.spec.tunable:
+                low_ns, high_ns = map(parse_duration, self.spec.tunable[name])
+                usual_ns = min(max(SHORT_TIMER_NS, low_ns), high_ns)
+            elif value_ns != default:
+                low_ns, usual_ns = 0, default if isinstance(default, int) else SHORT_TIMER_NS
+            else:
+                continue
+            if value_ns and not low_ns <= value_ns < 2 * usual_ns:
+                yield {file_key(name): format_duration(usual_ns)}
+
+    def describe(self, key: str, *, overridden: bool) -> str:
+        """Return an option with its value, such as ``quorum: 3``; "" if it cannot be a cause.
+
+        A switch at its default is never a cause. With ``overridden``, no default is.
+        """
+        for name in (name for name in type(self.spec).model_fields if file_key(name) == key):
+            value = getattr(self.spec, name)
+            is_default = value == type(self.spec).model_fields[name].default
+            if is_default and (overridden or isinstance(value, bool | str)):
+                return ""
+            if value is None:
+                return key  # Its default depends on the version.
+            if isinstance(value, int | str):
+                return f"{key}: {self._format(name)}"
+        return ""
+
+    def _format(self, name: str) -> str:
+        value = getattr(self.spec, name)
+        return format_duration(value) if self._is_duration(name) else _format_value(value)
+
+    def _is_duration(self, name: str) -> bool:
+        """Return whether a field is a duration: an integer that is written with a unit."""
+        return isinstance(getattr(self.spec, name), int) and isinstance(
+            self.spec.model_dump(mode="json", include={name}).get(name), str
+        )
+
+    def _is_plain(self, name: str) -> bool:
+        """Return whether a field is a boolean, a count or an enum."""
+        field = type(self.spec).model_fields[name]
+        if isinstance(getattr(self.spec, name), int):
+            return not self._is_duration(name)
+        if get_origin(field.annotation) is Literal:
+            return True
+        is_enum = any(get_origin(part) is Literal for part in get_args(field.annotation))
+        return is_enum and isinstance(field.default, bool)
+
+    def _weakens(self, options: Options) -> bool:
+        """Return whether some options turn off a safeguard."""
+        guarded = {key for safeguard in self.spec.safeguards for key in safeguard}
+        return any(value in ("no", "0") and key in guarded for key, value in options.items())
+
+
+@cache_per_design
+def list_option_blocks(design: DesignSpec) -> list[OptionBlock]:
+    """Return the blocks of a design's programs."""
+    facts: dict[str, set[str]] = {}
+    for program in design.programs():
+        facts.setdefault(file_key(str(program.place[0])), {"version"}).update(program.system.facts)
+    return [
+        OptionBlock(".".join(path), block, _list_options(path, block, facts[path[0]]))
+        for path, block in iter_blocks(design)
+        if path and path[0] in facts
+    ]
+
+
+def describe_option(design: DesignSpec, setting: str, *, overridden: bool) -> str:
+    """Return the present value of the option that a setting changes; see `OptionBlock.describe`."""
+    path, _, key = setting.partition("=")[0].rpartition(".")
+    blocks = (block for block in list_option_blocks(design) if block.path == path)
+    return next((block.describe(key, overridden=overridden) for block in blocks), "")
+
+
+def _list_options(path: tuple[str, ...], block: StrictModel, facts: set[str]) -> tuple[str, ...]:
+    names = type(block).model_fields if facts.isdisjoint(path[2:]) else ()
+    return tuple(name for name in names if file_key(name) not in facts)
+
+
+def _format_value(value: object) -> str:
+    return _YES_NO[value] if isinstance(value, bool) else str(value)

@@ -1,0 +1,204 @@
+"""Screening: find the changes, and pairs of changes, that help against one finding's fault."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from functools import partial
+from statistics import fmean
+from typing import TYPE_CHECKING, Final
+
+from sengu.experiments.fmea.attribution import MIN_EFFECT
+from sengu.experiments.fmea.candidates import (
+    affects,
+    are_disjoint,
+    candidate_fixes,
+    changes_topology,
+    combine,
+    select_involved,
+)
+from sengu.experiments.fmea.changes import MANY_WRITES
+from sengu.experiments.fmea.evaluator import (
+    FixEvaluator,
+    Scenario,
+    loses_far_more,
+    worsened_harm,
+)
+from sengu.experiments.fmea.findings import (
+    FEW_WRITES,
+    Finding,
+    generalise_cause,
+)
+from sengu.experiments.fmea.wording import PERSON, fault_row
+
+if TYPE_CHECKING:
+    from sengu.experiments.fmea.survey import FaultOutcome
+    from sengu.experiments.simulation.trials.causes import HarmKind
+    from sengu.models.assembly.design.design import DesignSpec
+    from sengu.models.base.system import Harm, ProposedChange
+
+MAX_SCREENED: Final = 24
+"""Heuristic: the changes that are tried against the worst trial of one finding."""
+
+MAX_UNCOVERING: Final = 2
+MAX_SECOND_CHANGES: Final = 8
+"""Heuristic: the changes that begin a pair, and those that are tried with each of them."""
+
+ENOUGH: Final = 0.5
+"""Heuristic: a change helps if at most this share of the harm remains."""
+
+ENOUGH_FOR_DELAY: Final = 0.7
+"""Heuristic: the same for an outage that ends by itself, which is a sum of several waits."""
+
+_TARGETED_HARMS: Final[dict[HarmKind, tuple[Harm, ...]]] = {
+    "outage": ("down_s",),
+    "split brain": ("split_brain_s", "writes_lost"),
+    "lost writes": ("writes_lost", "split_brain_s"),
+}
+
+
+def replay_worst(
+    finding: Finding, evaluator: FixEvaluator, settings: tuple[str, ...]
+) -> FaultOutcome | None:
+    """Replay a finding's worst trial with some overrides; None if they are invalid."""
+    fault, seeds = finding.outcome.fault, range(finding.seed, finding.seed + 1)
+    return evaluator.replay(Scenario(settings, finding.placement), [fault], seeds).get(fault)
+
+
+def _helps_worst(finding: Finding, evaluator: FixEvaluator, change: ProposedChange) -> bool:
+    """Return whether a change reduces the harm of a finding's worst trial."""
+    before, after = (replay_worst(finding, evaluator, each) for each in ((), change.settings))
+    return before is not None and after is not None and is_reduced(before, after, finding.harm)
+
+
+def _changes_cause(finding: Finding, evaluator: FixEvaluator, change: ProposedChange) -> bool:
+    """Return whether the harm of a finding's worst trial has another cause after a change."""
+    after = replay_worst(finding, evaluator, change.settings)
+    changed = evaluator.build(Scenario(change.settings))
+    if after is None or changed is None:
+        return False
+    before = generalise_cause(finding.outcome.cause_of(finding.harm), evaluator.design.spec)
+    return generalise_cause(after.cause_of(finding.harm), changed) != before
+
+
+def list_candidates(finding: Finding, design: DesignSpec) -> list[ProposedChange]:
+    """Return the changes of a design that may help against a finding, the likeliest first."""
+    targets = finding.outcome.fault.partition(" ")[2]
+    changes = candidate_fixes(design, _TARGETED_HARMS[finding.harm])
+    return [
+        change
+        for change in select_involved(design, changes, finding.stores)
+        if not change.struck or affects(targets, change.struck)
+    ][:MAX_SCREENED]
+
+
+def select_helpful(
+    finding: Finding, evaluator: FixEvaluator, changes: Iterable[ProposedChange]
+) -> Iterator[ProposedChange]:
+    """Yield changes that reduce a finding's harm over all its trials without losing redundancy."""
+    fault, before = finding.outcome.fault, finding.outcome
+    helps_worst = partial(_helps_worst, finding, evaluator)
+
+    def may_help(change: ProposedChange) -> bool:
+        # Another cause may take over in the worst trial only.
+        is_option = not changes_topology(change)
+        return helps_worst(change) or (is_option and _changes_cause(finding, evaluator, change))
+
+    for change in filter(may_help, changes):
+        if safe := evaluator.preserve_redundancy(change, may_help):
+            after = evaluator.replay(Scenario(safe.settings, finding.placement), [fault])[fault]
+            if is_reduced(before, after, finding.harm):
+                yield safe
+
+
+def propose_pairs(
+    finding: Finding,
+    evaluator: FixEvaluator,
+    singles: Sequence[ProposedChange],
+    preferred: Sequence[ProposedChange],
+) -> Iterator[ProposedChange]:
+    """Yield pairs of changes, for a finding against which no single change helps.
+
+    A change that is unsafe alone joins the fixes of earlier findings, or fencing. A change that
+    only uncovers another cause, or helps a little, joins the other candidates. A partial outage
+    gets no pairs: they are expensive to try, and usually only move it to other users.
+    """
+    if finding.harm == "outage" and fault_row(finding.outcome).share:
+        return
+    uncovering = []
+    for change in singles:
+        if _helps_worst(finding, evaluator, change):
+            yield from (combine(each, change) for each in preferred if are_disjoint(each, change))
+        elif after := replay_worst(finding, evaluator, change.settings):
+            if worsened_harm(finding.outcome, after) == "split brain":
+                yield from propose_fencing(change, [after.fault], evaluator)
+            changed = evaluator.build(Scenario(change.settings))
+            if changed and (
+                _changes_cause(finding, evaluator, change)
+                or after.trials[0].amount_of(finding.harm) < (1 - MIN_EFFECT) * finding.amount
+            ):
+                uncovering.append((change, changed))
+    for change, changed in uncovering[:MAX_UNCOVERING]:
+        seconds = list_candidates(finding, changed)[:MAX_SECOND_CHANGES]
+        yield from (combine(change, second) for second in seconds)
+
+
+def propose_completions(
+    finding: Finding,
+    evaluator: FixEvaluator,
+    change: ProposedChange,
+    singles: Sequence[ProposedChange],
+) -> Iterator[ProposedChange]:
+    """Yield ``change`` together with each other change that shortens the remaining outage."""
+    before = replay_worst(finding, evaluator, change.settings)
+    for second in singles[:MAX_SECOND_CHANGES]:
+        if are_disjoint(change, second):
+            both = combine(change, second)
+            after = replay_worst(finding, evaluator, both.settings)
+            if before and after and _shortens_outage(before, after):
+                yield both
+
+
+def _shortens_outage(before: FaultOutcome, after: FaultOutcome) -> bool:
+    """Return whether an outage is much shorter, or no longer lasts until the repair."""
+    ends_by_itself = fault_row(after).worst.is_brief and not fault_row(before).worst.is_brief
+    return ends_by_itself or is_reduced(before, after, "outage")
+
+
+def propose_fencing(
+    change: ProposedChange, faults: Sequence[str], evaluator: FixEvaluator
+) -> Iterator[ProposedChange]:
+    """Yield a change together with each other that prevents its split brain after some faults."""
+    changed = evaluator.build(Scenario(change.settings))
+    if not faults or changed is None:
+        return
+    for second in candidate_fixes(changed, _TARGETED_HARMS["split brain"])[:MAX_SCREENED]:
+        both = combine(change, second)
+        screened = evaluator.replay(Scenario(both.settings), faults, evaluator.seeds[:1])
+        rows = map(fault_row, screened.values())
+        if any(row.two_masters.is_brief and row.writes_lost < MANY_WRITES for row in rows):
+            yield both
+
+
+def is_reduced(before: FaultOutcome, after: FaultOutcome, harm: HarmKind) -> bool:
+    """Return whether a harm is much smaller on average, and never greater, without loss of data."""
+    old, new = fault_row(before), fault_row(after)
+    if loses_far_more(before, after) or worsened_harm(before, after) == "split brain":
+        return False
+    if harm == "outage" and new.worst.ends < old.worst.ends == PERSON:
+        return True
+    if harm == "split brain":
+        if set() < {*new.two_masters_of} < {*old.two_masters_of}:
+            return True  # Each data store needs its own change.
+        if old.writes_lost > FEW_WRITES and new.writes_lost > ENOUGH * old.writes_lost:
+            return False
+    earlier, now = map(partial(_harm_per_trial, harm), (before, after))
+    share = ENOUGH_FOR_DELAY if harm == "outage" and old.worst.is_brief else ENOUGH
+    return fmean(now) <= share * fmean(earlier) and max(now) <= max(earlier)
+
+
+def _harm_per_trial(harm: HarmKind, outcome: FaultOutcome) -> list[float]:
+    """Return a harm in each trial; an outage is weighted by the share of users affected."""
+    return [
+        trial.amount_of(harm) * (trial.unserved.share if harm == "outage" else 1.0)
+        for trial in outcome.trials
+    ]
