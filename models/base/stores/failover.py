@@ -18,7 +18,7 @@ from sengu.models.base.spec.commands import Command
 from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters, Store
 from sengu.models.base.system import Lane
-from sengu.sim.state import Entity, computed, hidden
+from sengu.sim.state import Entity, computed, state
 from sengu.sim.ticker import Ticker
 
 if TYPE_CHECKING:
@@ -50,7 +50,7 @@ class ManagerOf(Entity, Generic[D_co]):
     """The commands that scripts can send to its programs."""
     store: Final[D_co]  # type: ignore[misc]  # see StoreOf
     has_manual_failover: Final[bool]
-    fencing: Fencing | None = hidden(None)
+    fencing: Fencing | None = state(None)
     """The actions of its hooks, if it supports any."""
 
     def __init__(self, infra: Infrastructure, store: D_co) -> None:
