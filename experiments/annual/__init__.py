@@ -1,21 +1,25 @@
-"""The annual estimate: mean downtime, split brain and lost writes a year, over the service life.
+"""The annual model: simulate single incidents once, and draw years from them.
 
-It is a Markov reward model. The states are what incidents leave behind, such as a moved master. In
-each state, the harm of each fault is integrated over the fault's duration by simulating single
-incidents. The same incidents give the transitions, and so the time that the design spends in each
-state. Pairs of overlapping faults add a correction. Where that model does not apply, whole years
-are simulated instead. ``docs/concepts.md`` has the method, and ``docs/validation.md`` its accuracy.
+The states of a design are what incidents leave behind, such as a moved master. In each state, each
+fault is simulated over the range of its durations. The resulting table gives the means through a
+Markov reward model, and risks and percentiles through drawn years. Where that does not apply, whole
+years are simulated. ``docs/concepts.md`` has the method, and ``docs/validation.md`` its accuracy.
 
-estimator.py    `estimate_year`, which chooses the method
-estimate.py     its result: means, sampling errors and confidence intervals
-table.py        the result as a table and as JSON rows
-harm.py         the harms that are measured
-sources.py      the recurring faults of a design under a profile
+estimator.py     `estimate_year`, which chooses the method
+estimate.py      its result; bounds.py: the confidence intervals; released.py: members of 0.5.0
+summary.py       the result in the form that tables and figures of studies take
+harm.py          the harms that are measured
+sources.py       the recurring faults of a design under a profile
 
-integration.py  explores the states, and allocates incidents where they reduce the error most
-cells.py        the incidents of one fault in one state
-overlaps.py     the correction for two faults at once
-sampling.py     quasi-random points, and the durations that they select
-incidents.py    simulates one incident
-whole_years.py  the fallback
+integration.py   explores the states, and allocates incidents where they reduce the error most
+cells.py         the incidents of one fault in one state
+overlaps.py      the correction for two faults at once
+sampling.py      quasi-random points, and the durations that they select
+incidents.py     simulates one incident
+
+table.py         the simulated incidents as arrays
+model.py         how often each of them occurs, with the sampling error
+lives.py         draws service lives from them
+distribution.py  risks and percentiles, of drawn or of whole years
+whole_years.py   the estimate where the model does not apply
 """

@@ -3,12 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from math import sqrt
 from typing import Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.annual.harm import Floats
+from sengu.experiments.annual.harm import (
+    DOWN,
+    LONG,
+    MEASURED,
+    Floats,
+    count_long_split_brains,
+    harm_names,
+    to_vector,
+)
 from sengu.experiments.annual.incidents import History, Outcome
 from sengu.experiments.annual.sampling import (
     Injection,
@@ -17,10 +24,24 @@ from sengu.experiments.annual.sampling import (
     select_probe,
 )
 from sengu.experiments.annual.sources import IncidentSource
+from sengu.experiments.annual.table import CellSample, weigh
 from sengu.experiments.simulation.recording.rest_state import RestState
 
 FIRST_SIZE: Final = 2
 """The size of a cell's first sample. Each refinement doubles it."""
+
+_PLAUSIBLE, _IMPLAUSIBLE = 1 / 3, 0.005
+"""Heuristic: a sample of n incidents may hide an outcome that has a probability of this / n.
+
+The first applies to an outage if the fault caused any downtime, and to a split brain if it caused a
+failover. For example, mysqlfailover exits in 1 failover of 130, and the outage lasts until the
+repair.
+"""
+
+_INTERVENTION_S: Final = 300.0
+"""Heuristic: how long a hidden outcome outlasts its fault, until an operator ends it."""
+
+_FAILOVERS: Final = [MEASURED.index(name) for name in ("failovers_true", "failovers_false")]
 
 Simulate = Callable[[History, Injection], Outcome]
 
@@ -29,6 +50,7 @@ class Point(NamedTuple):
     """A simulated incident; points sort by the duration of their fault."""
 
     position: float
+    place: int
     likelihood_ratio: float
     outcome: Outcome
 
@@ -44,42 +66,39 @@ def choose_history(histories: list[History], index: int, coordinate: float) -> H
 
 
 class Cell:
-    """The sample of one fault in one state.
+    """The growing sample of one fault in one state.
 
-    A severe *probe* comes first. If it does no harm and leaves the state unchanged, the cell is
-    taken to be harmless and is not sampled.
+    A severe *probe* comes first. If it has no effect, the cell starts without a sample.
 
     Attributes:
         state: the state before each incident.
         number: the index of the source.
         points: the sample, ordered by position.
-        weights: the probability that each point represents.
-        harms: the harm vector of each point.
     """
 
     def __init__(self, state: RestState, number: int, source: IncidentSource, seed: int) -> None:
         self.state, self.number, self.source = state, number, source
-        self._sequence = PointSequence(seed, *self.key)
+        self._key = source.name, *state.masters
+        self._sequence = PointSequence(seed, *self._key)
         self.points: list[Point] = []
-        self.weights: Floats = np.zeros(0)
-        self.harms: Floats = np.zeros(0)
-
-    @property
-    def key(self) -> tuple[str, ...]:
-        """The name of its random numbers. Cells with the same key have correlated errors."""
-        return self.source.name, *self.state.masters
 
     def run_probe(self, histories: list[History], simulate: Simulate) -> None:
         """Simulate the probe."""
         injection, position = select_probe(self.number, self.source, self._sequence.nonce(-1))
         history = choose_history(histories, 0, self._sequence.coordinate(-1, 1))
-        self.probe = Point(position, 0.0, simulate(history, injection))
+        self.probe = Point(position, -1, 0.0, simulate(history, injection))
         self._probe_quantile = injection.quantile
 
     @property
     def is_harmless(self) -> bool:
-        """Whether the probe had no effect."""
-        return not self.probe.outcome.harm.any() and self.probe.outcome.state == self.state
+        """Whether no incident so far had any effect."""
+        outcomes = (point.outcome for point in (self.probe, *self.points))
+        return not any(outcome.harm.any() or outcome.state != self.state for outcome in outcomes)
+
+    @property
+    def weights(self) -> Floats:
+        """The probability that each point represents."""
+        return weigh(np.array([point.likelihood_ratio for point in self.points]))
 
     @property
     def mean_duration_s(self) -> float:
@@ -94,17 +113,10 @@ class Cell:
         return min(probed_s, duration.mean_s + min(settling_s, 10 * duration.mean_s))
 
     @property
-    def lasting_outage_s(self) -> float:
-        """The mean downtime if every fault were an outage until its end; 0 if the probe is not."""
-        duration, probed = self.source.duration, self.probe.outcome
-        if duration is None or self._probe_quantile is None:
-            return 0.0
-        return duration.mean_s * float(probed.harm[0] > duration.value_at(self._probe_quantile) / 2)
-
-    @property
     def refinement_cost(self) -> int:
         """The expected cost of doubling the sample, in kernel events."""
-        return sum(point.outcome.cost for point in self.points)
+        costs = sum(point.outcome.cost for point in self.points)
+        return costs or FIRST_SIZE * self.probe.outcome.cost
 
     def refine(self, histories: list[History], simulate: Simulate) -> None:
         """Double the sample."""
@@ -115,22 +127,49 @@ class Cell:
                 self.number, self.source, position, hosts, sequence.nonce(index)
             )
             history = choose_history(histories, index, sequence.coordinate(index, 1))
-            self.points.append(Point(position, ratio, simulate(history, injection)))
+            self.points.append(Point(position, index, ratio, simulate(history, injection)))
         self.points.sort(key=lambda point: point.position)
-        self.harms = np.array([point.outcome.harm for point in self.points])
-        self.weights = np.array([point.likelihood_ratio for point in self.points]) / len(
-            self.points
+
+    def to_sample(
+        self, number_of: Callable[[RestState], int], write_rates: dict[str, float]
+    ) -> CellSample:
+        """Return the sample as arrays; ``write_rates`` are the writes a second to each store."""
+        outcomes = [point.outcome for point in self.points]
+        width = len(harm_names(tuple(write_rates)))
+        harms = np.array([outcome.harm for outcome in outcomes]).reshape(-1, width)
+        return CellSample(
+            number_of(self.state),
+            self.number,
+            self._key,
+            np.array([point.place for point in self.points], dtype=np.int64),
+            np.array([point.likelihood_ratio for point in self.points]),
+            harms,
+            np.array([number_of(outcome.state) for outcome in outcomes], dtype=np.int64),
+            *self._hidden_outcomes(harms, write_rates),
         )
-        # The shortest fault takes the remaining probability, which makes a constant harm exact.
-        self.weights[0] = max(0.0, 1.0 - self.weights[1:].sum())
 
-    def error_terms(self, values: Floats) -> Floats:
-        """Return terms whose squares add up to the variance of ``weights @ values``.
+    def _hidden_outcomes(
+        self, harms: Floats, write_rates: dict[str, float]
+    ) -> tuple[Floats, Floats]:
+        """Return the harms and the counts of what the sample may have missed.
 
-        With one point in each stratum, the variance is estimated from successive differences (K.
-        Wolter, "Introduction to Variance Estimation", 2007, chapter 8). That is conservative.
+        These are an outage until the fault's end, a split brain, and last a move to another state.
+        Only a transient fault leaves two masters with clients for its whole duration.
         """
-        size = len(self.points)
-        contributions = self.weights[:, None] * (values - values[0])
-        terms: Floats = np.diff(contributions, axis=0) * sqrt(size / (2 * (size - 1)))
-        return terms
+        source, seen = self.source, np.vstack([harms, self.probe.outcome.harm]).any(axis=0)
+        fails_over = seen[_FAILOVERS].any()
+        lasts_s = source.duration.mean_s if source.duration else self.mean_duration_s
+        mean_down_s = self.weights @ harms[:, DOWN]
+        # A fault of some of a site's hosts may also be milder than all that were sampled.
+        missed_s = max(0.0, lasts_s - mean_down_s * (not source.exposed_hosts))
+        outage = {"down_s": missed_s + _INTERVENTION_S * fails_over}
+        split_s = lasts_s if source.is_transient else _INTERVENTION_S * fails_over
+        written_s = lasts_s if source.is_transient else min(mean_down_s, 1.0)
+        split = {f"split_brain_s:{store}": split_s for store in write_rates}
+        split |= {f"writes_lost:{store}": written_s * rate for store, rate in write_rates.items()}
+        split["split_brain_s"] = split_s * bool(write_rates)
+        split["writes_lost"] = written_s * max(write_rates.values(), default=0.0)
+        vectors = np.array([to_vector(harm, tuple(write_rates)) for harm in (outage, split, {})])
+        vectors[:, LONG] = count_long_split_brains(vectors)
+        counts = np.where([seen[DOWN] or fails_over, fails_over], _PLAUSIBLE, _IMPLAUSIBLE)
+        return vectors, np.append(counts, _PLAUSIBLE * fails_over)

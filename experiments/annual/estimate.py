@@ -1,33 +1,37 @@
-"""The result of the annual estimate: means, their sampling errors, and confidence intervals.
-
-The sampling error of each mean is carried as `REPLICATES` random deviations (a multiplier
-bootstrap). Deviations add and subtract as the means do, so the error of any sum of faults, or of
-the difference between two designs, follows from them. Designs that met the same incidents share
-their multipliers, and the common part of their errors cancels.
-"""
+"""The result of the annual estimate: means, risks and percentiles, with confidence intervals."""
 
 from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from hashlib import shake_128
+from functools import partial
+from math import exp
 from typing import Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.annual.harm import NEGLIGIBLE, Floats, coefficients_of
+from sengu.experiments.annual.bounds import Figure
+from sengu.experiments.annual.distribution import DrawnYears, HarmDistribution
+from sengu.experiments.annual.harm import (
+    NEGLIGIBLE,
+    Floats,
+    coefficients_of,
+    count_long_split_brains,
+)
+from sengu.experiments.annual.model import REPLICATES, AnnualModel
 from sengu.experiments.annual.released import MeanYear, list_years
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.results.assumed_parts import assumed_targets
 from sengu.experiments.results.metrics import (
     DOWNTIME,
+    LONG_SPLIT_BRAIN_S,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
     Metric,
 )
-from sengu.experiments.results.statistics.compound_poisson import compound_bounds
+from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.statistics.unknown_rates import (
     RateUncertainty,
@@ -37,9 +41,6 @@ from sengu.experiments.results.statistics.unknown_rates import (
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_S
 
-REPLICATES: Final = 128
-"""Heuristic: they determine a standard error to within 6 %."""
-
 HARM_OF: Final = {
     DOWNTIME: "down_s",
     SPLIT_BRAIN: "split_brain_s",
@@ -47,18 +48,6 @@ HARM_OF: Final = {
     SPLIT_BRAIN_RISK: "long_split_brains",
 }
 """The harm that measures each metric."""
-
-_NORMAL_975: Final = 1.96
-
-_ROUGH_SHARE: Final = 0.25
-"""Heuristic: a mean with a larger relative standard error is marked as rough."""
-
-
-def random_signs(count: int, *name: str) -> Floats:
-    """Return random signs for ``count`` error terms, shape (`REPLICATES`, count), keyed by name."""
-    digest = shake_128(repr((count, name)).encode()).digest(REPLICATES * count // 8)
-    bits = np.unpackbits(np.frombuffer(digest, np.uint8)).reshape(REPLICATES, count)
-    return 2 * bits.astype(np.float64) - 1
 
 
 class YearlyFault(NamedTuple):
@@ -69,9 +58,7 @@ class YearlyFault(NamedTuple):
         stores: the names of the design's data stores, in the order of harm vectors.
         mean: the mean harm vector a year.
         errors: the deviations of the mean, shape (`REPLICATES`, harms).
-        unseen: how much one more rare incident could add to the mean; widens the upper bound.
-        unseen_variance_s2: the variance of the downtime that a small sample may hide. Like
-            ``unseen``, it widens the interval of a mean, but not that of a paired difference.
+        unseen: how much an outcome that the sample missed could add; widens the upper bound.
     """
 
     source: IncidentSource
@@ -79,7 +66,6 @@ class YearlyFault(NamedTuple):
     mean: Floats
     errors: Floats
     unseen: Floats
-    unseen_variance_s2: float = 0.0
 
     @property
     def name(self) -> str:
@@ -101,7 +87,6 @@ class YearlyFault(NamedTuple):
             mean=factor * self.mean,
             errors=factor * self.errors,
             unseen=factor * self.unseen,
-            unseen_variance_s2=factor**2 * self.unseen_variance_s2,
         )
 
     # Released names ------------------------------------------------------------------------------
@@ -134,6 +119,7 @@ class YearlyTotal:
         placements: the share of the service life for each set of masters, by their sorted
             addresses. The first is that of the design file.
         first_year_down_s: the downtime in the first year; None after a fallback.
+        distribution: the source of risks and percentiles; None for a part of an estimate.
     """
 
     faults: tuple[YearlyFault, ...]
@@ -141,10 +127,12 @@ class YearlyTotal:
     fallback: str = field(default="", kw_only=True)
     placements: Mapping[tuple[str, ...], float] = field(default_factory=dict, kw_only=True)
     first_year_down_s: float | None = field(default=None, kw_only=True)
+    distribution: HarmDistribution | None = field(default=None, kw_only=True, repr=False)
 
     def mean_of(self, harm: str) -> float:
         """Return the annual mean of a harm; ``harm.py`` has their names."""
-        return sum(fault.mean_of(harm) for fault in self.faults)
+        means = (fault.mean @ coefficients_of(harm, fault.stores) for fault in self.faults)
+        return max(0.0, float(sum(means)))
 
     @property
     def downtime_by_cause(self) -> dict[str, float]:
@@ -172,26 +160,25 @@ class YearlyTotal:
 
     def interval_of(self, harm: str) -> Interval:
         """Return the mean of a harm with its 95 % confidence interval: sampling error only."""
-        mean, variance = self.mean_of(harm), float(np.mean(self._errors(harm) ** 2))
-        period = "year" if self.fallback else INCIDENT
-        if mean <= 0.0:
-            return Interval(0.0, 0.0, None, "never seen", self.sample_size, 0, period=period)
-        unseen = max(fault.unseen @ coefficients_of(harm, fault.stores) for fault in self.faults)
-        # A harm that was the same in every incident has no sampling error.
-        squares = np.array(max(variance + self._unseen_variance(harm), (1e-6 * mean) ** 2))
-        low, high = compound_bounds(np.array(mean), squares, np.array(max(unseen, 0.0)), 0.95)
-        is_rough = variance > (_ROUGH_SHARE * mean) ** 2
-        method = "gamma bounds, multiplier bootstrap"
-        return Interval(
-            mean,
-            float(low),
-            float(high),
-            method,
-            self.sample_size,
-            self.sample_size,
-            is_rough,
-            period=period,
-        )
+        return self.figure_of(harm).interval(self.sample_size, self._period, largest=_largest(harm))
+
+    def figure_of(self, harm: str) -> Figure:
+        """Return the mean of a harm with its errors."""
+        errors, unseen = np.zeros(REPLICATES), [0.0]
+        for fault in self.faults:
+            coefficients = coefficients_of(harm, fault.stores)
+            errors += fault.errors @ coefficients
+            unseen.append(max(0.0, float(fault.unseen @ coefficients)))
+        hidden = max(unseen) if self.fallback else float(np.linalg.norm(unseen))
+        return Figure(self.mean_of(harm), errors, hidden)
+
+    def risk(self, longer_than_s: float = LONG_SPLIT_BRAIN_S) -> Interval:
+        """Return the probability that a year has a split brain longer than this."""
+        if self.distribution is not None:
+            return self.distribution.risk(longer_than_s)
+        count = self.interval_of("long_split_brains")
+        low, p, high = (1 - exp(-(mean or 0.0)) for mean in (count.low, count.estimate, count.high))
+        return replace(count, estimate=p, low=low, high=high)
 
     def rate_range_of(self, harm: str) -> Interval | None:
         """Return the 95 % range of a mean that also allows for uncertain failure rates.
@@ -212,29 +199,42 @@ class YearlyTotal:
         parts = {
             cause: self.restrict_to(faults).interval_of(harm) for cause, faults in by_cause.items()
         }
-        return add_rate_uncertainty(self.interval_of(harm), parts, RateUncertainty(rates))
+        interval = add_rate_uncertainty(self.interval_of(harm), parts, RateUncertainty(rates))
+        return replace(interval, high=min(interval.high or 0.0, _largest(harm)))
 
     def reduction(self, harm: str, baseline: YearlyTotal) -> Interval:
         """Return how much less of a harm there is than in ``baseline``, with its 95 % interval."""
-        difference = baseline.mean_of(harm) - self.mean_of(harm)
-        errors = baseline._errors(harm) - self._errors(harm)
-        reach = _NORMAL_975 * float(np.sqrt(np.mean(errors**2)))
-        return Interval(
-            difference,
-            difference - reach,
-            difference + reach,
-            "normal, paired multiplier bootstrap",
-            min(self.sample_size, baseline.sample_size),
-            None,
-            period="year" if self.fallback else INCIDENT,
+        figures = [baseline.figure_of(harm), self.figure_of(harm)]
+        if models := _pair_models(baseline, self):
+            figures = [
+                Figure(float(model.frequencies @ values), model.deviations @ values)
+                for model in models
+                for values in [model.harms @ coefficients_of(harm, model.table.stores)]
+            ]
+        size = min(self.sample_size, baseline.sample_size)
+        return figures[0].minus(figures[1], size, self._period)
+
+    def risk_reduction(
+        self, baseline: YearlyTotal, longer_than_s: float = LONG_SPLIT_BRAIN_S
+    ) -> Interval:
+        """Return how much lower the split-brain risk is than in ``baseline``."""
+        if not (models := _pair_models(baseline, self)):
+            return difference_of_means(baseline.risk(longer_than_s), self.risk(longer_than_s))
+        count = partial(count_long_split_brains, longer_than_s=longer_than_s)
+        before, after = (
+            year.distribution.probability(0.5, 1, count, model)
+            for year, model in zip((baseline, self), models, strict=True)
+            if isinstance(year.distribution, DrawnYears)
         )
+        return before.minus(after, min(self.sample_size, baseline.sample_size))
 
     def excess(self, metric: Metric, other: YearlyTotal) -> Interval | None:
         """Return how much more of a metric there is than in ``other``; None if it is negligible."""
         harm = HARM_OF.get(metric)
         if harm is None:
             return None
-        excess = other.reduction(harm, self)
+        is_risk = metric == SPLIT_BRAIN_RISK
+        excess = other.risk_reduction(self) if is_risk else other.reduction(harm, self)
         return excess if abs(excess.estimate) >= NEGLIGIBLE.get(harm, 0.01) else None
 
     def rescale_to(self, sources: Sequence[IncidentSource]) -> YearlyTotal:
@@ -245,7 +245,7 @@ class YearlyTotal:
             for fault in self.faults
             for source in [rates.get(fault.name, fault.source)]
         )
-        return replace(self, faults=rank_by_harm(faults), first_year_down_s=None)
+        return replace(self, faults=rank_by_harm(faults), first_year_down_s=None, distribution=None)
 
     @property
     def in_trouble_s(self) -> float:
@@ -282,7 +282,7 @@ class YearlyTotal:
                 mean=fault.mean @ swap, errors=fault.errors @ swap, unseen=fault.unseen @ swap
             )
 
-        return replace(self, faults=tuple(map(restrict, self.faults)))
+        return replace(self, faults=tuple(map(restrict, self.faults)), distribution=None)
 
     def told(self, harm: str) -> str:
         """Format a mean: ``2.6 min``."""
@@ -302,13 +302,19 @@ class YearlyTotal:
         """Call `reduction`; ``looks`` is ignored."""
         return self.reduction(harm, before)
 
-    def _unseen_variance(self, harm: str) -> float:
-        return sum(
-            fault.unseen_variance_s2
-            for fault in self.faults
-            if coefficients_of(harm, fault.stores)[0]
-        )
+    @property
+    def _period(self) -> str:
+        return "year" if self.fallback else INCIDENT
 
-    def _errors(self, harm: str) -> Floats:
-        errors = (fault.errors @ coefficients_of(harm, fault.stores) for fault in self.faults)
-        return sum(errors, np.zeros(REPLICATES))
+
+def _largest(harm: str) -> float:
+    """Return the most of a harm that a year can have."""
+    return YEAR_S if harm.partition(":")[0].endswith("_s") else np.inf
+
+
+def _pair_models(first: YearlyTotal, second: YearlyTotal) -> tuple[AnnualModel, ...]:
+    """Return the parts of two samples to compare; nothing unless both are tables of incidents."""
+    one, other = first.distribution, second.distribution
+    if isinstance(one, DrawnYears) and isinstance(other, DrawnYears):
+        return one.model.paired_with(other.model), other.model.paired_with(one.model)
+    return ()

@@ -2,30 +2,34 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
-from sengu.experiments.annual.estimate import YearlyTotal, rank_by_harm
+import numpy as np
+
+from sengu.experiments.annual.distribution import DrawnYears
+from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal, rank_by_harm
+from sengu.experiments.annual.harm import DOWN
 from sengu.experiments.annual.incidents import NotIntegrable
 from sengu.experiments.annual.integration import Effort, Integration
+from sengu.experiments.annual.model import AnnualModel
 from sengu.experiments.annual.sources import IncidentSource, list_sources
-from sengu.experiments.annual.whole_years import simulate_service_lives
+from sengu.experiments.annual.table import IncidentTable
+from sengu.experiments.annual.whole_years import simulate_years
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.sim.distributions import Replay
 
-FULL: Final = Effort(error_share=0.04, max_events=100_000, min_occupancy=0.005, overtime=4)
+FULL: Final = Effort(0.04, max_events=100_000, min_occupancy=0.005, overtime=3, years=100)
 """Heuristic: the effort of every figure that is printed. 10,000 events take about a CPU second."""
 
-ROUGH: Final = Effort(error_share=0.15, max_events=12_000, min_occupancy=0.05)
+ROUGH: Final = Effort(0.15, max_events=12_000, min_occupancy=0.05)
 """Heuristic: the effort with which candidate designs are screened."""
 
-_RARE_PER_YEAR: Final = 0.2
-"""Heuristic: a rarer fault is treated as exponential, whatever the distribution of its arrivals.
-
-Its rate is exact either way, and whole years would contain too few such faults to do better.
-"""
+OnProgress = Callable[[float], object]
+"""Called with a lower bound on the share of the work that is done."""
 
 
 def estimate_year(
@@ -35,12 +39,11 @@ def estimate_year(
     *,
     rough: bool = False,
     sources: list[IncidentSource] | None = None,
-    on_progress: Callable[[float], object] = lambda share: None,
+    on_progress: OnProgress = lambda share: None,
 ) -> YearlyTotal:
-    """Estimate the mean annual harm of a design over its service life.
+    """Estimate the annual harm of a design over its service life.
 
     The result depends only on the arguments. With ``sources``, other faults may be left out.
-    ``on_progress`` is called with a lower bound on the share of the work that is done.
     """
     return AnnualEstimator(design, profile, seed, sources).estimate(on_progress, rough=rough)
 
@@ -55,52 +58,96 @@ class AnnualEstimator:
         seed: int = 0,
         sources: list[IncidentSource] | None = None,
     ) -> None:
-        self._design, self._profile, self._seed, self._sources = design, profile, seed, sources
+        self._design, self._profile, self._seed = design, profile, seed
+        self._sources = list_sources(design, profile) if sources is None else sources
         self._integration: Integration | None = None
 
     def estimate(
-        self, on_progress: Callable[[float], object] = lambda share: None, *, rough: bool = False
+        self, on_progress: OnProgress = lambda share: None, *, rough: bool = False
     ) -> YearlyTotal:
         """Return the estimate. A rough one must be requested first, if at all."""
-        design, profile, seed = self._design, self._profile, self._seed
-        sources = list_sources(design, profile) if self._sources is None else self._sources
+        design, profile, sources, seed = self._design, self._profile, self._sources, self._seed
         try:
-            _require_memoryless(design, profile, sources)
-            if (integration := self._integration) is None:
-                integration = Integration(design, profile, sources, seed)
-                integration.run(ROUGH, on_progress if rough else lambda share: None)
-            self._integration = integration if rough else None
-            if not rough:
-                integration.run(FULL, on_progress)
-            return _summarise(integration)
+            return summarise_table(self.tabulate(on_progress, rough=rough), sources, seed)
         except NotIntegrable as error:
             reason = str(error)
+        years = (ROUGH if rough else FULL).years if sources or profile.planned else ROUGH.years
+        return simulate_years(design, profile, sources, seed, years, reason, on_progress)
+
+    def tabulate(
+        self,
+        on_progress: OnProgress = lambda share: None,
+        *,
+        rough: bool = False,
+        other_rates: Sequence[list[IncidentSource]] = (),
+    ) -> IncidentTable:
+        """Simulate the incidents; raises NotIntegrable if the model does not apply.
+
+        ``other_rates`` are the same sources at further rates that the table must serve.
+        """
+        require_integrable(self._design, self._profile, self._sources)
+        integration, self._integration = self._integration, None
+        try:
+            if integration is None:
+                integration = Integration(self._design, self._profile, self._sources, self._seed)
+                integration.run(ROUGH, on_progress if rough else lambda share: None)
+            if rough:
+                self._integration = integration
+                return integration.table()
+            integration.run(FULL, on_progress)
+            for integration.sources in other_rates:
+                more = integration.cost + FULL.max_events // len(other_rates)
+                integration.run(FULL._replace(max_events=more, overtime=1), lambda share: None)
+            return integration.table()
         finally:
-            integration = None  # The collection below must be able to free its worlds.
+            integration = None  # The collection must be able to free its worlds.
             collect_after_run()
-        budget = (ROUGH if rough else FULL).max_events
-        return simulate_service_lives(design, profile, sources, seed, budget, reason, on_progress)
 
 
-def _summarise(integration: Integration) -> YearlyTotal:
-    return YearlyTotal(
-        rank_by_harm(integration.faults()),
-        sample_size=integration.incidents,
-        placements=integration.placement_shares(),
-        first_year_down_s=sum(fault.mean_of("down_s") for fault in integration.faults(years=1)),
-    )
-
-
-def _require_memoryless(
-    design: DesignSpec, profile: ProfileSpec, sources: list[IncidentSource]
+def require_integrable(
+    design: DesignSpec, profile: ProfileSpec, sources: Sequence[IncidentSource]
 ) -> None:
-    """Raise NotIntegrable unless the next fault is independent of the time and of earlier ones."""
-    if not sources:
-        raise NotIntegrable("no random fault affects the design")
-    for source in sources:
-        if source.has_memory and source.per_year > _RARE_PER_YEAR:
-            raise NotIntegrable(f"the time between {source.cause} faults is not exponential")
+    """Raise NotIntegrable if the input alone shows that single incidents will not do."""
     if design.swapped_stores or any(
         resolve_targets(work, design) for work in profile.planned.values()
     ):
         raise NotIntegrable("planned work follows a calendar")
+    if design.scripts:
+        raise NotIntegrable("a script may act at any time")
+    if not sources:
+        raise NotIntegrable("no random fault affects the design")
+    for source in sources:
+        if isinstance(source.every, Replay):
+            raise NotIntegrable(f"{source.cause} replays a trace")
+
+
+def summarise_table(
+    table: IncidentTable, sources: Sequence[IncidentSource], seed: int
+) -> YearlyTotal:
+    """Return the annual harm that a table of incidents implies at the rates of ``sources``."""
+    distribution = DrawnYears(AnnualModel(table, sources), seed)
+    model = distribution.model
+    first_year = AnnualModel(table, sources, years=1)
+    return YearlyTotal(
+        rank_by_harm(_split_by_source(model)),
+        sample_size=table.size,
+        placements=model.placement_shares(),
+        first_year_down_s=max(0.0, float(first_year.frequencies @ first_year.harms[:, DOWN])),
+        distribution=distribution,
+    )
+
+
+def _split_by_source(model: AnnualModel) -> Iterator[YearlyFault]:
+    """Yield the annual harm of each source; interchangeable hosts share their representative's."""
+    for source, number in zip(model.sources, model.table.representatives, strict=True):
+        share = source.effective_per_year / model.rates[number]
+        rows, hidden = model.origins == number, model.hidden_origins == number
+        harms = share * model.harms[rows]
+        hidden_harms = model.hidden_frequencies[hidden, None] * model.hidden_harms[hidden]
+        yield YearlyFault(
+            source,
+            model.table.stores,
+            model.frequencies[rows] @ harms,
+            model.deviations[:, rows] @ harms,
+            share**0.5 * np.linalg.norm(hidden_harms, axis=0),
+        )

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from functools import cache
 from typing import Final
 
@@ -10,26 +9,38 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
-from sengu.experiments.simulation.recording.recorder import Incident, Recorder
+from sengu.experiments.simulation.recording.recorder import Recorder
+from sengu.models.base.stores.stages import STAGES
 from sengu.sim.clock import to_seconds
 
 Floats = NDArray[np.float64]
+Ints = NDArray[np.int64]
+
+COUNTS: Final = ("failovers_true", "failovers_false", "failovers_missed", "pages", "interventions")
+"""The counters that have the same name as a harm and as a column of ``runs``."""
 
 MEASURED: Final = (
     "down_s",
     "split_brain_s",
     "writes_lost",
+    "long_split_brains",
     "needless_failovers",
     "split_unserved_s",
     "split_written_s",
-    "long_split_brains",
+    "escalated_s",
+    *COUNTS,
+    *(f"stage:{stage}" for stage in STAGES),
 )
-"""The first entries of a harm vector; the lost writes of each data store follow.
+"""The first entries of a harm vector; `harm_names` adds those of the data stores.
 
-``down_s`` is the headline downtime, of which ``split_unserved_s`` fall into a split brain.
-``split_written_s`` is the part of a split brain in which clients write to both masters.
-``long_split_brains`` counts the incidents with a split brain longer than `LONG_SPLIT_BRAIN_S`.
+``down_s`` is the headline downtime, of which ``split_unserved_s`` fall into a split brain; the
+stages divide the rest. ``split_written_s`` is the part of a split brain in which clients write to
+both masters, and ``escalated_s`` the downtime after an escalation. ``long_split_brains`` is the
+result of `count_long_split_brains`.
 """
+
+DOWN, SPLIT, LOST, LONG = range(4)
+"""The indices of the headline harms."""
 
 _DERIVED: Final = {
     "class_down_s": {"down_s": 1.0, "split_unserved_s": -1.0},
@@ -41,61 +52,53 @@ NEGLIGIBLE: Final = {"down_s": 6.0, "split_brain_s": 1.0, "writes_lost": 1.0}
 """Heuristic: nobody changes a design for less of a harm a year than this."""
 
 
-def read_harm(recorder: Recorder) -> Floats:
-    """Return the harm that a closed recorder has measured."""
-    lost = [store.lost_writes for store in recorder.world.stores.values()]
-    return np.array(
-        [
-            recorder.unserved_s,
-            recorder.class_seconds("split-brain"),
-            sum(lost),
-            recorder.failovers.needless_count,
-            recorder.split_unserved_s,
-            recorder.split_written_s,
-            sum(_split_brain_s(incident) > LONG_SPLIT_BRAIN_S for incident in recorder.incidents),
-            *lost,
-        ]
-    )
+@cache
+def harm_names(stores: tuple[str, ...]) -> tuple[str, ...]:
+    """Return the name of each entry of a harm vector, such as ``writes_lost:cache``."""
+    by_store = (f"{harm}:{store}" for harm in ("writes_lost", "split_brain_s") for store in stores)
+    return (*MEASURED, *by_store)
 
 
-def split_by_incident(recorder: Recorder) -> Iterator[Floats]:
-    """Yield the harm vector of each incident of a closed recorder.
+def to_vector(harms: dict[str, float], stores: tuple[str, ...]) -> Floats:
+    """Return the harm vector with these entries; the others are 0."""
+    return np.array([harms.get(name, 0.0) for name in harm_names(stores)], dtype=np.float64)
 
-    Needless failovers and written split brain are known only in total, and are shared pro rata.
+
+def count_long_split_brains(harms: Floats, longer_than_s: float = LONG_SPLIT_BRAIN_S) -> Floats:
+    """Return 1 for each harm vector with a long split brain, and 0 for the others.
+
+    The excess of overlapping faults counts -1 if they shorten a split brain by that much.
     """
+    counts: Floats = np.sign(harms[..., SPLIT]) * (np.abs(harms[..., SPLIT]) > longer_than_s)
+    return counts
+
+
+def read_harm(recorder: Recorder) -> Floats:
+    """Return the harm that a closed recorder has measured, without the long split brains."""
     totals = recorder.totals()
-    failovers = totals["failovers_true"] + totals["failovers_false"]
-    needless_share = totals["failovers_needless"] / max(failovers, 1)
-    written_share = recorder.split_written_s / (recorder.class_seconds("split-brain") or 1.0)
-    for incident in recorder.incidents:
-        split_s = _split_brain_s(incident)
-        lost = [max(0.0, writes) for writes in incident.writes_lost_of.values()]
-        yield np.array(
-            [
-                incident.unserved_s,
-                split_s,
-                sum(lost),
-                needless_share * (incident.failovers_true + incident.failovers_false),
-                to_seconds(incident.split_unserved_ns),
-                written_share * split_s,
-                split_s > LONG_SPLIT_BRAIN_S,
-                *lost,
-            ]
-        )
-
-
-def _split_brain_s(incident: Incident) -> float:
-    return to_seconds(incident.seconds_ns.get("split-brain", 0))
+    harms = {name: totals[name] for name in COUNTS} | {
+        "down_s": recorder.unserved_s,
+        "split_brain_s": recorder.class_seconds("split-brain"),
+        "writes_lost": recorder.writes_lost,
+        "needless_failovers": totals["failovers_needless"],
+        "split_unserved_s": recorder.split_unserved_s,
+        "split_written_s": recorder.split_written_s,
+        "escalated_s": recorder.escalated_s,
+    }
+    harms |= {f"stage:{stage}": to_seconds(ns) for stage, ns in recorder.stages.totals_ns.items()}
+    for name, store in recorder.world.stores.items():
+        split_ns = recorder.two_masters[name].totals_ns.get(True, 0)
+        harms[f"writes_lost:{name}"] = store.lost_writes
+        harms[f"split_brain_s:{name}"] = to_seconds(split_ns)
+    return to_vector(harms, tuple(recorder.world.stores))
 
 
 @cache
 def coefficients_of(harm: str, stores: tuple[str, ...]) -> Floats:
     """Return the vector whose product with a harm vector is the harm of that name.
 
-    ``writes_lost:NAME`` names the lost writes of one data store.
+    Raises ValueError for an unknown name.
     """
-    names = [*MEASURED, *(f"writes_lost:{store}" for store in stores)]
-    coefficients = np.zeros(len(names))
-    for name, coefficient in _DERIVED.get(harm, {harm: 1.0}).items():
-        coefficients[names.index(name)] = coefficient
-    return coefficients
+    if harm not in _DERIVED and harm not in harm_names(stores):
+        raise ValueError(f"unknown harm '{harm[:60]}'; choose from {', '.join(harm_names(stores))}")
+    return to_vector(_DERIVED.get(harm, {harm: 1.0}), stores)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import partial
 from typing import Final, NamedTuple
 
-from sengu.experiments.annual.harm import Floats, read_harm
+from sengu.experiments.annual.harm import LONG, Floats, count_long_split_brains, read_harm
 from sengu.experiments.annual.sampling import Injection
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.simulation.recording.driven_world import (
@@ -34,6 +34,9 @@ _NEVER_NS: Final = SERVICE_LIFE_YEARS * YEAR_NS
 
 _GAP_NS: Final = (DAY_NS, 13 * DAY_NS)
 """Heuristic: the range of the time between two incidents. It randomises the timers' phases."""
+
+_GRID_NS: Final = 30 * DAY_NS
+"""A gap starts at a multiple of this, so that similar designs meet the same timer phases."""
 
 _MAX_CHECKPOINTS: Final = 40
 """A checkpoint of the largest shipped design takes about 4 MB."""
@@ -84,6 +87,15 @@ class IncidentRunner:
         """Return the state that the design file describes."""
         return read_rest_state(self._restore(History(0)).world)
 
+    def write_rates(self) -> dict[str, float]:
+        """Return the writes a second to each data store."""
+        world = self._restore(History(0)).world
+        rates = dict.fromkeys(world.stores, 0.0)
+        for instance in world.instances:
+            for pool in instance.pools:
+                rates[pool.store] += pool.spec.write_rate
+        return rates
+
     def run(
         self, history: History, first: Injection, second: tuple[int, Injection] | None = None
     ) -> Outcome:
@@ -107,6 +119,7 @@ class IncidentRunner:
         self.cost += cost
         # Differences of running totals leave rounding errors.
         harm = (_harm_so_far(run) - before).round(6)
+        harm[LONG] = count_long_split_brains(harm)
         return Outcome(
             harm, read_rest_state(run.world), to_seconds(run.kernel.now - start_ns), cost
         )
@@ -144,7 +157,8 @@ def _wait(run: DrivenWorld, injection: Injection) -> None:
     run.kernel.branch(injection.nonce)
     for store in run.world.stores.values():
         store.redraw_tiebreakers()
-    run.kernel.run_until(run.kernel.now + run.kernel.stream("annual", "gap").between(*_GAP_NS))
+    start_ns = run.kernel.now + -run.kernel.now % _GRID_NS
+    run.kernel.run_until(start_ns + run.kernel.stream("annual", "gap").between(*_GAP_NS))
 
 
 def _harm_so_far(run: DrivenWorld) -> Floats:

@@ -12,10 +12,11 @@ from typing import Final
 import numpy as np
 
 from sengu.experiments.annual.cells import Cell, choose_history
-from sengu.experiments.annual.harm import Floats
+from sengu.experiments.annual.harm import LONG, Floats, count_long_split_brains
 from sengu.experiments.annual.incidents import History, IncidentRunner
 from sengu.experiments.annual.sampling import Injection, PointSequence, select_injection
 from sengu.experiments.annual.sources import IncidentSource
+from sengu.experiments.annual.table import OverlapSample
 from sengu.experiments.simulation.recording.rest_state import RestState
 from sengu.sim.clock import YEAR_S, from_seconds
 
@@ -32,8 +33,7 @@ class Overlaps:
 
     Attributes:
         exposure_s: the exposure of all pairs; roughly the downtime if every overlap were an outage.
-        first_sources: the index of the source that began each sampled pair.
-        contributions: the annual harm vector that each pair adds; ordered by position.
+        size: the number of sampled pairs.
         refinement_cost: the expected cost of doubling the sample, in kernel events.
     """
 
@@ -47,7 +47,7 @@ class Overlaps:
         """Create an empty sample. ``cells`` maps each state to the cell of each source."""
         self._cells, self._sources = [*cells.values()], sources
         self._sequence = PointSequence(seed, "overlaps")
-        rates = np.array([source.per_year * source.p_effective for source in sources])
+        self._rates = rates = np.array([source.effective_per_year for source in sources])
         durations_s = [[cell.mean_duration_s for cell in row] for row in self._cells]
         first_s = np.maximum(durations_s, _MIN_DURATION_S)[:, :, None]
         self._potential_s2 = first_s * np.minimum(first_s, first_s.transpose(0, 2, 1))
@@ -55,31 +55,26 @@ class Overlaps:
         # Similar pairs are neighbours in the sequence if the state varies fastest.
         self._cumulative_s = exposures.transpose(1, 2, 0).cumsum()
         self.exposure_s = float(self._cumulative_s[-1])
-        self._points: list[tuple[float, int, Floats]] = []
-        self.first_sources: list[int] = []
-        self.contributions: Floats = np.zeros(0)
-        self.refinement_cost = 0
+        self._pairs: list[tuple[tuple[int, int], float, Floats]] = []
+        self.size = self.refinement_cost = 0
 
-    @property
-    def error_terms(self) -> Floats:
-        """A term for each pair; their squares add up to the variance of the correction."""
-        terms: Floats = self.contributions - self.contributions.mean(axis=0)
-        return terms
+    def to_sample(self) -> OverlapSample:
+        """Return the sample as arrays."""
+        sources, weights, harms = map(np.array, zip(*self._pairs, strict=True))
+        return OverlapSample(sources, weights / self.size, harms)
 
     def refine(self, histories: Mapping[RestState, list[History]], runner: IncidentRunner) -> None:
         """Double the sample."""
-        size, cost = len(self._points), runner.cost
-        for index in range(size, max(_FIRST_SIZE, 2 * size)):
-            self._points.append(self._simulate(index, histories, runner))
+        cost = runner.cost
+        for index in range(self.size, max(_FIRST_SIZE, 2 * self.size)):
+            self._pairs.append(self._simulate(index, histories, runner))
+        self.size = len(self._pairs)
         self.refinement_cost += runner.cost - cost
-        self._points.sort(key=lambda point: point[0])
-        self.first_sources = [source for _, source, _ in self._points]
-        self.contributions = np.array([harm for _, _, harm in self._points]) / len(self._points)
 
     def _simulate(
         self, index: int, histories: Mapping[RestState, list[History]], runner: IncidentRunner
-    ) -> tuple[float, int, Floats]:
-        """Return the position of a pair, its first source, and the annual harm that it implies."""
+    ) -> tuple[tuple[int, int], float, Floats]:
+        """Return the sources of a pair, its weight in a sample of one, and its excess harm."""
         sequence, count = self._sequence, len(self._sources)
         position = sequence.position(index)
         place = int(np.searchsorted(self._cumulative_s, position * self.exposure_s))
@@ -96,7 +91,9 @@ class Overlaps:
             excess -= runner.run(history, second._replace(nonce=first.nonce)).harm
         weight = self.exposure_s * alone.duration_s * first_ratio * second_ratio
         potential_s2 = self._potential_s2[state, first_number, second_number]
-        return position, first_number, excess * weight / potential_s2
+        rates = self._rates[first_number] * self._rates[second_number]
+        excess[LONG] = count_long_split_brains(excess)
+        return (first_number, second_number), weight / potential_s2 / rates, excess
 
     def _injection(self, number: int, index: int, dimension: int) -> tuple[Injection, float]:
         nonce = self._sequence.nonce(2 * index + dimension)

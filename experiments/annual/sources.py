@@ -54,6 +54,11 @@ class IncidentSource(NamedTuple):
         return 1.0 - (1.0 - self.p_affected) ** max(1, len(self.exposed_hosts))
 
     @property
+    def effective_per_year(self) -> float:
+        """The rate of the faults that affect at least one host."""
+        return self.per_year * self.p_effective
+
+    @property
     def a_year(self) -> float:
         """A backward-compatible alias of `per_year`."""
         return self.per_year
@@ -80,13 +85,15 @@ def list_sources(design: DesignSpec, profile: ProfileSpec) -> list[IncidentSourc
     sources = []
     for number, source in enumerate(world.sources):
         spec, target = profile.faults[source.cause], ", ".join(source.targets)
-        drawn = source.random_duration_source
+        drawn, duration = source.random_duration_source, source.duration_source
+        # An uptime starts when the previous fault ends.
+        cycle_s = source.every.mean_s + (duration[0].mean_s if duration else 0.0)
         is_partial = spec.options.share is not None and target in design.sites
         sources.append(
             IncidentSource(
                 source.cause,
                 target,
-                YEAR_S / source.every.mean_s,
+                YEAR_S / cycle_s,
                 spec.fault in TRANSIENT_KINDS,
                 spec.every,
                 drawn and drawn[0],

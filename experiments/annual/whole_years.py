@@ -1,105 +1,114 @@
-"""The fallback of the annual estimate: whole service lives with random faults."""
+"""The annual estimate from the whole years of `sengu run`, where the model does not apply."""
 
 from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator
-from math import sqrt
 from typing import Final
 
 import numpy as np
 
-from sengu.experiments.annual.estimate import (
-    YearlyFault,
-    YearlyTotal,
-    random_signs,
-    rank_by_harm,
+from sengu.experiments.annual.distribution import SimulatedYears
+from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal, rank_by_harm
+from sengu.experiments.annual.harm import (
+    COUNTS,
+    LONG,
+    Floats,
+    count_long_split_brains,
+    harm_names,
+    to_vector,
 )
-from sengu.experiments.annual.harm import MEASURED, Floats, split_by_incident
+from sengu.experiments.annual.incidents import IncidentRunner
+from sengu.experiments.annual.model import random_signs
 from sengu.experiments.annual.sources import IncidentSource
-from sengu.experiments.simulation.recording.driven_world import (
-    SERVICE_LIFE_YEARS,
-    RunConfig,
-    build_run,
-)
-from sengu.experiments.simulation.recording.garbage import collect_after_run
-from sengu.experiments.simulation.recording.recorder import Recorder
-from sengu.experiments.simulation.recording.rest_state import read_rest_state
+from sengu.experiments.results.statistics.clustering import design_effect
+from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS, RunConfig
+from sengu.experiments.simulation.recording.rows import Row
+from sengu.experiments.simulation.recording.simulation import RunRecord, simulate_all
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.sim.clock import YEAR_NS
+from sengu.sim.clock import YEAR_S
 
-_LIFE_COUNTS: Final = (2, 4, 8, 16, 32)
-"""The possible numbers of lives. They are few, so that similar designs get the same years."""
+_COLUMNS: Final = {"down_s": "unserved_s"} | {
+    name: name for name in ("split_brain_s", "writes_lost", "escalated_s", *COUNTS[:2])
+}
+"""The column of ``incidents`` for each harm that has one."""
 
-Origin = tuple[str, str]
-"""The cause and the target of an incident's first fault."""
 
-
-def simulate_service_lives(
+def simulate_years(
     design: DesignSpec,
     profile: ProfileSpec,
     sources: list[IncidentSource],
     seed: int,
-    max_events: int,
+    years: int,
     reason: str,
     on_progress: Callable[[float], object],
 ) -> YearlyTotal:
-    """Estimate the annual harm from the years that `sengu run` simulates with the same seed."""
-    shape = SERVICE_LIFE_YEARS * _LIFE_COUNTS[-1], len(MEASURED) + len(design.stores)
+    """Estimate the annual harm from the first ``years`` of a study with the same seed."""
+    stores, life = tuple(design.stores), SERVICE_LIFE_YEARS
+    configs = (RunConfig("", design, "", profile, seed, n, life_runs=life) for n in range(years))
+    placements = Counter({IncidentRunner(design, profile, [], seed).initial_state().masters: 0})
+    incidents: list[Row] = []
+    vectors: list[Floats] = []
+    for year, record in enumerate(simulate_all(configs, strict=True), 1):
+        incidents += record.rows["incidents"]
+        vectors += _read_harms(record, stores)
+        placements[record.masters] += 1
+        on_progress(year / years)
+    harms = np.array(vectors).reshape(-1, len(harm_names(stores)))
+    times = np.array([row["replication"] + row["start_s"] / YEAR_S for row in incidents])
+    return YearlyTotal(
+        rank_by_harm(_summarise(sources, incidents, harms, years, stores)),
+        sample_size=years,
+        fallback=reason,
+        placements={masters: count / years for masters, count in placements.items()},
+        distribution=SimulatedYears(years, times, harms, [row["cause"] for row in incidents]),
+    )
+
+
+def _read_harms(record: RunRecord, stores: tuple[str, ...]) -> Iterator[Floats]:
+    """Yield the harm vector of each incident. Harms known only for the year are shared pro rata."""
+    run, by_store = record.run, record.rows["stores"]
+    failovers = run["failovers_true"] + run["failovers_false"]
+    for row in record.rows["incidents"]:
+        harms = {name: max(0.0, row[column]) for name, column in _COLUMNS.items()}
+        harms["split_unserved_s"] = row["unserved_s"] - row["downtime_s"]
+        split_share = row["split_brain_s"] / (run["split_brain_s"] or 1.0)
+        harms["split_written_s"] = split_share * run["split_brain_written_s"]
+        failover_share = (row["failovers_true"] + row["failovers_false"]) / (failovers or 1)
+        harms["needless_failovers"] = failover_share * run["failovers_needless"]
+        alike = [part for part in by_store if part["cause"] == row["cause"]]
+        for name in ("writes_lost", "split_brain_s"):
+            total = sum(part[name] for part in alike) or 1.0
+            harms |= {f"{name}:{part['store']}": harms[name] * part[name] / total for part in alike}
+        vector = to_vector(harms, stores)
+        vector[LONG] = count_long_split_brains(vector)
+        yield vector
+
+
+def _summarise(
+    sources: list[IncidentSource],
+    incidents: list[Row],
+    harms: Floats,
+    years: int,
+    stores: tuple[str, ...],
+) -> Iterator[YearlyFault]:
+    """Yield the annual harm of each source; its errors allow for the correlation of the years."""
     by_origin = {
         (source.cause, target): source for source in sources for target in source.target.split(", ")
     }
-    harms = {source.name: np.zeros(shape) for source in sources}
-    others, counts = defaultdict[Origin, Floats](lambda: np.zeros(shape)), Counter[Origin]()
-    placements = Counter[tuple[str, ...]]()
-    years = 0
-    budget = max_events if sources else 0
-    for recorder in _simulate_years(design, profile, seed, budget, placements, on_progress):
-        for incident, harm in zip(recorder.incidents, split_by_incident(recorder), strict=True):
-            source = by_origin.get(origin := (incident.cause, incident.target))
-            (others[origin] if source is None else harms[source.name])[years] += harm
-            counts[origin] += 1
-        years += 1
-    # Planned work and late after-effects have no source.
-    samples = [(source, harms[source.name][:years]) for source in sources]
-    samples += [(IncidentSource(*key, counts[key] / years), others[key][:years]) for key in others]
-    signs, stores = random_signs(years, "years") / years, tuple(design.stores)
-    faults = (
-        YearlyFault(source, stores, mean, signs @ (sample - mean), sample.max(axis=0) / years)
-        for source, sample in samples
-        for mean in [sample.mean(axis=0)]
-    )
-    shares = {masters: count / years for masters, count in placements.items()}
-    return YearlyTotal(rank_by_harm(faults), sample_size=years, fallback=reason, placements=shares)
-
-
-def _simulate_years(
-    design: DesignSpec,
-    profile: ProfileSpec,
-    seed: int,
-    max_events: int,
-    placements: Counter[tuple[str, ...]],
-    on_progress: Callable[[float], object],
-) -> Iterator[Recorder]:
-    """Yield the closed recorder after each year, and tally the master placement at mid-year.
-
-    It stops at the number of lives whose kernel events come nearest to ``max_events``.
-    """
-    events = 0
-    for life in range(_LIFE_COUNTS[-1]):
-        if life in _LIFE_COUNTS and events * sqrt(2) >= max_events:
-            return
-        collect_after_run()
-        first = life * SERVICE_LIFE_YEARS
-        world, recorder = build_run(RunConfig("", design, "", profile, seed, first))
-        placements[read_rest_state(world).masters] += 0
-        for _ in range(SERVICE_LIFE_YEARS):
-            world.kernel.run_until(recorder.start_ns + YEAR_NS // 2)
-            placements[read_rest_state(world).masters] += 1
-            world.kernel.run_until(recorder.start_ns + YEAR_NS)
-            recorder.close()
-            yield recorder
-            recorder.start_next_run()
-        events += world.kernel.events
-        on_progress((life + 1) / _LIFE_COUNTS[-1])
+    origins = [(row["cause"], row["target"]) for row in incidents]
+    for origin, count in Counter(origins).items():
+        # Planned work and late after-effects have no source.
+        by_origin.setdefault(origin, IncidentSource(*origin, count / years))
+    shape = years, harms.shape[1]
+    samples = defaultdict(lambda: np.zeros(shape), {source: np.zeros(shape) for source in sources})
+    for origin, row, harm in zip(origins, incidents, harms, strict=True):
+        samples[by_origin[origin]][row["replication"]] += harm
+    totals = sum(samples.values(), np.zeros(shape))
+    widening = np.sqrt([design_effect(column, SERVICE_LIFE_YEARS) for column in totals.T])
+    signs = random_signs(years, "years") / years
+    for source, sample in samples.items():
+        mean = sample.mean(axis=0)
+        errors = signs @ (sample - mean) * widening
+        yield YearlyFault(source, stores, mean, errors, sample.max(axis=0) / years)

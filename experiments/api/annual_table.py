@@ -9,15 +9,17 @@ from sengu.experiments.annual.estimate import HARM_OF, YearlyFault, YearlyTotal
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.results.formatting import (
     Formatter,
+    format_odds,
     format_percent,
     format_rate,
     format_seconds,
     short_number,
 )
+from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.wording import is_informative
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.spec.phrases import capitalise_first, join_words
 from sengu.experiments.study.analysis.first_year import differs_materially
 from sengu.experiments.study.analysis.recommendation import Recommendation, recommend
 
@@ -36,6 +38,9 @@ HEADLINE: Final = {
 
 _MAX_ROWS: Final = 8
 """Heuristic: the table lists this many faults, and the others in one row."""
+
+_NOTABLE_SHARE: Final = 0.05
+"""Heuristic: a smaller share of the downtime is not worth a note."""
 
 _ROW_KEYS: Final = {
     "down_s": "class_down_s",
@@ -62,7 +67,8 @@ def format_estimate(year: YearlyTotal, harm: str, separator: str = " ") -> str:
     """Format the mean of a harm with its confidence interval: ``2.6 min (2.4 to 2.8 min)``."""
     interval, number = year.interval_of(harm), formatter_for(harm)
     if not interval.estimate:
-        return "none seen"
+        bound = f"{separator}(at most {number(interval.high)})" if interval.high else ""
+        return f"none seen{bound}"
     mean, bounds = interval.text_parts(number, brief=True)
     return f"{mean}{separator}({bounds})" if bounds else mean
 
@@ -82,9 +88,33 @@ def describe_method(year: YearlyTotal) -> str:
     period = f"Means over {SERVICE_LIFE_YEARS} years of service"
     if year.fallback:
         return f"{period}, from {year.sample_size:,} whole years, because {year.fallback}."
-    sentence = f"{period}, from {year.sample_size:,} simulated incidents."
-    causes = sorted({fault.source.cause for fault in year.faults if fault.source.has_memory})
-    return f"{sentence} Treated as exponential: {join_words(causes)}." if causes else sentence
+    return f"{period}, from {year.sample_size:,} simulated incidents."
+
+
+def describe_spread(year: YearlyTotal, longer_than_s: float = LONG_SPLIT_BRAIN_S) -> str:
+    """Describe the split-brain risk, and the downtime of a typical and of a bad year."""
+    if year.distribution is None or not year.in_trouble_s:
+        return ""
+    median_s, bad_s = (year.distribution.quantile(p).estimate for p in (0.5, 0.95))
+    clauses = [f"a typical year has {format_seconds(median_s) if median_s else 'no'}"]
+    clauses[0] += " of downtime" if median_s else " downtime"
+    if format_seconds(bad_s) != format_seconds(median_s):
+        clauses[0] += f", 1 year in 20 over {format_seconds(bad_s)}"
+    if risk := year.risk(longer_than_s).estimate:
+        length = f"over {longer_than_s:,.10g} s"
+        clauses.insert(0, f"a split brain {length} occurs in {format_odds(risk, 'year')}")
+    return f"{capitalise_first('; '.join(clauses))}."
+
+
+def describe_escalation(year: YearlyTotal) -> str:
+    """State the share of the downtime that rests on the assumed time to escalate, if notable."""
+    share = year.mean_of("escalated_s") / (year.mean_of("down_s") or 1.0)
+    if share < _NOTABLE_SHARE:
+        return ""
+    return (
+        f"{format_percent(round(share, 2))} of the downtime rests on an assumption: incidents that "
+        "no modelled procedure ends are escalated (people.escalation in the profile)."
+    )
 
 
 def describe_first_year(year: YearlyTotal) -> str:
@@ -111,7 +141,8 @@ def describe_year(year: YearlyTotal, profile_name: str) -> Iterator[str]:
         rates = format_rate_range(year, harm)
         uncertain = f"   with uncertain rates: {rates}" if rates else ""
         yield Verbatim(f"  {label:<12} {cells[harm]:<{width}}{uncertain}".rstrip())
-    yield from filter(None, (describe_method(year), describe_first_year(year)))
+    describers = describe_spread, describe_method, describe_first_year, describe_escalation
+    yield from filter(None, (describe(year) for describe in describers))
 
 
 def recommend_by_year(years: Mapping[str, YearlyTotal]) -> Recommendation:

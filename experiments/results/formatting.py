@@ -117,3 +117,12 @@ def format_range(low: float, high: float, number: Formatter = short_number) -> s
         unit == last_unit and " " not in unit
     )  # Do not mistake the "h 35 min" of "1 h 35 min" for a unit.
     return f"{digits if is_shared or digits == '0' else first} to {last}"
+
+
+def format_odds(probability: float, period: str) -> str:
+    """Format the probability that a period has an event: ``1 year in 9``, ``3 years in 10``."""
+    if probability > 0.95:
+        return f"nearly every {period}"
+    if probability > 0.25:
+        return f"{round(10 * probability)} {period}s in 10"
+    return f"1 {period} in {short_number(round(1 / probability))}"

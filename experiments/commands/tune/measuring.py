@@ -151,7 +151,8 @@ class CandidateEvaluator:
             baseline = self._results.get((self.current_values, task[1]), result)
             copied = (fault for fault in baseline.faults if fault.name in constant)
             own = (fault for fault in result.faults if fault.name not in constant)
-            self._results[task] = replace(result, faults=rank_by_harm((*own, *copied)))
+            faults = rank_by_harm((*own, *copied))
+            self._results[task] = replace(result, faults=faults, distribution=None)
             self._on_finished(1)
 
 

@@ -45,5 +45,9 @@ def read_rest_state(world: World) -> RestState:
         if not process.alive and process.path not in monitored:
             details.append(f"dead {name}")
     details += (f"dormant {fault.cause}/{fault.target}" for fault in world.board.faults)
-    masters = (address for store in world.stores.values() for address in store.masters)
-    return RestState(tuple(sorted(masters)), tuple(sorted(details)))
+    return RestState(read_masters(world), tuple(sorted(details)))
+
+
+def read_masters(world: World) -> tuple[str, ...]:
+    """Return the sorted addresses of the masters of all data stores."""
+    return tuple(sorted(address for store in world.stores.values() for address in store.masters))

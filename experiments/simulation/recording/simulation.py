@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from sengu.experiments.simulation.recording.driven_world import DrivenWorld, RunConfig, build_run
 from sengu.experiments.simulation.recording.garbage import collect_after_run
+from sengu.experiments.simulation.recording.rest_state import read_masters
 from sengu.experiments.simulation.recording.rows import (
     Point,
     Row,
@@ -24,10 +25,11 @@ from sengu.sim.trace import Record
 
 
 class RunRecord(NamedTuple):
-    """The rows of one run by table, and its trace if one was requested."""
+    """The rows of one run by table, its trace if one was requested, and its last masters."""
 
     rows: dict[str, list[Row]]
     trace: list[Record]
+    masters: tuple[str, ...] = ()
 
     @property
     def run(self) -> Row:
@@ -52,14 +54,14 @@ def simulate(
         "controls": control_rows(point, recorder),
         "stores": store_rows(point, recorder),
     }
-    return RunRecord(rows, world.trace.records)
+    return RunRecord(rows, world.trace.records, read_masters(world))
 
 
-def simulate_all(configs: Iterable[RunConfig]) -> Iterator[RunRecord]:
+def simulate_all(configs: Iterable[RunConfig], *, strict: bool = False) -> Iterator[RunRecord]:
     """Simulate runs of one design and profile; runs of the same service life share their world.
 
-    A failure becomes a row with the status "failed" and its traceback. An error in a user's script
-    raises CodeError instead, because it would occur in every run.
+    A failure becomes a row with the status "failed" and its traceback, or is raised if ``strict``.
+    An error in a user's script always raises CodeError, because it would occur in every run.
     """
     run, next_replication = None, 0
     for config in configs:
@@ -71,9 +73,9 @@ def simulate_all(configs: Iterable[RunConfig]) -> Iterator[RunRecord]:
                 collect_after_run()
                 run = build_run(config)
             record = simulate(config, run)
-        except CodeError:
-            raise
-        except Exception:
+        except Exception as error:
+            if strict or isinstance(error, CodeError):
+                raise
             point = Point(config.design_name, config.profile_name, config.replication)
             row = {**point.columns(), "status": "failed", "error": f"run: {traceback.format_exc()}"}
             run, record = None, RunRecord({"runs": [row]}, [])

@@ -2,7 +2,9 @@
 
 import numpy as np
 import pytest
+from scipy.integrate import quad
 from scipy.linalg import expm
+from scipy.stats import poisson, weibull_min
 
 import sengu
 from sengu import SpecError
@@ -10,7 +12,7 @@ from sengu.experiments.annual.estimator import AnnualEstimator, estimate_year
 from sengu.experiments.annual.incidents import History, IncidentRunner
 from sengu.experiments.annual.sampling import Injection, PointSequence
 from sengu.experiments.annual.sources import list_sources
-from sengu.experiments.api.annual_table import describe_first_year, describe_method
+from sengu.experiments.api.annual_table import describe_first_year, describe_method, format_estimate
 from sengu.experiments.results.statistics.markov_chain import occupancy, occupancy_gradient
 from sengu.experiments.simulation.recording import driven_world
 from sengu.sim.checkpoint import SnapshotError
@@ -163,11 +165,6 @@ def test_the_full_estimate_does_not_depend_on_an_earlier_rough_one() -> None:
 @pytest.mark.parametrize(
     ("restart", "faults", "reason"),
     [
-        (
-            "1s",
-            fault("down", ["db"], {"law": "weibull", "mean": "1y", "shape": 2}, "1h"),
-            "not exp",
-        ),
         ("1s", fault("hang", ["db"], "60d", "20d"), "faults overlap often"),
         (None, fault("kill", "stores", "1y"), "does not recover"),
     ],
@@ -199,7 +196,7 @@ def test_a_rare_fault_with_memory_is_integrated() -> None:
     flood = fault("isolate", ["db"], "1y", "5h") | {"every": "50y"}
     year = estimate(ALONE, profile(flood=flood))
     assert year.mean_of("down_s") == pytest.approx(360, rel=0.02)
-    assert "Treated as exponential: flood" in describe_method(year)
+    assert year.distribution.exceedance(3600).estimate == pytest.approx(1 / 50, rel=0.02)
 
 
 def test_equal_designs_do_not_differ() -> None:
@@ -264,3 +261,62 @@ def test_released_names_keep_their_units() -> None:
     )
     assert often.range_of("down_s").estimate == pytest.approx(120, rel=0.02)
     assert rarely.less("down_s", often).estimate == pytest.approx(3600, rel=0.02)
+
+
+def test_the_risk_matches_the_exact_chain() -> None:
+    """The split-brain risk would ignore that it ends once the master has moved."""
+    year = estimate(ONE_WAY, profile(cut=fault("isolate", ["a"], "2y", "10min")))
+    # Only the first partition of a life finds the master on a, so a life has at most one.
+    exact = (1 - np.exp(-10 / 2)) / 10
+    risk = year.risk()
+    assert risk.estimate == pytest.approx(exact, rel=0.005)
+    assert risk.low < exact < risk.high
+    assert year.risk(longer_than_s=3600).estimate == 0
+
+
+def test_drawn_years_match_the_poisson_distribution() -> None:
+    """Percentiles and missed months would not follow from the rate and the duration of a fault."""
+    year = estimate(ALONE, profile(switch=fault("isolate", ["db"], "0.5y", "1h")))
+    each_s, drawn = year.mean_of("down_s") / 2, year.distribution
+    for p in (0.5, 0.9, 0.99):
+        assert drawn.quantile(p).estimate == pytest.approx(poisson.ppf(p, 2) * each_s, rel=0.01)
+    for outages in (0, 1):
+        missed = drawn.exceedance((outages + 0.5) * each_s, per_year=12)
+        assert missed.estimate == pytest.approx(poisson.sf(outages, 2 / 12), rel=0.03)
+    assert [*drawn.main_causes(60, per_year=12)] == ["switch"]
+
+
+def test_a_tiny_probability_is_not_lost_among_the_drawn_years() -> None:
+    """A fault that 80,000 drawn years do not contain would have a probability of zero."""
+    faults = profile(flood=fault("isolate", ["db"], "1y", "5h") | {"every": "1000000y"})
+    assert estimate(ALONE, faults).distribution.exceedance(60).estimate == pytest.approx(1e-6, 0.01)
+
+
+@pytest.mark.parametrize("shape", [0.5, 3])
+def test_weibull_arrivals_change_the_mean(shape) -> None:
+    """Wear-out would be treated as exponential, or cost a fallback to few whole years."""
+    every = {"law": "weibull", "mean": "10y", "shape": shape}
+    year = estimate(ONE_WAY, profile(cut=fault("isolate", ["a"], every, "10min")))
+    lifetime = weibull_min(shape, scale=10 / weibull_min(shape).mean())
+    # Only the first fault splits the brain; it comes after a residual life.
+    exact = quad(lifetime.sf, 0, 10)[0] / 10 / 10
+    assert not year.fallback
+    assert year.mean_of("long_split_brains") == pytest.approx(exact, rel=0.03)
+    assert year.risk().estimate == pytest.approx(exact, rel=0.03)
+
+
+def test_an_outcome_that_was_not_seen_has_an_upper_bound() -> None:
+    """Lost writes of "0 to 0" would promise what a sample cannot show."""
+    year = estimate(ONE_WAY, profile(blip=fault("isolate", ["a"], "1y", "2s")))
+    lost = year.interval_of("writes_lost")
+    assert lost.estimate == 0 < lost.high
+    assert "none seen (at most" in format_estimate(year, "writes_lost")
+
+
+def test_a_larger_sample_does_not_blur_a_paired_difference() -> None:
+    """Equal designs would differ by the error of the incidents that only one of them met."""
+    rates = profile(cut=fault("cut", "site-paths", "1y", {"law": "exponential", "mean": "1h"}))
+    rough, full = (estimate(ALONE, rates, rough=is_rough) for is_rough in (True, False))
+    assert rough.mean_of("down_s") != full.mean_of("down_s")
+    difference = full.reduction("down_s", rough)
+    assert (difference.low, difference.high) == (0, 0)

@@ -1,0 +1,58 @@
+"""Confidence intervals from the deviations of a multiplier bootstrap."""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple
+
+import numpy as np
+
+from sengu.experiments.annual.harm import Floats
+from sengu.experiments.results.statistics.compound_poisson import compound_bounds
+from sengu.experiments.results.statistics.interval import INCIDENT, UNDERSAMPLED_CAUSES, Interval
+
+_NORMAL_975: Final = 1.96
+
+_ROUGH_SHARE: Final = 0.25
+"""Heuristic: a mean with a larger relative standard error is marked as rough."""
+
+_NEVER_SEEN: Final = 3.69
+"""The upper 97.5 % bound of a Poisson mean after no event."""
+
+
+class Figure(NamedTuple):
+    """An estimate that cannot be negative, with its errors.
+
+    Attributes:
+        value: the estimate.
+        errors: its random deviations.
+        hidden: how much one outcome that the sample missed would add.
+    """
+
+    value: float
+    errors: Floats
+    hidden: float = 0.0
+
+    def interval(self, n: int, period: str = INCIDENT, *, largest: float = np.inf) -> Interval:
+        """Return the 95 % confidence interval; ``n`` is the number of observations."""
+        if self.value <= 0.0:
+            high = min(_NEVER_SEEN * self.hidden, largest) or None
+            method = f"never seen; {UNDERSAMPLED_CAUSES}" if high else "never seen"
+            return Interval(0.0, 0.0, high, method, n, 0, p_any_high=1.0, period=period)
+        variance = float(np.mean(self.errors**2))
+        # A harm that was the same in every incident has no sampling error.
+        squares = max(variance, (1e-6 * self.value) ** 2)
+        low, high = map(
+            float, compound_bounds(*map(np.array, (self.value, squares, self.hidden)), 0.95)
+        )
+        is_rough = variance > (_ROUGH_SHARE * self.value) ** 2
+        method, value = "gamma bounds, multiplier bootstrap", min(self.value, largest)
+        low, high = min(low, value), min(high, largest)
+        return Interval(value, low, high, method, n, n, is_rough, period=period)
+
+    def minus(self, other: Figure, n: int, period: str = INCIDENT) -> Interval:
+        """Return the paired difference with its 95 % confidence interval."""
+        difference = self.value - other.value
+        reach = _NORMAL_975 * float(np.sqrt(np.mean((self.errors - other.errors) ** 2)))
+        method = "normal, paired multiplier bootstrap"
+        low, high = difference - reach, difference + reach
+        return Interval(difference, low, high, method, n, None, period=period)

@@ -1,0 +1,167 @@
+"""The distribution of the harm in a year or a month: risks, percentiles and missed SLOs."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections import Counter
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from functools import cached_property, partial
+
+import numpy as np
+
+from sengu.experiments.annual.bounds import Figure
+from sengu.experiments.annual.harm import DOWN, Floats, Ints, count_long_split_brains
+from sengu.experiments.annual.lives import Lives, draw_lives
+from sengu.experiments.annual.model import AnnualModel, random_signs
+from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
+from sengu.experiments.results.statistics.clustering import widen_for_clustering
+from sengu.experiments.results.statistics.interval import INCIDENT, Interval
+from sengu.experiments.results.statistics.quantiles import quantile
+from sengu.experiments.results.statistics.shares import share_of_periods
+from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
+
+Measure = Callable[[Floats], Floats]
+"""Maps harm vectors to one value each."""
+
+
+def downtime_of(harms: Floats) -> Floats:
+    """Return the downtime of each harm vector, in seconds; this is the usual `Measure`."""
+    return harms[:, DOWN]
+
+
+class HarmDistribution(ABC):
+    """A long series of incidents. ``per_year`` is the number of periods a year: 12 for months."""
+
+    @property
+    @abstractmethod
+    def lives(self) -> Lives:
+        """The series."""
+
+    harms: Floats
+    """The harm vector of each row that the series refers to."""
+
+    causes: Sequence[str]
+    """The cause of each row."""
+
+    @abstractmethod
+    def exceedance(
+        self, amount: float, per_year: int = 1, measure: Measure = downtime_of
+    ) -> Interval:
+        """Return the probability that the harm in a period exceeds an amount."""
+
+    @abstractmethod
+    def quantile(self, p: float) -> Interval:
+        """Return a quantile of the annual downtime, in seconds."""
+
+    def risk(self, longer_than_s: float = LONG_SPLIT_BRAIN_S) -> Interval:
+        """Return the probability that a year has a long split brain."""
+        count = partial(count_long_split_brains, longer_than_s=longer_than_s)
+        return self.exceedance(0.5, 1, count)
+
+    def totals(self, per_year: int = 1, measure: Measure = downtime_of) -> Floats:
+        """Return the harm in each period; by default the seconds of downtime in each year."""
+        return self._sum_by_period(measure(self.harms), per_year)
+
+    def main_causes(self, downtime_s: float, per_year: int) -> dict[str, int]:
+        """Count the periods with more downtime by their main cause, the most frequent first."""
+        names, codes = np.unique(self.causes, return_inverse=True)
+        is_bad = self.totals(per_year) > downtime_s
+        if not is_bad.any():
+            return {}
+        shares = [
+            self._sum_by_period(downtime_of(self.harms) * (codes == code), per_year)[is_bad]
+            for code in range(names.size)
+        ]
+        return dict(Counter(names[np.argmax(shares, axis=0)].tolist()).most_common())
+
+    def _sum_by_period(self, values: Floats, per_year: int) -> Floats:
+        lives = self.lives
+        periods: Ints = (lives.times * per_year).astype(np.int64)
+        return np.bincount(periods, values[lives.rows], lives.years * per_year) * 1.0
+
+
+class DrawnYears(HarmDistribution):
+    """Years that are drawn from a table of incidents, on first use.
+
+    Their intervals describe the sample of incidents; more years would not narrow them.
+    """
+
+    def __init__(self, model: AnnualModel, seed: int) -> None:
+        self.model, self.seed, self.harms = model, seed, model.harms
+        self.causes = [model.sources[origin].cause for origin in model.origins]
+        if any(source.has_memory for source in model.sources):
+            tilt = self.lives.shares / np.maximum(model.occupancy, 1e-12)[:, None]
+            self.model = AnnualModel(model.table, model.sources, tilt=tilt)
+
+    @cached_property
+    def lives(self) -> Lives:
+        return draw_lives(self.model, self.seed)
+
+    def exceedance(
+        self, amount: float, per_year: int = 1, measure: Measure = downtime_of
+    ) -> Interval:
+        return self.probability(amount, per_year, measure).interval(self._size, largest=1.0)
+
+    def probability(
+        self, amount: float, per_year: int, measure: Measure, model: AnnualModel | None = None
+    ) -> Figure:
+        """Return `exceedance` as a figure; ``model`` is a part of the sample, for a comparison.
+
+        The number of incidents that exceed the amount alone is a control variate, which makes a
+        small probability exact. An incident's influence is the probability that it tips a period
+        over the amount (the Mecke formula).
+        """
+        values, model = measure(self.harms), model or self.model
+        totals = self._sum_by_period(values, per_year)
+        p_drawn, ordered = float(np.mean(totals > amount)), np.sort(totals)
+
+        def influence(harms: Floats) -> Floats:
+            below = np.searchsorted(ordered, amount - measure(harms), side="right") / ordered.size
+            return (1 - below - p_drawn) / per_year
+
+        alone = (1 - p_drawn) * np.sign(values) * (np.abs(values) > amount)
+        residuals = (totals > amount) - self._sum_by_period(alone, per_year)
+        by_life = residuals.reshape(-1, SERVICE_LIFE_YEARS * per_year).mean(axis=1)
+        p = float(by_life.mean() + self.model.frequencies @ alone / per_year)
+        slopes = influence(model.harms)
+        p += model.frequencies @ slopes - self.model.frequencies @ influence(self.harms)
+        drawing_error = random_signs(1, "drawn", repr(p))[:, 0] * by_life.std() / by_life.size**0.5
+        hidden = float(np.linalg.norm(model.hidden_frequencies * influence(model.hidden_harms)))
+        return Figure(p if p > 1e-12 else 0.0, model.deviations @ slopes + drawing_error, hidden)
+
+    def quantile(self, p: float) -> Interval:
+        """Return a quantile, with the interval of its probability mapped back (Woodruff, 1952)."""
+        totals = np.maximum(self.totals(), 0.0)
+        value = float(np.quantile(totals, p, method="inverted_cdf"))
+        above = self.exceedance(value)
+        levels = p + np.array([above.low or 0.0, above.high or 0.0]) - above.estimate
+        low, high = np.quantile(totals, np.clip(levels, 0, 1), method="inverted_cdf").tolist()
+        method, size = "drawn years, multiplier bootstrap", self._size
+        return Interval(value, low, high, method, size, None, period=INCIDENT)
+
+    @property
+    def _size(self) -> int:
+        return self.model.table.size
+
+
+class SimulatedYears(HarmDistribution):
+    """Whole years; each incident is its own row."""
+
+    def __init__(self, years: int, times: Floats, harms: Floats, causes: Sequence[str]) -> None:
+        self.harms, self.causes = harms, causes
+        self._lives = Lives(years, times, np.arange(times.size), np.zeros(0))
+
+    @property
+    def lives(self) -> Lives:
+        return self._lives
+
+    def exceedance(
+        self, amount: float, per_year: int = 1, measure: Measure = downtime_of
+    ) -> Interval:
+        counts = (self.totals(per_year, measure) > amount).reshape(-1, per_year).sum(axis=1)
+        share = replace(share_of_periods(counts, per_year), period="year")
+        return widen_for_clustering(share, counts / per_year, SERVICE_LIFE_YEARS, (0.0, 1.0))
+
+    def quantile(self, p: float) -> Interval:
+        return quantile(self.totals(), p)

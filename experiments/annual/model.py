@@ -1,0 +1,158 @@
+"""The Markov reward model: how often each incident of a table occurs, at given fault rates.
+
+The states are what incidents leave behind, such as a moved master. The incidents give the
+transitions, and so the share of the service life in each state.
+
+The sampling error is carried as `REPLICATES` random deviations of the frequencies (a multiplier
+bootstrap). Every figure is a weighted sum of the frequencies, at least to first order, so its error
+follows from them. Designs that met the same incidents share their multipliers, and the common part
+of their errors cancels in a difference.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import cached_property
+from hashlib import shake_128
+from typing import Final
+
+import numpy as np
+
+from sengu.experiments.annual.harm import Floats, Ints
+from sengu.experiments.annual.sources import IncidentSource
+from sengu.experiments.annual.table import CellSample, IncidentTable
+from sengu.experiments.results.statistics.markov_chain import occupancy, occupancy_gradient
+from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
+
+REPLICATES: Final = 128
+"""Heuristic: they determine a standard error to within 6 %."""
+
+_HIDDEN_STATE_ERROR: Final = 0.02
+"""Fitted: the relative standard error from using only a few worlds for each state.
+
+They differ in what `RestState` omits. The leader of etcd alone moved the downtime of a Patroni
+cluster by this much between seeds.
+"""
+
+
+def random_signs(count: int, *name: str) -> Floats:
+    """Return random signs for ``count`` error terms, shape (`REPLICATES`, count), keyed by name."""
+    digest = shake_128(repr((count, name)).encode()).digest(REPLICATES * count // 8)
+    bits = np.unpackbits(np.frombuffer(digest, np.uint8)).reshape(REPLICATES, count)
+    return 2 * bits.astype(np.float64) - 1
+
+
+class AnnualModel:
+    """A table of incidents at the rates of ``sources``, over the first ``years`` of service.
+
+    Its rows are the incidents of all cells, followed by the overlaps. ``tilt[state, source]`` says
+    how much more often a source meets a state than it would with exponential arrivals.
+
+    Attributes:
+        rates: the faults a year of each representative source and its twins.
+        transitions: the transitions a year between states.
+        occupancy: the share of the time in each state.
+        harms: the harm vector of each row.
+        origins: the representative source of each row.
+        frequencies: the times a year that each row occurs.
+        hidden_harms, hidden_origins, hidden_frequencies: the same for the hidden outcomes.
+    """
+
+    def __init__(
+        self,
+        table: IncidentTable,
+        sources: Sequence[IncidentSource],
+        years: float = SERVICE_LIFE_YEARS,
+        tilt: Floats | None = None,
+    ) -> None:
+        self.table, self.sources, self.years = table, tuple(sources), years
+        cells, pairs, states = table.cells, table.overlaps, len(table.masters)
+        self.tilt = np.ones((states, len(sources))) if tilt is None else tilt
+        own_rates = np.array([source.effective_per_year for source in sources])
+        self.rates: Floats = np.bincount(table.representatives, own_rates, len(sources)) * 1.0
+        self.transitions = np.zeros((states, states))
+        for cell in cells:
+            moves = np.bincount(cell.targets, cell.weights, states)
+            self.transitions[cell.state] += self.rates[cell.source] * moves
+        np.fill_diagonal(self.transitions, 0.0)
+        self.occupancy = occupancy(self.transitions, years)
+        self.harms: Floats = np.concatenate([*(cell.harms for cell in cells), pairs.harms])
+        first_sources = np.array(table.representatives)[pairs.sources[:, 0]]
+        self.origins: Ints = np.concatenate(
+            [*(np.full(cell.size, cell.source) for cell in cells), first_sources]
+        )
+        self._pair_frequencies = pairs.weights * own_rates[pairs.sources].prod(axis=1)
+        self.frequencies: Floats = np.concatenate(
+            [*(self.frequency_of(cell) * cell.weights for cell in cells), self._pair_frequencies]
+        )
+        self.hidden_harms: Floats = np.concatenate([cell.hidden_harms for cell in cells])
+        self.hidden_origins: Ints = np.concatenate(
+            [np.full(cell.hidden_counts.size, cell.source) for cell in cells]
+        )
+        self.hidden_frequencies: Floats = np.concatenate(
+            [self.frequency_of(cell) * cell.hidden_weights for cell in cells]
+        )
+
+    def frequency_of(self, cell: CellSample) -> float:
+        """Return the times a year that the fault of a cell meets its state."""
+        return float(self.occupancy[cell.state] * self._rate_in(cell))
+
+    def _rate_in(self, cell: CellSample) -> float:
+        return float(self.rates[cell.source] * self.tilt[cell.state, cell.source])
+
+    def paired_with(self, other: AnnualModel) -> AnnualModel:
+        """Return the model to compare with another; see `IncidentTable.paired_with`."""
+        table = self.table.paired_with(other.table)
+        if table.cells == self.table.cells:
+            return self
+        return AnnualModel(table, self.sources, self.years, self.tilt)
+
+    @cached_property
+    def gradient(self) -> Floats:
+        """The `occupancy_gradient` of the chain."""
+        return occupancy_gradient(self.transitions, self.years)
+
+    def state_rewards(self) -> Floats:
+        """Return the annual harm vector from single faults while the design is in each state."""
+        rewards = np.zeros((self.occupancy.size, self.harms.shape[1]))
+        for cell in self.table.cells:
+            rewards[cell.state] += self._rate_in(cell) * cell.weights @ cell.harms
+        return rewards
+
+    def hidden_moves(self, cell: CellSample) -> Floats:
+        """Return the probability with which a sample may have missed a move to each state.
+
+        A fault that can cause a failover may reach any state that other faults reach from there.
+        """
+        moves: Floats = cell.hidden_weights[-1] * (self.transitions[cell.state] > 0)
+        return moves
+
+    @cached_property
+    def deviations(self) -> Floats:
+        """The random deviations of the frequencies; shape (`REPLICATES`, rows)."""
+        cells = [cell for cell in self.table.cells if cell.size]
+        changes = [cell.perturb_weights(random_signs(cell.size - 1, *cell.key)) for cell in cells]
+        shifts = np.zeros((REPLICATES, self.occupancy.size))
+        for cell, change in zip(cells, changes, strict=True):
+            gradient = self.rates[cell.source] * self.gradient[cell.state]
+            missed = random_signs(self.occupancy.size, "moves", *cell.key) * self.hidden_moves(cell)
+            shifts += change @ gradient[cell.targets] + missed @ gradient
+        singles = (
+            self.frequency_of(cell) * change
+            + np.outer(shifts[:, cell.state], self._rate_in(cell) * cell.weights)
+            for cell, change in zip(cells, changes, strict=True)
+        )
+        signs = random_signs(self._pair_frequencies.size, "overlaps")
+        centred = signs - signs.sum(axis=1, keepdims=True) / max(1, signs.shape[1])
+        sampled = np.concatenate([*singles, centred * self._pair_frequencies], axis=1)
+        deviations: Floats = (
+            sampled + _HIDDEN_STATE_ERROR * random_signs(1, "hidden state") * self.frequencies
+        )
+        return deviations
+
+    def placement_shares(self) -> dict[tuple[str, ...], float]:
+        """Return the share of the service life for each set of masters; the initial one first."""
+        shares = dict.fromkeys(self.table.masters, 0.0)
+        for masters, share in zip(self.table.masters, self.occupancy.tolist(), strict=True):
+            shares[masters] += share
+        return shares

@@ -1,0 +1,157 @@
+"""The table of incidents, from which all annual figures follow. It does not depend on the rates."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from functools import cached_property
+from math import sqrt
+from typing import NamedTuple
+
+import numpy as np
+
+from sengu.experiments.annual.harm import Floats, Ints
+
+
+@dataclass(frozen=True, eq=False)
+class CellSample:
+    """The incidents of one fault in one state, ordered by the fault's duration.
+
+    Attributes:
+        state: the index of the state before each incident.
+        source: the index of the fault's source.
+        key: the name of its random numbers. Samples with the same key met the same faults.
+        indices: the place of each incident in the quasi-random sequence.
+        ratios: the likelihood ratio of each duration.
+        harms: the harm vector of each incident.
+        targets: the index of the state that each incident leaves.
+        hidden_harms: the harm vectors of outcomes that the sample may have missed. The last one
+            is a move to another state.
+        hidden_counts: how often each of them would occur in a sample of any size.
+    """
+
+    state: int
+    source: int
+    key: tuple[str, ...]
+    indices: Ints
+    ratios: Floats
+    harms: Floats
+    targets: Ints
+    hidden_harms: Floats
+    hidden_counts: Floats
+
+    @property
+    def size(self) -> int:
+        """The number of incidents; 0 if only a harmless probe was simulated."""
+        return self.indices.size
+
+    @cached_property
+    def weights(self) -> Floats:
+        """The probability that each incident represents."""
+        return weigh(self.ratios)
+
+    @property
+    def hidden_weights(self) -> Floats:
+        """The probability of each hidden outcome."""
+        return self.hidden_counts / (self.size + 1)
+
+    @property
+    def can_fail_over(self) -> bool:
+        """Whether an incident or the probe had a failover."""
+        return bool(self.hidden_counts[-1])
+
+    def head(self, size: int) -> CellSample:
+        """Return the sample as it was with ``size`` incidents, a power of two."""
+        kept = self.indices < size
+        columns = {name: getattr(self, name)[kept] for name in _COLUMNS}
+        return replace(self, **columns)
+
+    def error_terms(self, values: Floats) -> Floats:
+        """Return terms whose squares add up to the variance of ``weights @ values``.
+
+        With one point in each stratum, the variance is estimated from successive differences (K.
+        Wolter, "Introduction to Variance Estimation", 2007, chapter 8). That is conservative.
+        """
+        contributions = self.weights[:, None] * (values - values[:1])
+        terms: Floats = np.diff(contributions, axis=0) * self._error_factor
+        return terms
+
+    def perturb_weights(self, signs: Floats) -> Floats:
+        """Return weight changes whose product with any values is ``signs @ error_terms``."""
+        changes: Floats = -np.diff(signs, prepend=0.0, append=0.0) * self.weights
+        changes[:, 0] = -changes[:, 1:].sum(axis=1)
+        return changes * self._error_factor
+
+    @property
+    def _error_factor(self) -> float:
+        return sqrt(self.size / (2 * max(1, self.size - 1)))
+
+
+_COLUMNS = ("indices", "ratios", "harms", "targets")
+
+
+def weigh(ratios: Floats) -> Floats:
+    """Return the probabilities of a sample with these likelihood ratios.
+
+    The shortest fault takes the remaining probability, which makes a constant harm exact.
+    """
+    weights: Floats = ratios / max(1, ratios.size)
+    weights[:1] = max(0.0, 1.0 - weights[1:].sum())
+    return weights
+
+
+class OverlapSample(NamedTuple):
+    """Pairs of overlapping faults.
+
+    Attributes:
+        sources: the indices of the first and the second source; shape (pairs, 2).
+        weights: the times a year that a pair represents if both sources have a rate of 1 a year.
+        harms: the joint harm minus the harm of each fault alone; it may be negative.
+    """
+
+    sources: Ints
+    weights: Floats
+    harms: Floats
+
+
+@dataclass(frozen=True, eq=False)
+class IncidentTable:
+    """The simulated incidents of one design.
+
+    Attributes:
+        stores: the names of the data stores, in the order of harm vectors.
+        masters: the addresses of the masters in each state; the first is that of the design file.
+        representatives: for each source, the first source on an interchangeable host.
+        cells: the incidents of each representative source in each state.
+        overlaps: the pairs of faults.
+        size: the number of simulated incidents, including probes.
+    """
+
+    stores: tuple[str, ...]
+    masters: tuple[tuple[str, ...], ...]
+    representatives: tuple[int, ...]
+    cells: tuple[CellSample, ...]
+    overlaps: OverlapSample
+    size: int
+
+    def paired_with(self, other: IncidentTable) -> IncidentTable:
+        """Return the table to compare with another design's, without unmatched incidents.
+
+        Where both designs respond alike to a fault, only the incidents that both met count. Their
+        errors cancel, whereas those of the further incidents of the larger sample would not.
+        """
+        twins = {cell.key: cell for cell in reversed(other.cells)}
+        cells = (
+            cell.head(twin.size) if twin and _respond_alike(cell, twin) else cell
+            for cell in self.cells
+            for twin in [twins.get(cell.key)]
+        )
+        return replace(self, cells=tuple(cells))
+
+
+def _respond_alike(larger: CellSample, smaller: CellSample) -> bool:
+    """Return whether the headline harms of the common incidents differ by less than a quarter."""
+    if not 0 < smaller.size < larger.size:
+        return False
+    first, second = larger.head(smaller.size).harms[:, :3], smaller.harms[:, :3]
+    gaps = smaller.weights @ np.abs(first - second)
+    return bool((gaps <= smaller.weights @ np.maximum(np.abs(first), np.abs(second)) / 4).all())
