@@ -37,15 +37,14 @@ class Figure(NamedTuple):
         if self.value <= 0.0:
             high = min(_NEVER_SEEN * self.hidden, largest) or None
             method = f"never seen; {UNDERSAMPLED_CAUSES}" if high else "never seen"
-            return Interval(0.0, 0.0, high, method, n, 0, p_any_high=1.0, period=period)
+            p_any = min(1.0, _NEVER_SEEN / max(n, 1))
+            return Interval(0.0, 0.0, high, method, n, 0, p_any_high=p_any, period=period)
         variance = float(np.mean(self.errors**2))
         # A harm that was the same in every incident has no sampling error.
-        squares = max(variance, (1e-6 * self.value) ** 2)
-        low, high = map(
-            float, compound_bounds(*map(np.array, (self.value, squares, self.hidden)), 0.95)
-        )
-        is_rough = variance > (_ROUGH_SHARE * self.value) ** 2
-        method, value = "gamma bounds, multiplier bootstrap", min(self.value, largest)
+        squares, hidden = np.array(max(variance, (1e-6 * self.value) ** 2)), np.array(self.hidden)
+        low, high = map(float, compound_bounds(np.array(self.value), squares, hidden, 0.95))
+        is_rough = bool(variance > (_ROUGH_SHARE * self.value) ** 2)
+        method, value = "gamma bounds, multiplier bootstrap", float(min(self.value, largest))
         low, high = min(low, value), min(high, largest)
         return Interval(value, low, high, method, n, n, is_rough, period=period)
 

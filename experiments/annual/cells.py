@@ -8,9 +8,11 @@ from typing import Final, NamedTuple
 import numpy as np
 
 from sengu.experiments.annual.harm import (
+    COUNTS,
     DOWN,
     LONG,
     MEASURED,
+    SPLIT,
     Floats,
     count_long_split_brains,
     harm_names,
@@ -40,6 +42,9 @@ repair.
 
 _INTERVENTION_S: Final = 300.0
 """Heuristic: how long a hidden outcome outlasts its fault, until an operator ends it."""
+
+_SWITCHING_S: Final = 30.0
+"""Heuristic: how long clients may write to an old master beyond the split brain that was seen."""
 
 _FAILOVERS: Final = [MEASURED.index(name) for name in ("failovers_true", "failovers_false")]
 
@@ -156,20 +161,23 @@ class Cell:
         These are an outage until the fault's end, a split brain, and last a move to another state.
         Only a transient fault leaves two masters with clients for its whole duration.
         """
-        source, seen = self.source, np.vstack([harms, self.probe.outcome.harm]).any(axis=0)
-        fails_over = seen[_FAILOVERS].any()
+        source, seen = self.source, np.vstack([harms, self.probe.outcome.harm])
+        fails_over, has_downtime = bool(seen[:, _FAILOVERS].any()), bool(seen[:, DOWN].any())
         lasts_s = source.duration.mean_s if source.duration else self.mean_duration_s
-        mean_down_s = self.weights @ harms[:, DOWN]
+        mean_down_s = float(self.weights @ harms[:, DOWN])
         # A fault of some of a site's hosts may also be milder than all that were sampled.
         missed_s = max(0.0, lasts_s - mean_down_s * (not source.exposed_hosts))
         outage = {"down_s": missed_s + _INTERVENTION_S * fails_over}
         split_s = lasts_s if source.is_transient else _INTERVENTION_S * fails_over
-        written_s = lasts_s if source.is_transient else min(mean_down_s, 1.0)
+        written_s = min(mean_down_s, 1.0)
+        if source.is_transient:
+            written_s = min(lasts_s, float(self.weights @ harms[:, SPLIT]) + _SWITCHING_S)
         split = {f"split_brain_s:{store}": split_s for store in write_rates}
         split |= {f"writes_lost:{store}": written_s * rate for store, rate in write_rates.items()}
-        split["split_brain_s"] = split_s * bool(write_rates)
+        split |= dict.fromkeys((*COUNTS, "needless_failovers"), 1.0)
+        split |= dict.fromkeys(("split_brain_s", "split_written_s"), split_s * bool(write_rates))
         split["writes_lost"] = written_s * max(write_rates.values(), default=0.0)
         vectors = np.array([to_vector(harm, tuple(write_rates)) for harm in (outage, split, {})])
         vectors[:, LONG] = count_long_split_brains(vectors)
-        counts = np.where([seen[DOWN] or fails_over, fails_over], _PLAUSIBLE, _IMPLAUSIBLE)
+        counts = np.where([has_downtime or fails_over, fails_over], _PLAUSIBLE, _IMPLAUSIBLE)
         return vectors, np.append(counts, _PLAUSIBLE * fails_over)

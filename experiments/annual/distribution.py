@@ -78,7 +78,7 @@ class HarmDistribution(ABC):
     def _sum_by_period(self, values: Floats, per_year: int) -> Floats:
         lives = self.lives
         periods: Ints = (lives.times * per_year).astype(np.int64)
-        return np.bincount(periods, values[lives.rows], lives.years * per_year) * 1.0
+        return np.bincount(periods, values[lives.rows], lives.years * per_year).astype(np.float64)
 
 
 class DrawnYears(HarmDistribution):
@@ -125,7 +125,7 @@ class DrawnYears(HarmDistribution):
         by_life = residuals.reshape(-1, SERVICE_LIFE_YEARS * per_year).mean(axis=1)
         p = float(by_life.mean() + self.model.frequencies @ alone / per_year)
         slopes = influence(model.harms)
-        p += model.frequencies @ slopes - self.model.frequencies @ influence(self.harms)
+        p += float(model.frequencies @ slopes - self.model.frequencies @ influence(self.harms))
         drawing_error = random_signs(1, "drawn", repr(p))[:, 0] * by_life.std() / by_life.size**0.5
         hidden = float(np.linalg.norm(model.hidden_frequencies * influence(model.hidden_harms)))
         return Figure(p if p > 1e-12 else 0.0, model.deviations @ slopes + drawing_error, hidden)

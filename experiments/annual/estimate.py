@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from math import exp
@@ -185,22 +185,30 @@ class YearlyTotal:
 
         Returns None if the profile states no uncertainty, or the harm was never seen.
         """
+        parts = self.intervals_by_cause(harm)
+        if (uncertainty := self.rate_uncertainty(parts)) is None:
+            return None
+        interval = add_rate_uncertainty(self.interval_of(harm), parts, uncertainty)
+        return replace(interval, high=min(interval.high or 0.0, _largest(harm)))
+
+    def intervals_by_cause(self, harm: str) -> dict[str, Interval]:
+        """Return the part of a harm from each profile entry that causes any."""
         by_cause = defaultdict[str, list[YearlyFault]](list)
         for fault in self.faults:
             if fault.mean_of(harm):
                 by_cause[fault.source.cause].append(fault)
-        rates = {
-            cause: every
-            for cause, faults in by_cause.items()
-            if (every := faults[0].source.every) is not None and has_uncertain_rate(every)
-        }
-        if not rates:
-            return None
-        parts = {
+        return {
             cause: self.restrict_to(faults).interval_of(harm) for cause, faults in by_cause.items()
         }
-        interval = add_rate_uncertainty(self.interval_of(harm), parts, RateUncertainty(rates))
-        return replace(interval, high=min(interval.high or 0.0, _largest(harm)))
+
+    def rate_uncertainty(self, causes: Container[str]) -> RateUncertainty | None:
+        """Return what the profile states about the rates of some causes; None if they are exact."""
+        rates = {
+            source.cause: source.every
+            for source in (fault.source for fault in self.faults)
+            if source.cause in causes and source.every and has_uncertain_rate(source.every)
+        }
+        return RateUncertainty(rates) if rates else None
 
     def reduction(self, harm: str, baseline: YearlyTotal) -> Interval:
         """Return how much less of a harm there is than in ``baseline``, with its 95 % interval."""
@@ -228,13 +236,17 @@ class YearlyTotal:
         )
         return before.minus(after, min(self.sample_size, baseline.sample_size))
 
-    def excess(self, metric: Metric, other: YearlyTotal) -> Interval | None:
+    def excess(
+        self, metric: Metric, other: YearlyTotal, long_split_brain_s: float = LONG_SPLIT_BRAIN_S
+    ) -> Interval | None:
         """Return how much more of a metric there is than in ``other``; None if it is negligible."""
         harm = HARM_OF.get(metric)
         if harm is None:
             return None
-        is_risk = metric == SPLIT_BRAIN_RISK
-        excess = other.risk_reduction(self) if is_risk else other.reduction(harm, self)
+        if metric == SPLIT_BRAIN_RISK:
+            excess = other.risk_reduction(self, long_split_brain_s)
+        else:
+            excess = other.reduction(harm, self)
         return excess if abs(excess.estimate) >= NEGLIGIBLE.get(harm, 0.01) else None
 
     def rescale_to(self, sources: Sequence[IncidentSource]) -> YearlyTotal:

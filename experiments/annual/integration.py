@@ -17,7 +17,7 @@ import numpy as np
 from sengu.experiments.annual.cells import Cell
 from sengu.experiments.annual.harm import DOWN, LONG, NEGLIGIBLE, Floats, harm_names
 from sengu.experiments.annual.incidents import History, IncidentRunner, NotIntegrable, Outcome
-from sengu.experiments.annual.model import AnnualModel
+from sengu.experiments.annual.model import AnnualModel, pool_rates
 from sengu.experiments.annual.overlaps import Overlaps
 from sengu.experiments.annual.sampling import Injection
 from sengu.experiments.annual.sources import IncidentSource
@@ -182,15 +182,11 @@ class Integration:
         self._require_sparse_faults()
 
     def _require_sparse_faults(self) -> None:
-        rates = self._rates()
+        rates = pool_rates(self._representatives, self.sources)
         for cells in self._cells.values():
             busy_s = sum(rates[number] * cell.mean_duration_s for number, cell in cells.items())
             if busy_s > _MAX_LOAD * YEAR_S:
                 raise NotIntegrable("faults overlap often")
-
-    def _rates(self) -> Floats:
-        rates = [source.effective_per_year for source in self.sources]
-        return np.bincount(self._representatives, rates, len(rates)) * 1.0
 
     def _simulate(self, state: RestState, history: History, injection: Injection) -> Outcome:
         """Simulate an incident, and remember it as a way to reach the state that it leaves."""
@@ -215,7 +211,8 @@ class Integration:
 
     def _frontier(self) -> dict[RestState, float]:
         """Return the unexplored states, each with its occupancy if it were never left."""
-        moves, rates = defaultdict[tuple[RestState, RestState], float](float), self._rates()
+        moves = defaultdict[tuple[RestState, RestState], float](float)
+        rates = pool_rates(self._representatives, self.sources)
         for cell in self._all_cells():
             for point, weight in zip(cell.points, cell.weights.tolist(), strict=True):
                 if point.outcome.state != cell.state:
@@ -275,7 +272,8 @@ def _levels(model: AnnualModel) -> Floats:
     """
     means = np.abs(model.frequencies @ model.harms[:, _HEADLINE])
     levels: Floats = np.maximum(means, [0.0, means[DOWN] / 2, 0.0, 0.05])
-    return levels + np.array([*NEGLIGIBLE.values(), 0.0])
+    levels[:LONG] += [*NEGLIGIBLE.values()]
+    return levels
 
 
 def _cell_variances(model: AnnualModel, cell: CellSample, shifts: Floats) -> Floats:

@@ -25,7 +25,7 @@ _UPTIME_QUANTILES: Final = 2048
 _GOLDEN_RATIO: Final = (5**0.5 - 1) / 2
 _NO_ROW: Final = -1
 
-_MIN_ARRIVALS: Final = 10_000
+_MIN_ARRIVALS: Final = 2000
 """Heuristic: fewer faults of a source do not show which states it tends to meet."""
 
 

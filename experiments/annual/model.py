@@ -42,6 +42,12 @@ def random_signs(count: int, *name: str) -> Floats:
     return 2 * bits.astype(np.float64) - 1
 
 
+def pool_rates(representatives: Sequence[int], sources: Sequence[IncidentSource]) -> Floats:
+    """Return the faults a year of each representative source and its twins; 0 for the twins."""
+    rates = [source.effective_per_year for source in sources]
+    return np.bincount(representatives, rates, len(sources)).astype(np.float64)
+
+
 class AnnualModel:
     """A table of incidents at the rates of ``sources``, over the first ``years`` of service.
 
@@ -49,7 +55,7 @@ class AnnualModel:
     how much more often a source meets a state than it would with exponential arrivals.
 
     Attributes:
-        rates: the faults a year of each representative source and its twins.
+        rates: the result of `pool_rates`.
         transitions: the transitions a year between states.
         occupancy: the share of the time in each state.
         harms: the harm vector of each row.
@@ -69,7 +75,7 @@ class AnnualModel:
         cells, pairs, states = table.cells, table.overlaps, len(table.masters)
         self.tilt = np.ones((states, len(sources))) if tilt is None else tilt
         own_rates = np.array([source.effective_per_year for source in sources])
-        self.rates: Floats = np.bincount(table.representatives, own_rates, len(sources)) * 1.0
+        self.rates = pool_rates(table.representatives, sources)
         self.transitions = np.zeros((states, states))
         for cell in cells:
             moves = np.bincount(cell.targets, cell.weights, states)

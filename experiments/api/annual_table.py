@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.annual.estimate import HARM_OF, YearlyFault, YearlyTotal
+from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.results.formatting import (
     Formatter,
@@ -21,13 +21,10 @@ from sengu.experiments.results.wording import is_informative
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.spec.phrases import capitalise_first, join_words
 from sengu.experiments.study.analysis.first_year import differs_materially
-from sengu.experiments.study.analysis.recommendation import Recommendation, recommend
 
 if TYPE_CHECKING:
     from rich.table import Table
 
-    from sengu.experiments.results.metrics import Metric
-    from sengu.experiments.results.statistics.interval import Interval
 
 HEADLINE: Final = {
     "down_s": "downtime",
@@ -143,20 +140,6 @@ def describe_year(year: YearlyTotal, profile_name: str) -> Iterator[str]:
         yield Verbatim(f"  {label:<12} {cells[harm]:<{width}}{uncertain}".rstrip())
     describers = describe_spread, describe_method, describe_first_year, describe_escalation
     yield from filter(None, (describe(year) for describe in describers))
-
-
-def recommend_by_year(years: Mapping[str, YearlyTotal]) -> Recommendation:
-    """Apply the rule of `recommend` to the annual estimates of designs, by name."""
-
-    def excess(metric: Metric, design: str, other: str) -> Interval | None:
-        # The rule takes each metric in its own unit, which for downtime is minutes.
-        more = years[design].excess(metric, years[other])
-        return more and more.scaled(1 / metric.scale)
-
-    def mean_of(metric: Metric, design: str) -> float:
-        return years[design].mean_of(HARM_OF[metric]) / metric.scale
-
-    return recommend([*years], excess, mean_of=mean_of)
 
 
 def yearly_row(year: YearlyTotal, fault: YearlyFault) -> dict[str, object]:

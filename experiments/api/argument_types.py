@@ -106,3 +106,15 @@ def _find_role(annotation: object) -> Role | None:
     if isinstance(annotation, Role):
         return annotation
     return next(filter(None, map(_find_role, get_args(annotation))), None)
+
+
+class DefaultYears(int):
+    """The default of ``years``. Unlike the same number given explicitly, it allows the model."""
+
+
+class DefaultHorizon(str):
+    """The default of ``horizon``; see `DefaultYears`."""
+
+
+YEARS: Final = DefaultYears(100)
+HORIZON: Final = DefaultHorizon("1y")

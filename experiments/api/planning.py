@@ -9,9 +9,15 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
+from sengu.experiments.api.argument_types import (
+    DefaultHorizon,
+    DefaultYears,
+    DesignLike,
+    ProfileLike,
+    Varied,
+)
 from sengu.experiments.api.arguments import (
     ArgumentError,
     as_list,
@@ -60,7 +66,7 @@ class AdvancedOptions(NamedTuple):
         engine: "naive" and "audit" give the same results slowly, to check sengu itself.
         on_error: whether a failed run is recorded or aborts the study.
         chunk_runs: the runs per unit of work; by default about a second of CPU time.
-        only_years: never switch to incident mode instead of simulating more years.
+        only_years: use whole years, and neither the annual model nor incident mode.
     """
 
     engine: Engine = "fast"
@@ -101,6 +107,7 @@ def build_study(
 
     Raises SpecError for a missing or invalid design or profile, and ArgumentError for other input.
     """
+    estimator = _choose_estimator(years, horizon, fresh_start or bool(precision or decide))
     if years is None:
         years = DEFAULT_YEARS if decide is None else MIN_YEARS
     if max_years is None:
@@ -136,7 +143,19 @@ def build_study(
         by_year = horizon_ns == YEAR_NS and options.engine == "fast"
         goal = replace(goal, incidents=can_detect_quiescence and by_year and not options.only_years)
     life_runs = 1 if fresh_start or horizon_ns != YEAR_NS else SERVICE_LIFE_YEARS
-    return Study(points, replications, root_seed, horizon_ns, options.engine, goal, life_runs)
+    return Study(
+        points, replications, root_seed, horizon_ns, options.engine, goal, life_runs, estimator
+    )
+
+
+def _choose_estimator(
+    years: int | None, horizon: str, needs_years: bool
+) -> Literal["years", "annual"]:
+    """Choose the annual model if a command has left every option of whole years at its default."""
+    options = ADVANCED_OPTIONS.get()
+    is_default = isinstance(years, DefaultYears | None) and isinstance(horizon, DefaultHorizon)
+    needs_years = needs_years or options.only_years or options.engine != "fast"
+    return "annual" if is_default and not needs_years else "years"
 
 
 def build_varied_study(

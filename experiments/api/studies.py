@@ -7,12 +7,13 @@ import sys
 import warnings
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
 from sengu.experiments.api.answer import ExitStatus
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike
-from sengu.experiments.api.arguments import read_duration, read_workers
+from sengu.experiments.api.arguments import expose_to_python, read_duration, read_workers
 from sengu.experiments.api.missing_operators import describe_missing_operators
 from sengu.experiments.api.planning import ADVANCED_OPTIONS, build_study
 from sengu.experiments.api.progress import Notes, is_command_line, print_status_once, show_progress
@@ -28,11 +29,12 @@ from sengu.experiments.study.execution import (
 )
 from sengu.experiments.study.growth import can_grow
 from sengu.experiments.study.plan import Study
-from sengu.experiments.study.result import Scratch, StudyResult, load_if_complete
+from sengu.experiments.study.result import DeferredResult, Scratch, StudyResult, load_if_complete
 from sengu.experiments.study.spec_json import study_from_document
 from sengu.experiments.study.stopping import Stopping
 from sengu.experiments.study.storage import count_failed_runs, is_unfinished, read_document, reopen
 from sengu.experiments.study.stored_specs import adopt_fresh_start, match_stored_study
+from sengu.experiments.study.worker_map import worker_map
 from sengu.models.base.spec.remarks import user_stacklevel, warn_once
 from sengu.sim.clock import to_seconds
 
@@ -79,8 +81,41 @@ def simulate_designs(
 def simulate_study(
     study: Study, execution: Execution, out: Path | str | None = None, *, force: bool = False
 ) -> StudyResult:
-    """Run a study with `finish_study`, show its progress, and warn if any run failed."""
-    directory = None if out is None else Path(out)
+    """Run a study and show its progress.
+
+    An unsaved study that uses the annual model simulates its whole years only on demand.
+    """
+    if out is None and study.estimator == "annual":
+        simulate = expose_to_python(_simulate_years)
+        result: StudyResult = DeferredResult(
+            study, partial(simulate, study, execution, None, force)
+        )
+    else:
+        result = _simulate_years(study, execution, None if out is None else Path(out), force)
+    if study.estimator == "annual":
+        add_estimates(result, execution, None if out is None else Path(out))
+    else:
+        result.estimates = ()
+    return result
+
+
+def add_estimates(result: StudyResult, execution: Execution, directory: Path | None) -> None:
+    """Load or simulate the annual estimates of a study that asks for them, showing progress."""
+    if result.document["estimator"] == "years" or (study := result.study) is None:
+        return
+    from sengu.experiments.study.annual_study import group_points
+
+    tables = len(group_points(study))
+    workers = min(execution.workers, tables)
+    with show_progress(tables) as progress, worker_map(workers, execution.dask) as map_over:
+        on_table = partial(progress.make_counter(tables), 1)
+        result.estimates = result.estimate(study, directory, map_over, on_table)
+
+
+def _simulate_years(
+    study: Study, execution: Execution, directory: Path | None, force: bool
+) -> StudyResult:
+    """Simulate whole years with `finish_study`, and warn if any run failed."""
     if directory is not None and not force:
         study, difference = match_stored_study(adopt_fresh_start(study, directory), directory)
         if difference:
@@ -180,6 +215,8 @@ def _finish_in_scratch(study: Study, execution: Execution, begun: StartCallback)
 
 def derive_exit_status(result: StudyResult) -> ExitStatus:
     """Return the exit status, which is 1 if a run failed or the stopping goal was not reached."""
+    if result.estimates and not result.has_years:
+        return ExitStatus()
     failed = result.first_failure() if result.failed else None
     if failed is None:
         return ExitStatus() if result.stopping is None else _derive_goal_status(result.stopping)

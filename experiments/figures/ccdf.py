@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from types import MappingProxyType
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
@@ -27,11 +29,17 @@ if TYPE_CHECKING:
     import pandas as pd
     from matplotlib.axes import Axes
 
+    from sengu.experiments.annual.distribution import HarmDistribution
+    from sengu.experiments.results.statistics.interval import Interval
+
 P_BAD_YEAR = 0.95
 """The percentile that defines a bad year."""
 
 _LOG_FROM_RUNS = 500
 """The minimum number of runs for a logarithmic y-axis."""
+
+_QUANTILES = 1000
+"""The number of points on the curve of an annual estimate."""
 
 MARKED_PERCENTILES = ((0.5, "o", "median"), (0.95, "s", "p95"), (0.99, "^", "p99"))
 NINES = ((1e-3, "99.9 %"), (1e-4, "99.99 %"), (1e-5, "99.999 %"), (1e-6, "99.9999 %"))
@@ -47,11 +55,21 @@ class DowntimeSample(NamedTuple):
         minutes: the sorted downtime of the runs, by design (and profile, if there are several).
         period: the word for one run, "year" or "run".
         length_min: the length of one run.
+        bad_years: the p95 of each design, if the runs do not give its interval.
     """
 
     minutes: dict[str, Floats]
     period: str
     length_min: float
+    bad_years: Mapping[str, Interval] = MappingProxyType({})
+
+
+def sample_estimates(years: Mapping[str, HarmDistribution]) -> DowntimeSample:
+    """Return evenly spaced quantiles of the downtime in annual estimates, by name."""
+    levels = (np.arange(_QUANTILES) + 0.5) / _QUANTILES
+    minutes = {name: np.quantile(drawn.totals(), levels) / 60.0 for name, drawn in years.items()}
+    bad_years = {name: drawn.quantile(P_BAD_YEAR).scaled(1 / 60) for name, drawn in years.items()}
+    return DowntimeSample(minutes, "year", YEAR_S / 60.0, bad_years)
 
 
 def plot_downtime_distribution(
@@ -77,13 +95,19 @@ def plot_downtime_distribution(
     finished = runs[runs["status"] == "ok"] if "status" in runs.columns else runs
     if finished.empty:
         raise NotDrawable("no finished run to draw")
-    downtime = read_downtime_sample(finished)
+    return plot_exceedance(read_downtime_sample(finished), ax, describe_runs(finished, seed), grow)
+
+
+def plot_exceedance(
+    downtime: DowntimeSample, ax: Axes, subtitle: str = "", grow: bool = False
+) -> Axes:
+    """Draw a sample of the downtime; see `plot_downtime_distribution`."""
     with figure_style(em(ax)):
         left, right = _limits(downtime.minutes)
-        for number, (name, minutes) in enumerate(downtime.minutes.items()):
-            _draw_series(ax, name, minutes, number, left, downtime.period)
+        for number, name in enumerate(downtime.minutes):
+            _draw_series(ax, downtime, name, number, left)
         _format_axes(ax, downtime, left, right)
-        set_heading(ax, downtime_title(downtime), describe_runs(finished, seed))
+        set_heading(ax, downtime_title(downtime), subtitle)
         if grow:
             ensure_height(ax)
     return ax
@@ -104,15 +128,15 @@ def read_downtime_sample(finished: pd.DataFrame) -> DowntimeSample:
     return DowntimeSample(series, period, length_s / 60.0)
 
 
-def _draw_series(
-    ax: Axes, name: str, minutes: Floats, number: int, left: float, period: str
-) -> None:
+def _draw_series(ax: Axes, downtime: DowntimeSample, name: str, number: int, left: float) -> None:
     colour, line = series_style(number)
+    minutes, period = downtime.minutes[name], downtime.period
     n = minutes.size
     positive = minutes[minutes > 0]
     zeros = n - positive.size
     p, percentile = (P_BAD_YEAR, "p95") if n >= 20 else (0.5, "median")
-    label = f"{name}: {percentile} {quantile(minutes, p).text(format_minutes)}"
+    bad_year = downtime.bad_years.get(name) or quantile(minutes, p)
+    label = f"{name}: {percentile} {bad_year.text(format_minutes)}"
     if zeros:
         label += f"; no downtime in {format_percent(zeros / n)} of the {period}s"
     # The curve starts at the share of years with any downtime, and drops by 1/n at each year.
@@ -183,7 +207,8 @@ def downtime_title(downtime: DowntimeSample) -> str:
     """
     p = P_BAD_YEAR if min(minutes.size for minutes in downtime.minutes.values()) >= 20 else 0.5
     percentiles = {
-        name: quantile(minutes, p).estimate for name, minutes in downtime.minutes.items()
+        name: (downtime.bad_years.get(name) or quantile(minutes, p)).estimate
+        for name, minutes in downtime.minutes.items()
     }
     prefix = (
         f"1 {downtime.period} in 20 has"

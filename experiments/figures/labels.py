@@ -221,7 +221,7 @@ def describe_runs(runs: pd.DataFrame, seed: int | None = None) -> str:
 def describe_summaries(summaries: Sequence[DesignSummary], seed: int | None = None) -> str:
     """Describe the sample size, profiles and seed of a study's summaries."""
     counts, profiles = zip(*((point.runs, point.profile) for point in summaries), strict=True)
-    return describe_sample(counts, summaries[0].period, profiles, seed)
+    return describe_sample(counts, summaries[0].observation, profiles, seed)
 
 
 def interval_note(where: str, values: Iterable[Interval]) -> str:

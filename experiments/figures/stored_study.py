@@ -9,13 +9,14 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast
 
 from sengu.experiments.figures.picture import NotDrawable
-from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
+from sengu.experiments.results.metrics import DOWNTIME, LONG_SPLIT_BRAIN_S
 
 if TYPE_CHECKING:
     import pandas as pd
 
     from sengu.experiments.figures.waterfall import By
     from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.study.result import StudyResult
     from sengu.experiments.study.stopping import Stopping
 
 
@@ -47,21 +48,24 @@ class PlotOptions:
 
 
 class StoredStudy:
-    """A complete study on disk, restricted to a selection.
+    """A complete study, restricted to a selection.
 
     Raises NotDrawable if the study is missing or incomplete, or lacks a selected name.
     """
 
-    def __init__(self, directory: Path, choice: PlotOptions) -> None:
+    def __init__(self, source: Path | StudyResult, choice: PlotOptions) -> None:
         from sengu.experiments.study.errors import StudyRefused
+        from sengu.experiments.study.result import StudyResult
         from sengu.experiments.study.storage import read_document, require_complete
 
-        self.directory, self.choice = directory, choice
-        try:
-            self.document: dict[str, Any] = read_document(directory)
-            require_complete(directory)
-        except StudyRefused as error:
-            raise NotDrawable(str(error)) from None
+        if isinstance(source, Path):
+            try:
+                read_document(source)
+                source = StudyResult(source, require_complete(source))
+            except StudyRefused as error:
+                raise NotDrawable(str(error)) from None
+            source.long_split_brain_s = choice.long_split_brain_s
+        self.result, self.choice, self.document = source, choice, source.document
         points = self.document["points"]
         self._require_known("design", choice.designs, [str(point["design"]) for point in points])
         chosen = () if choice.profile is None else (choice.profile,)
@@ -71,7 +75,21 @@ class StoredStudy:
         for name in chosen:
             if name not in available:
                 listed = ", ".join(dict.fromkeys(available))
-                raise NotDrawable(f"{self.directory}: no {kind} '{name[:60]}'; available: {listed}")
+                place = f"{self.directory}: " if self.result.has_years else ""
+                raise NotDrawable(f"{place}no {kind} '{name[:60]}'; available: {listed}")
+
+    @property
+    def directory(self) -> Path:
+        """The directory with the whole years."""
+        return self.result.directory
+
+    def whole_years(self) -> StoredStudy:
+        """Return the same selection without the annual estimates."""
+        from sengu.experiments.study.result import StudyResult
+
+        years = StudyResult(self.directory, self.result.failed)
+        years.estimates, years.long_split_brain_s = (), self.result.long_split_brain_s
+        return StoredStudy(years, self.choice)
 
     @property
     def seed(self) -> int:
@@ -103,19 +121,23 @@ class StoredStudy:
             raise NotDrawable(f"{self.directory}: no selected run finished")
         return finished
 
+    def paired_runs(self, *columns: str) -> pd.DataFrame | None:
+        """Return the `runs` for paired differences; annual estimates need none."""
+        return None if self.result.estimates else self.runs(*columns)
+
     @cached_property
     def sample(self) -> str:
         """A description of the sample, for subtitles."""
-        from sengu.experiments.figures.labels import describe_runs
+        from sengu.experiments.figures.labels import describe_runs, describe_summaries
 
+        if self.result.estimates:
+            return describe_summaries(self.finished_summaries, self.seed)
         return describe_runs(self.runs(), self.seed)
 
     @cached_property
     def summaries(self) -> list[DesignSummary]:
         """The summaries of all points."""
-        from sengu.experiments.study.result import read_summaries
-
-        return read_summaries(self.directory, self.choice.long_split_brain_s)
+        return self.result.headline_summaries()
 
     @property
     def selected_summaries(self) -> list[DesignSummary]:
@@ -128,12 +150,10 @@ class StoredStudy:
             and choice.profile in (None, summary.profile)
         ]
 
-    @cached_property
+    @property
     def stopping(self) -> Stopping | None:
         """The outcome of the study's stopping rule, if it has one."""
-        from sengu.experiments.study.storage import read_stopping_outcome
-
-        return read_stopping_outcome(self.directory)
+        return self.result.stopping
 
     @property
     def finished_summaries(self) -> list[DesignSummary]:
@@ -160,9 +180,22 @@ def read_downtime_parts(study: StoredStudy) -> tuple[By, pd.DataFrame]:
     Raises NotDrawable if the study lacks the table.
     """
     by = cast("By", study.choice.by or "cause")
-    from sengu.experiments.results.downtime_breakdown import downtime_by_cause, downtime_by_stage
+    from sengu.experiments.results.downtime_breakdown import (
+        downtime_by_cause,
+        downtime_by_stage,
+        tabulate_parts,
+    )
     from sengu.experiments.results.schema import ResultsError
 
+    if estimates := study.result.annual_summaries():
+        parts = {
+            (point.design, point.profile): (
+                point.minutes_by_stage() if by == "stage" else point.unserved_minutes_by_cause,
+                point.numbers[DOWNTIME.number],
+            )
+            for point in estimates
+        }
+        return by, study.select(tabulate_parts(parts, by))
     measure = downtime_by_stage if by == "stage" else downtime_by_cause
     try:
         return by, study.select(measure(study.directory, study.summaries))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
@@ -46,6 +46,22 @@ def downtime_by_stage(directory: Path, summaries: Sequence[DesignSummary] = ()) 
 def downtime_by_cause(directory: Path, summaries: Sequence[DesignSummary] = ()) -> pd.DataFrame:
     """Return the annual downtime by cause, largest first; see `downtime_by_stage`."""
     return _read_breakdown(directory, "causes", "cause", summaries)
+
+
+def tabulate_parts(
+    points: Mapping[tuple[str, str], tuple[Mapping[str, Interval], Interval]], part: str
+) -> pd.DataFrame:
+    """Return the table of `downtime_by_stage` from each point's parts and total, in minutes."""
+    import pandas as pd
+
+    rows = []
+    for point, (means, total) in points.items():
+        for name, mean in means.items():
+            others = (other.high or 0.0 for key, other in means.items() if key != name)
+            is_largest = (mean.low or 0.0) > max(others, default=0.0)
+            texts = _format_mean(mean), total.text(format_minutes)
+            rows.append((*point, name, mean.estimate, mean.thin, is_largest, *texts))
+    return pd.DataFrame(rows, columns=["design", "profile", part, *COLUMNS])
 
 
 def _read_breakdown(

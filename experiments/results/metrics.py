@@ -115,6 +115,10 @@ NAME_WRONG: Final = Metric(
     "name_wrong_s", "  leads to the wrong host", number="name_wrong_s_per_year"
 )
 
+DETECTION_TIME: Final = Metric(
+    *("", "detection time, s", 1.0, "detection_time_s", "detection-time", "detection time", " s")
+)
+
 HARM: Final = (DOWNTIME, SPLIT_BRAIN, WRITES_LOST)
 """The metrics that measure the impact on users."""
 

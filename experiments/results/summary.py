@@ -78,6 +78,11 @@ class DesignSummary:
     unserved_minutes_by_cause: dict[str, Interval] = field(default_factory=dict)
     long_split_brain_s: float = LONG_SPLIT_BRAIN_S
 
+    @property
+    def observation(self) -> str:
+        """The name of what ``runs`` counts."""
+        return self.period
+
     def by_cause(self, name: str) -> dict[str, Interval]:
         """Return each cause's contribution to a metric; empty if that is not known."""
         if name == DOWNTIME.number:

@@ -19,6 +19,7 @@ from sengu.experiments.study.errors import StudyError, StudyRefused
 from sengu.experiments.study.plan import Chunk, Study
 from sengu.experiments.study.spec_json import (
     SPEC,
+    Document,
     describe_changes,
     encode_document,
     study_from_document,
@@ -52,11 +53,16 @@ def plan_extension(directory: Path, years: int) -> tuple[Study, int]:
     Raises StudyRefused if this version of sengu does not reproduce the stored results.
     """
     require_complete(directory)
-    study = study_from_document({**read_document(directory), "years": years}, directory)
+    study = study_from_document(_grow(read_document(directory), years), directory)
     require_code(directory, study)
     stored_runs = count_rows(directory, "runs")
     verify_complete_study(directory, study, study.runs - stored_runs)
     return study, stored_runs
+
+
+def _grow(document: Document, years: int) -> Document:
+    """Return the document of the longer study, whose whole years were asked for explicitly."""
+    return {**document, "years": years, "estimator": "years"}
 
 
 @contextmanager
@@ -67,7 +73,7 @@ def reopen_extended(directory: Path, study: Study) -> Iterator[ChunkFiles]:
     (StudyError) or the block raises StudyRefused.
     """
     original_files = {name: (directory / name).read_bytes() for name in (SPEC, COMPLETE)}
-    content = encode_document({**read_document(directory), "years": study.replications})
+    content = encode_document(_grow(read_document(directory), study.replications))
     files = ChunkFiles(directory, digest(content))
     try:
         with translate_disk_errors(directory):

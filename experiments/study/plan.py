@@ -12,7 +12,7 @@ import math
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
-from typing import Final
+from typing import Final, Literal
 
 from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.spec.completion import Completed
@@ -55,7 +55,8 @@ class Study:
     """A study: ``replications`` runs of each point, each ``horizon_ns`` long.
 
     If ``precision`` is set, the study stops as soon as that goal is reached. For ``life_runs`` see
-    `RunConfig`.
+    `RunConfig`. ``estimator`` says whether the headline figures come from these whole years, or
+    from the annual model.
     """
 
     points: tuple[StudyPoint, ...]
@@ -65,6 +66,7 @@ class Study:
     engine: Engine = "fast"
     precision: Goal | None = None
     life_runs: int = 1
+    estimator: Literal["years", "annual"] = "years"
 
     @property
     def runs(self) -> int:

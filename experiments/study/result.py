@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shutil
 import weakref
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
@@ -18,8 +18,15 @@ from sengu.experiments.results.parquet import count_rows, iter_batches, read_col
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.summary import summarise_stored
 from sengu.experiments.results.tables import Tables, table_from_rows
+from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.rare_causes import account_for_rare_causes
-from sengu.experiments.study.spec_json import SPEC, describe_changes
+from sengu.experiments.study.spec_json import (
+    SPEC,
+    Document,
+    describe_changes,
+    study_from_document,
+    study_to_document,
+)
 from sengu.experiments.study.storage import (
     count_failed_runs,
     read_document,
@@ -29,10 +36,17 @@ from sengu.experiments.study.storage import (
 from sengu.experiments.study.version_check import verify_complete_study
 
 if TYPE_CHECKING:
+    import pandas as pd
+
+    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.annual.summary import AnnualSummary
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.plan import Study
+    from sengu.experiments.study.plan import Study, StudyPoint
     from sengu.experiments.study.stopping import Stopping
+
+PAIRED_BY: Final = ("design", "profile", "replication", "status", "horizon_s")
+"""The columns of ``runs`` that pair the years of two points."""
 
 _PROVENANCE: Final = ("version", "source", "seed", "years", "horizon_s", "engine")
 
@@ -53,19 +67,98 @@ class Scratch:
 
 
 class StudyResult:
-    """The tables of a complete study, and the number of its failed runs.
+    """The tables of a complete study, the number of its failed runs, and its annual estimates.
 
-    ``scratch`` is the temporary directory of an unsaved study, removed with this object.
-    ``long_split_brain_s`` is the duration above which a split brain counts towards the split-brain
-    risk in the summaries; callers may change it.
+    Attributes:
+        scratch: the temporary directory of an unsaved study, removed with this object.
+        long_split_brain_s: the threshold of the split-brain risk in the summaries; may be changed.
+        fallback: why `estimates` is empty although the study asks for them.
+        effects: the table of a sensitivity analysis that was just run.
     """
 
     long_split_brain_s = LONG_SPLIT_BRAIN_S
+    fallback = ""
+    effects: pd.DataFrame | None = None
 
     def __init__(self, directory: Path, failed: int, scratch: Scratch | None = None) -> None:
         self.directory = directory
         self.failed = failed
         self.scratch = scratch
+
+    @property
+    def has_years(self) -> bool:
+        """Whether the whole years have been simulated."""
+        return True
+
+    @cached_property
+    def document(self) -> Document:
+        """The contents of ``spec.json``."""
+        return read_document(self.directory)
+
+    @cached_property
+    def study(self) -> Study | None:
+        """The study, or None if this version cannot read its designs."""
+        try:
+            return study_from_document(self.document, self.directory)
+        except StudyRefused:
+            return None
+
+    @property
+    def points(self) -> tuple[StudyPoint, ...]:
+        """The points of the study; none if this version cannot read them."""
+        return () if self.study is None else self.study.points
+
+    @cached_property
+    def estimates(self) -> Sequence[YearlyTotal]:
+        """The annual estimate of each point; empty for a study of whole years. It may be set."""
+        if self.document["estimator"] == "years" or self.study is None:
+            return ()
+        return self.estimate(self.study, self.directory)
+
+    def estimate(self, study: Study, directory: Path | None, *how: Any) -> Sequence[YearlyTotal]:
+        """Return the result of `estimate_study`, or nothing if the model does not apply."""
+        from sengu.experiments.annual.incidents import NotIntegrable
+        from sengu.experiments.study.annual_study import estimate_study
+
+        try:
+            return estimate_study(study, directory, *how)
+        except NotIntegrable as error:
+            self.fallback = str(error)
+            return ()
+
+    def annual_summaries(self) -> list[AnnualSummary]:
+        """Return the summary of each annual estimate."""
+        threshold_s = self.long_split_brain_s
+        if self.estimates and threshold_s not in self._annual_summaries:
+            from sengu.experiments.annual.summary import summarise_year
+
+            self._annual_summaries[threshold_s] = [
+                summarise_year(point.design_name, point.profile_name, year, threshold_s)
+                for point, year in zip(self.points, self.estimates, strict=True)
+            ]
+        return self._annual_summaries.get(threshold_s, [])
+
+    @cached_property
+    def _annual_summaries(self) -> dict[float, list[AnnualSummary]]:
+        return {}
+
+    def headline_summaries(self) -> list[DesignSummary]:
+        """Return the summaries of the annual estimates, or else those of the whole years."""
+        return [*self.annual_summaries()] or self.summaries()
+
+    def paired_runs(self, columns: Iterable[str]) -> pd.DataFrame | None:
+        """Return the columns of ``runs`` for paired differences; annual estimates need none."""
+        return None if self.estimates else self.load_columns("runs", [*PAIRED_BY, *columns]).runs
+
+    def describe_methods(self) -> Iterator[str]:
+        """Say why whole years replace the annual estimates, or where they contradict them."""
+        if not self.estimates and self.fallback:
+            yield f"These figures come from whole years, because {self.fallback}."
+        if self.estimates and self.has_years:
+            simulated = {(summary.design, summary.profile): summary for summary in self.summaries()}
+            for summary in self.annual_summaries():
+                if years := simulated.get((summary.design, summary.profile)):
+                    yield from summary.describe_contradictions(years)
 
     @cached_property
     def stopping(self) -> Stopping | None:
@@ -94,6 +187,25 @@ class StudyResult:
                 if row["status"] == "failed":
                     return failed_run(row)
         return None
+
+
+class DeferredResult(StudyResult):
+    """An unsaved study whose whole years are simulated only when something needs them."""
+
+    def __init__(self, study: Study, simulate: Callable[[], StudyResult]) -> None:
+        self.study, self._simulate, self.stopping = study, simulate, None
+        self.document = study_to_document(study)
+
+    @property
+    def has_years(self) -> bool:
+        return "directory" in vars(self)
+
+    def __getattr__(self, name: str) -> Any:
+        if name not in ("directory", "failed", "scratch"):
+            raise AttributeError(name)
+        years = self._simulate()
+        super().__init__(years.directory, years.failed, years.scratch)
+        return getattr(self, name)
 
 
 def read_summaries(

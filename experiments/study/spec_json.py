@@ -30,7 +30,7 @@ SPEC: Final = "spec.json"
 Document = dict[str, Any]
 """The contents of the file."""
 
-FORMAT: Final = 5
+FORMAT: Final = 6
 """The format that this version writes. Files from sengu 0.1.0 state none, and have format 1."""
 
 MIGRATIONS: Final[Mapping[int, Callable[[Document], Document]]] = {
@@ -38,6 +38,7 @@ MIGRATIONS: Final[Mapping[int, Callable[[Document], Document]]] = {
     2: dict,
     3: dict,
     4: lambda document: {**document, "life_runs": 1},
+    5: lambda document: {**document, "estimator": "years"},
 }
 """Functions that convert a document of format n to format n + 1, by n.
 
@@ -79,6 +80,7 @@ def study_to_document(study: Study) -> Document:
         "horizon_s": to_seconds(study.horizon_ns),
         "horizon_ns": study.horizon_ns,
         "life_runs": study.life_runs,
+        "estimator": study.estimator,
         "engine": study.engine,
         # Omit the key if there is no goal, so that the document matches those of older versions.
         **({"precision": study.precision.to_json()} if study.precision else {}),
@@ -172,6 +174,7 @@ def study_from_document(document: Document, directory: Path) -> Study:
             document["engine"],
             goal_from_json(document["precision"]) if "precision" in document else None,
             document["life_runs"],
+            document["estimator"],
         )
         current = {
             **_round_trip_document(study),
@@ -203,9 +206,10 @@ def describe_changes(
 ) -> str:
     """Summarise how a stored study differs from ``study``, or return "" if it does not.
 
-    The version, descriptive texts and faults that affect no design are ignored. Raises the same
-    errors as `study_from_document`.
+    The version, the estimator, descriptive texts and faults that affect no design are ignored.
+    Raises the same errors as `study_from_document`.
     """
+    document = {**document, "estimator": study.estimator}
     if may_have_fewer_years and document.get("years", math.inf) < study.replications:
         document = {**document, "years": study.replications}
     stored = _drop_descriptions(

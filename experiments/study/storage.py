@@ -41,6 +41,9 @@ TABLE_FILES: Final = tuple(f"{name}.parquet" for name in TABLES)
 _CHECKSUM_KEY: Final = "checksum"
 """The key in ``complete.json`` for the SHA-256 of its other contents."""
 
+ANNUAL: Final = "annual"
+"""The subdirectory for the tables of the annual model, which are written after the whole years."""
+
 FILES: Final = (COMPLETE, SPEC, *TABLE_FILES)
 
 
@@ -275,6 +278,8 @@ def _clear(directory: Path) -> None:
     # Remove the marker first, so that a half-removed study never looks complete.
     for name in FILES:
         (directory / name).unlink(missing_ok=True)
+    for path in (directory / ANNUAL).glob("[0-9]*.json.gz"):
+        path.unlink()
     ChunkFiles(directory, "").remove_all()
     remove_unfinished(directory, FILES.__contains__)
 

@@ -14,7 +14,6 @@ from sengu.experiments.api.annual_table import (
     HEADLINE,
     format_rate_range,
     formatter_for,
-    recommend_by_year,
 )
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.results.formatting import (
@@ -27,6 +26,7 @@ from sengu.experiments.study.analysis.assumed_rates import (
     format_frequency,
     mtbf_path,
 )
+from sengu.experiments.study.analysis.recommendation import recommend_by_year
 from sengu.sim.clock import parse_duration, to_seconds
 
 if TYPE_CHECKING:

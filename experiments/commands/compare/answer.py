@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict
-from typing import TYPE_CHECKING
+from functools import cached_property
+from typing import TYPE_CHECKING, Any
 
+from sengu.experiments.api.annual_notes import estimates_to_json
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.display import format_notes, format_paragraph
 from sengu.experiments.api.progress import emit
@@ -21,6 +23,7 @@ from sengu.experiments.study.analysis.assumed_rates import describe_study_rates
 from sengu.experiments.study.analysis.comparison_table import (
     confidence_levels,
     describe_decisions,
+    describe_downtime_gaps,
     describe_flips,
     describe_typical_years,
     rankings_to_json,
@@ -32,13 +35,13 @@ from sengu.experiments.study.analysis.recommendation import Recommendation, reco
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.plan import Study
 from sengu.experiments.study.result import StudyResult, read_provenance
-from sengu.experiments.study.storage import read_document
 
 if TYPE_CHECKING:
     import pandas as pd
     from rich.table import Table
 
     from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.results.tables import Tables
 
 
 _SINGLE_FAULTS = "Single faults, not weighted by how often they occur:"
@@ -65,7 +68,7 @@ def print_fault_contrast(sentences: list[str], study: Study, execution: Executio
 
 
 class Comparison(Answer):
-    """Designs ranked by downtime, split brain and lost writes, over paired years.
+    """Designs ranked by downtime, split brain and lost writes, by paired differences.
 
     Attributes:
         rankings: one for each profile and metric, with the best design first.
@@ -93,39 +96,56 @@ class Comparison(Answer):
         faults: Sequence[str] = (),
     ) -> None:
         """Store the comparison; ``found`` becomes ``rankings``."""
-        self.rankings = found
+        self.rankings = self._shown = found
         self.hosts = dict(hosts or {})
         self.decisions, self.notes = tuple(decisions), tuple(notes)
         self.ranges, self.rates = tuple(ranges), tuple(rates)
         self.faults = tuple(faults)
         self.recommendations: dict[str, Recommendation] = {}
         self.summaries: list[DesignSummary] = []
+        self._shown_summaries = self.summaries
 
     @classmethod
     def of(
         cls, stored: StudyResult, notes: Sequence[str] = (), faults: Sequence[str] = ()
     ) -> Comparison:
         """Compare all designs of a study; raise ValueError if it has only one design."""
-        runs = stored.load_columns("runs", NEEDED)
-        summaries = stored.summaries()
-        ranked = rankings(runs, summaries, confidence_levels(stored.stopping))
-        if any(len(ranking.standings) < 2 for ranking in ranked):
-            raise ValueError("a comparison needs two designs")
-        decisions = describe_decisions(ranked, stored.stopping) if stored.stopping else ()
-        ranges = [summary.range_told for summary in summaries if summary.range_told]
-        hosts = count_hosts(read_document(stored.directory))
-        result = cls(ranked, hosts, decisions, notes, ranges, describe_study_rates(stored), faults)
-        result.ending = derive_exit_status(stored)
-        result._stored, result.summaries = stored, summaries
-        decided = stored.stopping.decision_metric if stored.stopping else None
-        result.recommendations = {
-            profile: recommend_by_years(runs.runs, result._select_summaries(profile), decided)
-            for profile in dict.fromkeys(summary.profile for summary in summaries)
-        }
+        if stored.estimates:
+            return EstimatedComparison(stored, notes, faults)
+        return cls._of_whole_years(stored, notes, faults)
+
+    @staticmethod
+    def _of_whole_years(
+        stored: StudyResult, notes: Sequence[str], faults: Sequence[str]
+    ) -> Comparison:
+        result = Comparison([], notes=notes, faults=faults)
+        result._rank(stored, stored.load_columns("runs", NEEDED), stored.summaries())
+        result.rankings, result.summaries = result._shown, result._shown_summaries
+        result.ranges = tuple(
+            summary.range_told for summary in result.summaries if summary.range_told
+        )
         return result
 
+    def _rank(
+        self, stored: StudyResult, tables: Tables | None, summaries: list[DesignSummary]
+    ) -> None:
+        """Set what is shown; annual estimates have no ``tables``."""
+        self._stored, self._shown_summaries = stored, summaries
+        self._shown = rankings(tables, summaries, confidence_levels(stored.stopping))
+        if any(len(ranking.standings) < 2 for ranking in self._shown):
+            raise ValueError("a comparison needs two designs")
+        stopping, runs = stored.stopping, None if tables is None else tables.runs
+        self.decisions = tuple(describe_decisions(self._shown, stopping) if stopping else ())
+        self.hosts, self.rates = count_hosts(stored.document), tuple(describe_study_rates(stored))
+        self.ending = derive_exit_status(stored)
+        decided = stopping.decision_metric if stopping else None
+        self.recommendations = {
+            profile: recommend_by_years(runs, self._select_summaries(profile), decided)
+            for profile in dict.fromkeys(summary.profile for summary in summaries)
+        }
+
     def _select_summaries(self, profile: str) -> list[DesignSummary]:
-        return [summary for summary in self.summaries if summary.profile == profile]
+        return [summary for summary in self._shown_summaries if summary.profile == profile]
 
     @property
     def said(self) -> dict[str, list[str]]:
@@ -133,7 +153,7 @@ class Comparison(Answer):
         groups = {"faults": self.faults, "decisions": self.decisions, "ranges": self.ranges}
         return {name: [*sentences] for name, sentences in groups.items() if sentences}
 
-    def json(self) -> object:
+    def json(self) -> dict[str, object]:
         """Return the study's provenance, the sentences and the rankings."""
         study = {} if self._stored is None else read_provenance(self._stored)
         risks = [
@@ -177,7 +197,7 @@ class Comparison(Answer):
                 "high": standing.difference.high if standing.difference else None,
                 "sure": standing.sure,
             }
-            for ranking in self.rankings
+            for ranking in self._shown
             for standing in ranking.standings
         ]
         numbers = ("estimate", "more_than_best", "low", "high")
@@ -198,22 +218,27 @@ class Comparison(Answer):
     def _build_parts(self, *, complete: bool) -> Iterable[Table | str]:
         yield from _format_single_faults(self.faults)
         yield from format_paragraph(self.decisions)
-        for profile in dict.fromkeys(ranking.profile for ranking in self.rankings):
+        for profile in dict.fromkeys(ranking.profile for ranking in self._shown):
             summaries, advice = self._select_summaries(profile), self.recommendations.get(profile)
             if advice is not None:
                 prefix = f"Under {profile}. " * (len(self.recommendations) > 1)
-                typical = describe_typical_years(self.rankings, profile)
+                describe = describe_typical_years if self._shown[0].runs else describe_downtime_gaps
+                typical = describe(self._shown, profile)
                 yield from format_paragraph(
                     [prefix + advice.text + self._host_count_note, *typical]
                 )
             if complete or advice is None:
-                yield render_rankings(self.rankings, profile, summaries)
+                yield render_rankings(self._shown, profile, summaries)
             else:
-                yield render_comparison(self.rankings, summaries, advice.design)
-        if flips := describe_flips(self.rankings):
+                yield render_comparison(self._shown, summaries, advice.design)
+        if flips := describe_flips(self._shown):
             yield flips
         yield from self.rates
-        yield from self.ranges if complete else ()
+        if complete:
+            yield from (
+                summary.range_told for summary in self._shown_summaries if summary.range_told
+            )
+        yield from self._stored.describe_methods() if self._stored else ()
         yield from format_notes(self.notes)
 
     @property
@@ -222,7 +247,34 @@ class Comparison(Answer):
         return f" Hosts needed: {counts}." if len({*self.hosts.values()}) > 1 else ""
 
     def __repr__(self) -> str:
-        designs = dict.fromkeys(
-            row.design for ranking in self.rankings for row in ranking.standings
-        )
+        designs = dict.fromkeys(row.design for ranking in self._shown for row in ranking.standings)
         return f"<comparison of {', '.join(designs)}>"
+
+
+class EstimatedComparison(Comparison):
+    """A comparison of annual estimates.
+
+    ``rankings``, ``summaries``, ``ranges`` and the released JSON keys describe whole years, which
+    are simulated on first use.
+    """
+
+    _stored: StudyResult
+
+    def __init__(self, stored: StudyResult, notes: Sequence[str], faults: Sequence[str]) -> None:
+        self.notes, self.faults = tuple(notes), tuple(faults)
+        self._rank(stored, None, stored.headline_summaries())
+
+    @cached_property
+    def _whole_years(self) -> Comparison:
+        return self._of_whole_years(self._stored, self.notes, self.faults)
+
+    def __getattr__(self, name: str) -> Any:
+        if name in ("rankings", "summaries", "ranges"):
+            return getattr(self._whole_years, name)
+        return object.__getattribute__(self, name)
+
+    def json(self) -> dict[str, object]:
+        advice = {name: advice.to_json() for name, advice in self.recommendations.items()}
+        ranked = rankings_to_json(self._shown, self.hosts)["rankings"]
+        document = self._whole_years.json()
+        return document | estimates_to_json(self._stored, rankings=ranked, recommendations=advice)

@@ -7,7 +7,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from sengu.experiments.api.argument_types import Share
+from sengu.experiments.api.argument_types import HORIZON, YEARS, Share
 from sengu.experiments.api.question import ViewOption, question
 
 if TYPE_CHECKING:
@@ -16,9 +16,7 @@ if TYPE_CHECKING:
 
 
 @question(
-    examples=(
-        "sengu compare deck-redis deck-redis-never-moved --profile cloud-2015 --decide split-brain",
-    ),
+    examples=("sengu compare deck-redis deck-redis-never-moved --profile cloud-2015",),
     also=("diff", "rank"),
     prints=(ViewOption("--all", "Print the paired differences in every metric.", "details"),),
 )
@@ -26,7 +24,7 @@ def compare(
     designs: Sequence[DesignLike],
     profile: ProfileLike | Sequence[ProfileLike] | None = None,
     *,
-    years: int | None = 100,
+    years: int | None = YEARS,
     seed: int = 0,
     workers: int = 0,
     decide: str | None = None,
@@ -34,7 +32,7 @@ def compare(
     max_years: int | None = 10_000,
     dask: str | None = None,
     max_time: str | None = None,
-    horizon: str = "1y",
+    horizon: str = HORIZON,
     settings: Sequence[str] = (),
     out: Path | str | None = None,
     force: bool = False,
@@ -47,9 +45,9 @@ def compare(
     with the same fault sequence (common random numbers). Pass several profiles to see whether the
     ranking depends on the profile.
 
-    **How many years?** ``--decide downtime`` continues until one design has significantly less
-    downtime, or the difference is too small to matter. The exit code is 1 if ``--max-years`` is
-    reached first.
+    ``--years`` simulates whole years instead of single incidents. ``--decide downtime`` adds years
+    until one design has significantly less downtime, or the difference is too small to matter. The
+    exit code is 1 if ``--max-years`` is reached first.
 
     Args:
         designs: two or more designs: YAML files, or names from ``sengu list``.

@@ -11,7 +11,6 @@ from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from sengu.experiments.annual.estimator import estimate_year
-from sengu.experiments.api.annual_table import recommend_by_year
 from sengu.experiments.api.designs import Design, get_display_title
 from sengu.experiments.api.progress import print_status
 from sengu.experiments.api.studies import simulate_study
@@ -26,7 +25,11 @@ from sengu.experiments.fmea.remedies import add_remedies, survey_placements
 from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.experiments.study.analysis.paired_comparison import NEEDED
-from sengu.experiments.study.analysis.recommendation import Recommendation, recommend_by_years
+from sengu.experiments.study.analysis.recommendation import (
+    Recommendation,
+    recommend_by_year,
+    recommend_by_years,
+)
 from sengu.experiments.study.claiming import claim_directory
 from sengu.experiments.study.worker_map import worker_map
 from sengu.sim.clock import parse_duration, to_seconds

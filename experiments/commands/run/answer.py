@@ -9,6 +9,7 @@ from pathlib import Path
 from shlex import quote
 from typing import TYPE_CHECKING, Any, Final, NoReturn, Union
 
+from sengu.experiments.api.annual_notes import describe_estimates, estimates_to_json
 from sengu.experiments.api.answer import Answer, ExitStatus
 from sengu.experiments.api.argument_types import Script
 from sengu.experiments.api.arguments import (
@@ -21,7 +22,7 @@ from sengu.experiments.api.arguments import (
 )
 from sengu.experiments.api.designs import load_scripts
 from sengu.experiments.api.display import Renderable, Verbatim, format_notes, format_paragraph
-from sengu.experiments.api.studies import continue_study, derive_exit_status
+from sengu.experiments.api.studies import add_estimates, continue_study, derive_exit_status
 from sengu.experiments.commands.compare.answer import Comparison
 from sengu.experiments.commands.run.data_frames import add_swept_columns, convert_tables
 from sengu.experiments.commands.run.headline import headline
@@ -33,10 +34,12 @@ from sengu.experiments.commands.run.promises import (
 )
 from sengu.experiments.figures.metrics_table import metrics_table
 from sengu.experiments.results.metrics import DOWNTIME, HARM_COLUMNS, SPLIT_BRAIN_RISK, WRITES_LOST
+from sengu.experiments.results.statistics.interval import INCIDENT
 from sengu.experiments.results.summary import DesignSummary, summarise_stored
 from sengu.experiments.results.summary_table import render_summary, to_json
 from sengu.experiments.results.tables import Tables
-from sengu.experiments.study.analysis.assumed_rates import describe_study_rates, read_points
+from sengu.experiments.study.analysis.annual_slo import estimate_slo
+from sengu.experiments.study.analysis.assumed_rates import describe_study_rates
 from sengu.experiments.study.analysis.first_year import describe_first_years
 from sengu.experiments.study.analysis.loads import read_balances, render_balances
 from sengu.experiments.study.analysis.periods import (
@@ -50,7 +53,7 @@ from sengu.experiments.study.analysis.periods import (
 from sengu.experiments.study.analysis.promise import AT_MOST, Promise, check_slo
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
 from sengu.experiments.study.analysis.sweep import render_sweep
-from sengu.experiments.study.analysis.sweep_metrics import add_sweep_metrics
+from sengu.experiments.study.analysis.sweep_metrics import read_sweep_points
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.execution import Execution, end_study
 from sengu.experiments.study.result import StudyResult, read_provenance
@@ -90,9 +93,10 @@ _ATTRIBUTE_HINTS: Final = {
 class Results(Answer):
     """The results of a study.
 
+    Unless ``years`` was given, the printed figures come from the annual model. Tables, summaries,
+    incidents and replays always come from whole years, which are simulated on first use.
+
     Attributes:
-        directory: the location of the tables; a temporary directory is removed with this object.
-        failed: the number of failed runs. They appear in ``tables.runs`` and are otherwise ignored.
         notes: warnings about the designs and profiles, one sentence each.
     """
 
@@ -106,8 +110,16 @@ class Results(Answer):
         """Wrap a study; ``asked`` is the requested SLO; ``lost`` has warnings about site losses."""
         self._stored, self._slo, self._site_losses = stored, asked, tuple(lost)
         self.notes = tuple(notes)
-        self.directory = stored.directory
-        self.failed = stored.failed
+
+    @property
+    def directory(self) -> Path:
+        """The location of the tables; a temporary directory is removed with this object."""
+        return self._stored.directory
+
+    @property
+    def failed(self) -> int:
+        """The number of failed runs. They appear in ``tables.runs`` and are otherwise ignored."""
+        return self._stored.failed
 
     if not TYPE_CHECKING:
 
@@ -186,7 +198,10 @@ class Results(Answer):
         Raises ValueError if a share is not between 0 and 1, or if no run lasts a month.
         """
         require_shares(share, at_most)
-        return Promises(check_slo(self._stored, share, at_most))
+        estimated = (
+            estimate_slo(point, share, at_most) for point in self._stored.annual_summaries()
+        )
+        return Promises([*estimated] or check_slo(self._stored, share, at_most))
 
     @cached_property
     def promised(self) -> Sequence[Promise]:
@@ -235,10 +250,10 @@ class Results(Answer):
 
     def overview(self) -> Overview:
         """Return the main metrics with one row per design, for many designs or a sweep."""
-        return Overview(add_sweep_metrics(self.directory, self._stored.summaries()))
+        return Overview(read_sweep_points(self._stored))
 
     def compare(self) -> Comparison:
-        """Compare the designs year by year, using common random numbers.
+        """Compare the designs, using common random numbers.
 
         Raises ValueError if there is only one design.
         """
@@ -374,58 +389,70 @@ class Results(Answer):
         selection = tuple(as_list(designs)), profile, by, metric, incident_id, threshold_s, rows
         options = PlotOptions(*selection, title, xlabel, tuple(as_list(ylabel)))
         target = make_target(ax, size)
-        return Picture(draw_figure(kind, self.directory, options, target), KINDS[kind].description)
+        return Picture(draw_figure(kind, self._stored, options, target), KINDS[kind].description)
 
     def __repr__(self) -> str:
-        summaries = self._stored.summaries()
+        summaries = self._stored.headline_summaries()
         names = ", ".join(dict.fromkeys(summary.design for summary in summaries))
         runs = sum(summary.runs for summary in summaries)
+        if self._stored.estimates:
+            return f"<results of {names}: annual estimates>"
         failed = f", {self.failed} failed" if self.failed else ""
         return f"<results of {names}: {runs} runs{failed}>"
 
     @property
     def _stores(self) -> list[str] | None:
         """The data stores of all designs, or None if this version cannot read the designs."""
-        points = read_points(self._stored)
+        points = self._stored.points
         names = dict.fromkeys(name for point in points for name in point.design.stores)
         return [*names] if points else None
 
     def parts(self) -> Iterable[Table | str]:
         """Return the main metrics; `summary` has the rest."""
-        summaries, points = self._stored.summaries(), read_points(self._stored)
+        stored = self._stored
+        summaries, estimated = stored.headline_summaries(), stored.annual_summaries()
+        balances = read_balances(stored.directory, stored.summaries()) if stored.has_years else []
         return [
             *format_paragraph([*(verdict.text for verdict in self.promised), *self._site_losses]),
             *format_paragraph(self.decisions),
             *headline(summaries, describe_study_rates(self._stored), self._stores),
-            *describe_first_years(self._stored),
-            *describe_stuck_clients(self.directory, summaries, points),
-            *render_balances(read_balances(self.directory, summaries), points),
+            *(describe_estimates(estimated) if estimated else describe_first_years(stored)),
+            *describe_stuck_clients(stored),
+            *render_balances(balances, stored.points),
+            *stored.describe_methods(),
             *format_notes(self.notes),
         ]
 
     def printed(self) -> Iterable[Table | str]:
         yield from self.parts()
-        command = (
-            f"sengu resume {quote(str(self.directory))} " if self._stored.scratch is None else ""
-        )
+        is_saved = self._stored.has_years and self._stored.scratch is None
+        command = f"sengu resume {quote(str(self.directory))} " if is_saved else ""
         yield Verbatim(f"All numbers: {command}--all")
 
     def every_number(self) -> Iterable[Table | str]:
-        """Yield the output of ``--all``."""
+        """Yield the output of ``--all``; an annual estimate is followed by the whole years."""
         yield from format_paragraph(
             [*(verdict.text for verdict in self.promised), *self._site_losses]
         )
         yield from format_paragraph(self.decisions)
+        if estimated := self._stored.annual_summaries():
+            yield from headline(estimated, (), self._stores)
+            yield "\nFrom whole years, which have more metrics but wider intervals:"
         yield from self.summary().parts()
+        yield from self._stored.describe_methods()
 
     def json(self) -> object:
-        """Return the study's provenance, decisions, SLO verdicts and all metrics."""
+        """Return the study's provenance, decisions, SLO verdicts and all metrics.
+
+        The key ``annual`` has the annual estimates, if any. All others describe the whole years.
+        """
         document: dict[str, object] = {**read_provenance(self._stored), "failed": self.failed}
         if self.decisions:
             document["decisions"] = [*self.decisions]
-        if self.promised:
-            document["promise"] = [verdict.to_json() for verdict in self.promised]
-        return document | {"summaries": to_json(self._stored.summaries())}
+        if self._slo is not None:
+            document["promise"] = [slo.to_json() for slo in check_slo(self._stored, *self._slo)]
+        document["summaries"] = to_json(self._stored.summaries())
+        return document | estimates_to_json(self._stored, slo=[s.to_json() for s in self.promised])
 
 
 @expose_to_python
@@ -463,6 +490,7 @@ def resume_results(
         ignored = ", so --max-time has no effect" if more_time and not ran_out else ""
         stored = StudyResult(directory, failed)
         stored.long_split_brain_s = long_split_brain_s
+        add_estimates(stored, execution, directory)
         results = Results(stored, asked=slo)
         # The stopping outcome was reported when the study finished.
         message = f"{directory}: the study is already complete{ignored}"
@@ -470,6 +498,7 @@ def resume_results(
         return results
     stored = end_study(directory) if as_is else continue_study(directory, execution)
     stored.long_split_brain_s = long_split_brain_s
+    add_estimates(stored, execution, directory)
     return Results(stored, asked=slo)
 
 
@@ -524,5 +553,6 @@ class Overview(Summary):
             runs = "/".join(
                 str(number) for number in sorted({summary.runs for summary in summaries})
             )
-            tables.append(render_sweep(summaries, f"under {profile}, {runs} runs per point"))
+            unit = "incidents" if summaries[0].observation == INCIDENT else "runs"
+            tables.append(render_sweep(summaries, f"under {profile}, {runs} {unit} per point"))
         return tables

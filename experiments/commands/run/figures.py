@@ -9,10 +9,12 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
+from sengu.experiments.annual.summary import AnnualSummary
 from sengu.experiments.api.arguments import read_choice
 from sengu.experiments.commands.incidents.figure import plot_incident_timeline, plot_names_timeline
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget, find_added_panels
 from sengu.experiments.figures.stored_study import PlotOptions, StoredStudy
+from sengu.experiments.results.estimates import NUMBERS
 from sengu.experiments.results.metrics import (
     FAILOVERS_FALSE,
     FAILOVERS_MISSED,
@@ -23,13 +25,15 @@ from sengu.experiments.results.metrics import (
     Metric,
     canonical_spelling,
 )
-from sengu.experiments.study.analysis.sweep_metrics import SWEPT
+from sengu.experiments.study.analysis.sweep_metrics import LOAD_METRICS, SWEPT
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.precision import PRECISION_ESTIMATORS, Precision
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.figure import Figure
+
+    from sengu.experiments.study.result import StudyResult
 
 METRICS: Final[Mapping[str, Mapping[str, str]]] = {
     "curve": {metric.word: metric.number for metric in SWEPT},
@@ -46,6 +50,10 @@ METRICS: Final[Mapping[str, Mapping[str, str]]] = {
 """The accepted values of ``metric`` for each figure, and the column or metric behind each."""
 
 
+_OF_WHOLE_YEARS: Final = ("timeline", "paired", "convergence", "names", "load")
+"""The figures that the annual model cannot supply."""
+
+
 class FigureKind(NamedTuple):
     """A kind of figure: its one-line description, and the function that draws it."""
 
@@ -55,7 +63,7 @@ class FigureKind(NamedTuple):
 
 def draw_figure(
     kind: str,
-    directory: Path | str,
+    source: Path | str | StudyResult,
     options: PlotOptions | None = None,
     target: PlotTarget | None = None,
 ) -> Figure:
@@ -63,7 +71,7 @@ def draw_figure(
 
     Args:
         kind: a key of `KINDS`.
-        directory: the directory of a complete study.
+        source: a complete study, or its directory.
         options: the selection to draw; by default everything.
         target: where to draw; by default a new slide.
 
@@ -76,7 +84,10 @@ def draw_figure(
     options = options or PlotOptions()
     if kind == "nines" and (options.x_label or options.y_labels):
         raise NotDrawable("nines is a table, and has no axes to label")
-    ax = KINDS[kind].draw(StoredStudy(Path(directory), options), target or PlotTarget())
+    study = StoredStudy(Path(source) if isinstance(source, str) else source, options)
+    if kind in _OF_WHOLE_YEARS:
+        study = study.whole_years()
+    ax = KINDS[kind].draw(study, target or PlotTarget())
     panels = [ax, *find_added_panels(ax)]
     if len(options.y_labels) > len(panels):
         raise NotDrawable(f"more y labels than panels; this figure has {len(panels)}")
@@ -98,7 +109,7 @@ def _describe_leaders(study: StoredStudy, metrics: Sequence[Metric]) -> str:
     summaries = study.finished_summaries
     if len(summaries) < 2 or len({summary.profile for summary in summaries}) > 1:
         return ""
-    advice = recommend_by_years(study.runs(*(metric.column for metric in HARM)), summaries)
+    advice = recommend_by_years(study.paired_runs(*(metric.column for metric in HARM)), summaries)
     return describe_leaders(advice, summaries, metrics)
 
 
@@ -112,8 +123,23 @@ def _draw_nines(study: StoredStudy, target: PlotTarget) -> Axes:
 
 
 def _draw_ccdf(study: StoredStudy, target: PlotTarget) -> Axes:
-    from sengu.experiments.figures.ccdf import plot_downtime_distribution
+    from sengu.experiments.figures.ccdf import (
+        plot_downtime_distribution,
+        plot_exceedance,
+        sample_estimates,
+    )
+    from sengu.experiments.figures.labels import summary_names
 
+    summaries = study.finished_summaries if study.result.estimates else []
+    if years := {
+        name: summary.year.distribution
+        for name, summary in zip(summary_names(summaries), summaries, strict=True)
+        if isinstance(summary, AnnualSummary) and summary.year.distribution
+    }:
+        subtitle = f"years drawn from {study.sample}"
+        return plot_exceedance(
+            sample_estimates(years), target.axes(), subtitle, target.is_resizable
+        )
     return plot_downtime_distribution(
         study.runs("unserved_s"), target.axes(), seed=study.seed, grow=target.is_resizable
     )
@@ -136,9 +162,15 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.stored_study import expand_parameter_path
     from sengu.experiments.study.analysis.sweep import swept_values
     from sengu.experiments.study.analysis.sweep_conclusion import format_conclusion_title
-    from sengu.experiments.study.analysis.sweep_metrics import add_sweep_metrics
+    from sengu.experiments.study.analysis.sweep_metrics import read_sweep_points
 
-    summaries = add_sweep_metrics(study.directory, study.selected_summaries)
+    metric_names = dict.fromkeys(
+        metric_name.strip() for metric_name in (study.choice.metric or "downtime").split(",")
+    )
+    if not study.result.has_years and {*metric_names} & {metric.word for metric in LOAD_METRICS}:
+        study.whole_years()
+    selected = {(point.design, point.profile) for point in study.selected_summaries}
+    summaries = [p for p in read_sweep_points(study.result) if (p.design, p.profile) in selected]
     varied = {tuple(swept_values(point.design)) for point in summaries}
     # A sweep has at least two points; a single design may merely have "=" in its name.
     is_single = len({point.design for point in study.summaries}) < 2
@@ -146,13 +178,12 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
         raise NotDrawable("a curve needs a sweep: sengu sweep DESIGN --vary PATH=V1,V2 --out DIR")
     x_parameter = read_choice("by", study.choice.by or names[0], names)
     numbers = {name for point in summaries for name in point.numbers}
-    metric_names = dict.fromkeys(
-        metric_name.strip() for metric_name in (study.choice.metric or "downtime").split(",")
-    )
+    if study.result.estimates and {*metric_names} & ({*NUMBERS} - numbers):
+        return _draw_curve(study.whole_years(), target)
     if len(metric_names) > 2:
         raise NotDrawable("a curve has one metric, or two for a trade-off")
     metrics = [_find_swept_metric(metric_name, numbers) for metric_name in metric_names]
-    runs = study.runs(*(metric.column for metric in metrics if metric.column))
+    runs = study.paired_runs(*(metric.column for metric in metrics if metric.column))
     title, label = (
         format_conclusion_title(runs, summaries, metrics, [x_parameter]),
         expand_parameter_path(study.document, x_parameter),
@@ -177,7 +208,7 @@ def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
 
     summaries, number = study.finished_summaries, _resolve_metric(study, "heat")
     metric = _find_swept_metric(number, [number])
-    runs = study.runs(*filter(None, [metric.column]))
+    runs = study.paired_runs(*filter(None, [metric.column]))
     title = format_conclusion_title(runs, summaries, [metric])
     return plot_heat(summaries, target.axes(), title=title, metric=number, seed=study.seed)
 
@@ -188,7 +219,7 @@ def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.study.analysis.pareto import PARETO_METRICS, dominated_designs
 
     hosts = count_hosts(study.document)
-    runs = study.runs(*(metric.column for metric in PARETO_METRICS))
+    runs = study.paired_runs(*(metric.column for metric in PARETO_METRICS))
     summaries = study.finished_summaries
     dominated, title = (
         dominated_designs(runs, summaries, hosts),
@@ -281,7 +312,8 @@ def _draw_tornado(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.study.analysis.one_at_a_time import effects_to_frame, load_effects
 
     try:
-        table = effects_to_frame(load_effects(study.directory))
+        if (table := study.result.effects) is None:
+            table = effects_to_frame(load_effects(study.result))
     except ResultsError as error:
         raise NotDrawable(str(error)) from None
     return plot_tornado(table, target.axes(), sample=study.sample, grow=target.is_resizable)

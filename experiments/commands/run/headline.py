@@ -7,8 +7,10 @@ from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.display import format_paragraph
+from sengu.experiments.results.formatting import format_odds
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
 from sengu.experiments.results.number_table import ROUGH_NOTE, number_cell, stacked_cell
+from sengu.experiments.results.statistics.interval import INCIDENT
 from sengu.experiments.results.summary_table import (
     incident_mode_note,
     metric_by_store,
@@ -25,6 +27,11 @@ if TYPE_CHECKING:
 ROWS: Final = {SPLIT_BRAIN: "split brain", WRITES_LOST: "acknowledged writes lost"}
 """The rows below the downtime."""
 
+_PERCENTILE_ROWS: Final = {
+    "  in a typical year": "unserved_minutes_p50",
+    "  1 year in 20, over": "unserved_minutes_p95",
+}
+
 _CELL_COLUMNS: Final = 56
 
 MISTAKES_PROFILE: Final = "mistakes"
@@ -35,7 +42,7 @@ _MISTAKES_HINT: Final = (
 )
 
 _RARE_FAULTS_HINT: Final = (
-    "`sengu faults --profile` estimates the mean without waiting for rare faults."
+    "Without --years, sengu estimates the mean without waiting for rare faults."
 )
 
 
@@ -58,10 +65,12 @@ def headline(
             profile, [summary for summary in summaries if summary.profile == profile], stores
         )
     omits_mistakes = any(
-        summary.unknown and summary.profile != MISTAKES_PROFILE for summary in summaries
+        summary.rate_range(DOWNTIME.number) and summary.profile != MISTAKES_PROFILE
+        for summary in summaries
     )
     notes = _MISTAKES_HINT * omits_mistakes
-    notes += small_sample_note(summaries) + incident_mode_note(summaries)
+    if summaries[0].observation != INCIDENT:
+        notes += small_sample_note(summaries) + incident_mode_note(summaries)
     means = (
         summary.estimate(metric.number) for summary in summaries for metric in (DOWNTIME, *ROWS)
     )
@@ -96,6 +105,10 @@ def _build_profile_table(
     if _has_several_causes(summaries):
         causes = (_format_worst_cause(summary, format_cell) for summary in summaries)
         table.add_row("  main cause", *causes)
+    if summaries[0].observation == INCIDENT:
+        for label, name in _PERCENTILE_ROWS.items():
+            years = (summary.estimate(name) for summary in summaries)
+            table.add_row(label, *(format_cell(year, number=DOWNTIME.format) for year in years))
     if stores is not None and not stores:
         return table
     total_label = f"\n  {join_words(stores)} together" if stores and len(stores) > 1 else ""
@@ -109,6 +122,12 @@ def _build_profile_table(
             table.add_row(f"  of {store}", *map(cell, values))
         if name == SPLIT_BRAIN.number:
             table.add_row(*build_risk_row(summaries))
+            if summaries[0].observation == INCIDENT:
+                risks = [summary.numbers[SPLIT_BRAIN_RISK.number].estimate for summary in summaries]
+                if any(risks):
+                    table.add_row(
+                        "  that is", *(format_odds(p, "year") if p else "-" for p in risks)
+                    )
     return table
 
 
@@ -124,10 +143,12 @@ def _has_several_causes(summaries: Iterable[DesignSummary]) -> bool:
 
 
 def _format_rate_range(summary: DesignSummary) -> str:
-    """Format the downtime interval under uncertain rates, or "" if it is uninformative."""
+    """Format the downtime interval under uncertain rates; a very wide one by its upper bound."""
     interval = summary.rate_range(DOWNTIME.number)
-    if interval is None or not interval.estimate or interval.is_too_wide:
+    if interval is None or not interval.estimate:
         return ""
+    if interval.is_too_wide:
+        return f"up to {DOWNTIME.format(interval.high or 0.0)}"
     return interval.ci(DOWNTIME.format, brief=True)
 
 
@@ -138,10 +159,12 @@ def build_risk_row(summaries: Sequence[DesignSummary]) -> list[str]:
     return [label, *(format_probability(summary.numbers.get(name)) for summary in summaries)]
 
 
-def _describe_sample(summaries: Iterable[DesignSummary]) -> str:
+def _describe_sample(summaries: Sequence[DesignSummary]) -> str:
     """Describe the sample size: ``100 simulated years of each design``."""
     runs = "/".join(f"{number:,}" for number in sorted({summary.runs for summary in summaries}))
-    periods = {summary.period for summary in summaries}
+    periods = {summary.observation for summary in summaries}
+    if periods == {INCIDENT}:
+        return f"{sum(summary.runs for summary in summaries):,} simulated incidents"
     return f"{runs} simulated {'years' if periods == {'year'} else 'runs'} of each design"
 
 

@@ -7,7 +7,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from sengu.experiments.api.argument_types import Share
+from sengu.experiments.api.argument_types import HORIZON, YEARS, Share
 from sengu.experiments.api.question import ViewOption, question
 
 if TYPE_CHECKING:
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 @question(
     examples=(
-        "sengu run deck-redis deck-full --profile cloud-2015 --years 200 --out results",
+        "sengu run deck-redis deck-full --profile cloud-2015 --out results",
         "sengu run deck-redis deck-full --profile cloud-2015 --decide downtime",
         "sengu run my-design.yaml --profile evidence-2026 --slo 99.95%",
     ),
@@ -29,10 +29,10 @@ def run(
     designs: DesignLike | Sequence[DesignLike],
     profile: ProfileLike | Sequence[ProfileLike],
     *,
-    years: int | None = 100,
+    years: int | None = YEARS,
     seed: int = 0,
     workers: int = 0,
-    horizon: str = "1y",
+    horizon: str = HORIZON,
     precision: Share | None = None,
     metrics: Sequence[str] = ("downtime",),
     max_years: int | None = 100_000,
@@ -48,14 +48,16 @@ def run(
     long_split_brain: str = "60s",
     fresh_start: bool = False,
 ) -> Results:
-    """Simulate many years: downtime, split brain, lost writes.
+    """Estimate a year: downtime, split-brain risk, lost writes.
 
-    All designs see the same fault sequence (common random numbers). The same seed gives the same
-    results with any number of workers. Saved studies can be inspected and resumed.
+    Single incidents are simulated, and years are drawn from them. With ``--years``, whole years
+    are simulated instead. All designs meet the same faults (common random numbers). The same seed
+    gives the same results with any number of workers. Saved studies can be inspected and resumed.
 
     Args:
         designs, profile: one or more names, paths or objects.
-        years: runs of length ``horizon`` per design; with ``precision`` or ``decide``, the minimum.
+        years: simulate this many whole years, or runs of length ``horizon``, instead of single
+            incidents; with ``precision`` or ``decide``, the minimum.
         seed, workers, horizon, settings: random seed; processes; the length of a run; overrides.
         precision, metrics: run until each metric's mean has this relative error (0.05 is 5 %).
         max_years, max_time: limits for ``precision`` and ``decide``.

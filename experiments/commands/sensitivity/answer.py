@@ -81,9 +81,15 @@ class Sensitivity(Answer):
 
     def parts(self) -> Iterable[Table | str]:
         # Rare causes are reported only for downtime.
-        designs = self.results.summary().designs if self.title.startswith("downtime") else []
+        stored = self.results._stored
+        designs = stored.headline_summaries() if self.title.startswith("downtime") else []
         warnings = dict.fromkeys(f"{design.too_few}.\n" for design in designs if design.too_few)
-        return [*warnings, self._table, *format_notes(self.results.notes)]
+        return [
+            *warnings,
+            self._table,
+            *stored.describe_methods(),
+            *format_notes(self.results.notes),
+        ]
 
     def json(self) -> object:
         """Return the title, and one row per setting."""
@@ -136,7 +142,9 @@ def analyse_sensitivity(
     if cube is None:
         estimates = effects(stored, ranges, metric)
         frame = effects_to_frame(estimates)
-        save_effects(frame, stored.directory)
+        stored.effects = frame
+        if stored.has_years:
+            save_effects(frame, stored.directory)
         table = build_effects_table(estimates, metric)
         return Sensitivity(frame, table, results)
     values, errors = point_means(stored, metric, len(cube))
@@ -144,7 +152,8 @@ def analyse_sensitivity(
         indices = analyse(cast("Method", method), ranges, cube, values, errors, seed)
     except ValueError as error:
         raise ArgumentError("method", f"{method}: {error}") from None
-    save_effects(indices.table, stored.directory, f"{method}.csv")
+    if stored.has_years:
+        save_effects(indices.table, stored.directory, f"{method}.csv")
     excluded = f", {indices.left_out} excluded for failed runs" if indices.left_out else ""
     title = (
         f"{annual_heading(metric)}, by {method}: {indices.blocks} samples{excluded}; sampling"

@@ -4,13 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
+from sengu.experiments.api.argument_types import HORIZON, DefaultYears
 from sengu.experiments.api.question import question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
     from sengu.experiments.commands.sensitivity.answer import Sensitivity
+
+_YEARS: Final = DefaultYears(50)
 
 
 @question(
@@ -34,10 +37,10 @@ def sensitivity(
     metric: str = "downtime",
     method: str = "one-at-a-time",
     samples: int = 16,
-    years: int = 50,
+    years: int = _YEARS,
     seed: int = 0,
     workers: int = 0,
-    horizon: str = "1y",
+    horizon: str = HORIZON,
     out: Path | str | None = None,
     force: bool = False,
     dask: str | None = None,

@@ -7,6 +7,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from sengu.experiments.api.annual_notes import summary_to_json
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
 from sengu.experiments.api.arguments import ArgumentError, attribute_errors_to
 from sengu.experiments.api.designs import Design
@@ -19,17 +20,20 @@ from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.summary_table import to_json
 from sengu.experiments.spec.phrases import pluralise
-from sengu.experiments.study.analysis.assumed_rates import read_points
-from sengu.experiments.study.analysis.loads import is_load_notable, read_balances, render_balances
+from sengu.experiments.study.analysis.loads import (
+    has_uneven_loads,
+    is_load_notable,
+    read_balances,
+    render_balances,
+)
 from sengu.experiments.study.analysis.no_effect import describe_ineffective
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
 from sengu.experiments.study.analysis.sweep import combinations, label, render_sweep
 from sengu.experiments.study.analysis.sweep_conclusion import (
     CONCLUSION_METRICS,
-    PAIRED_BY,
     conclude,
 )
-from sengu.experiments.study.analysis.sweep_metrics import add_sweep_metrics
+from sengu.experiments.study.analysis.sweep_metrics import add_sweep_metrics, read_sweep_points
 from sengu.experiments.study.execution import Execution
 
 if TYPE_CHECKING:
@@ -68,6 +72,8 @@ def run_sweep(
         )
     result = simulate_study(study, execution, out, force=force)
     result.long_split_brain_s = long_split_brain_s
+    if not result.has_years and has_uneven_loads(study.points, study.seed):
+        _ = result.directory  # Only whole years measure the load.
     for warning in describe_missing_operators(study, result):
         notes.add(warning)
     sweep = Sweep(result, notes)
@@ -88,15 +94,13 @@ class Sweep(Results):
 
     @cached_property
     def _points(self) -> list[DesignSummary]:
-        return add_sweep_metrics(self.directory, self._stored.summaries())
+        return read_sweep_points(self._stored)
 
     @cached_property
     def conclusion(self) -> str:
         """One sentence on the significant effects of a varied value; empty if there are none."""
         columns = [metric.column for metric in CONCLUSION_METRICS if metric.column]
-        return conclude(
-            self._stored.load_columns("runs", [*PAIRED_BY, *columns]).runs, self._points
-        )
+        return conclude(self._stored.paired_runs(columns), self._points)
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the table, the conclusion, and explanatory notes."""
@@ -111,24 +115,30 @@ class Sweep(Results):
         return self._build_parts(complete=True)
 
     def _build_parts(self, *, complete: bool) -> Iterable[Table | str]:
-        summaries, points = self._points, read_points(self._stored)
+        stored, summaries, points = self._stored, self._points, self._stored.points
         runs = max(summary.runs + summary.failed for summary in summaries)
-        sample = pluralise(runs, summaries[0].period)
+        sample = "up to " * bool(stored.estimates) + pluralise(runs, summaries[0].observation)
         title = f"{self.base} under {summaries[0].profile}, {sample} for each row"
         yield render_sweep(summaries, title, complete=complete)
-        balances = read_balances(self.directory, summaries)
+        balances = read_balances(stored.directory, stored.summaries()) if stored.has_years else []
         ineffective = describe_ineffective(summaries, self.paths, points[0]) if points else []
         if is_load_notable(balances):
             yield from render_balances(balances, points)
-        if self.conclusion:
+        if self.conclusion and len(ineffective) < len(self.paths):
             yield f"Conclusion: {self.conclusion}"
+        elif len(ineffective) < len(self.paths) and stored.estimates:
+            yield "Conclusion: no significant difference."
         elif len(ineffective) < len(self.paths) and runs < FEW_YEARS:
             yield "Conclusion: none, as the sample is too small; increase --years."
         elif len(ineffective) < len(self.paths):
             yield "Conclusion: no significant difference; increase --years to detect smaller ones."
         yield from ineffective
-        yield from describe_stuck_clients(self.directory, summaries, points)
+        yield from describe_stuck_clients(stored)
+        yield from stored.describe_methods()
 
     def json(self) -> object:
-        """Return the metrics of each point."""
-        return to_json(self._points)
+        """Return each point's metrics from whole years; its annual estimate is under ``annual``."""
+        points = to_json(add_sweep_metrics(self.directory, self._stored.summaries()))
+        for point, estimated in zip(points, self._stored.annual_summaries(), strict=False):
+            point["annual"] = summary_to_json(estimated)
+        return points

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from sengu.experiments.api.argument_types import HORIZON, YEARS
 from sengu.experiments.api.question import ViewOption, question
 
 if TYPE_CHECKING:
@@ -27,13 +28,13 @@ def sweep(
     profile: ProfileLike,
     vary: Varied,
     *,
-    years: int = 100,
+    years: int = YEARS,
     seed: int = 0,
     workers: int = 0,
     out: Path | str | None = None,
     force: bool = False,
     dask: str | None = None,
-    horizon: str = "1y",
+    horizon: str = HORIZON,
     settings: Sequence[str] = (),
     long_split_brain: str = "60s",
     fresh_start: bool = False,

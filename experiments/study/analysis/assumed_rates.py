@@ -16,9 +16,6 @@ from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.catalogue import load_profile
 from sengu.experiments.spec.shipped import shipped
-from sengu.experiments.study.errors import StudyRefused
-from sengu.experiments.study.spec_json import study_from_document
-from sengu.experiments.study.storage import read_document
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.spec.assumed import NETWORK
 from sengu.sim.clock import NS_PER_S, parse_duration
@@ -26,7 +23,6 @@ from sengu.sim.distributions import Fixed
 
 if TYPE_CHECKING:
     from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
-    from sengu.experiments.study.plan import StudyPoint
     from sengu.experiments.study.result import StudyResult
     from sengu.models.assembly.design.design import DesignSpec
 
@@ -150,24 +146,16 @@ def describe_rates(
         yield f"Main cause{f' for {subject}' * bool(subject)}: {main_cause}"
 
 
-def read_points(stored: StudyResult) -> tuple[StudyPoint, ...]:
-    """Return the points of a study, or none if this version cannot read them."""
-    try:
-        return study_from_document(read_document(stored.directory), stored.directory).points
-    except StudyRefused:
-        return ()
-
-
 def describe_study_rates(stored: StudyResult) -> list[str]:
     """Return the `describe_rates` sentences for each profile; none if the study cannot be read.
 
     With several designs, the sentences describe the sites of the design with the most sites, and
     the main cause of the design with the most downtime.
     """
-    if not (points := read_points(stored)):
+    if not (points := stored.points):
         return []
     minutes: dict[str, dict[str, Counter[str]]] = {}
-    for summary in stored.summaries():
+    for summary in stored.headline_summaries():
         by_cause = summary.unserved_minutes_by_cause.items()
         minutes.setdefault(summary.profile, {})[summary.design] = Counter(
             {cause: value.estimate for cause, value in by_cause if value.estimate}

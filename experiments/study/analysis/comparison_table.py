@@ -45,6 +45,9 @@ if TYPE_CHECKING:
 _MIN_PAIRING_FACTOR: Final = 2.0
 """Heuristic: the smallest variance reduction from pairing that is mentioned."""
 
+_MAX_GAPS: Final = 3
+"""Heuristic: the most designs whose difference from the best is stated in sentences."""
+
 
 def describe_typical_years(rankings: Sequence[Ranking], profile: str) -> list[str]:
     """Where the means are inconclusive, describe which design is better in most years."""
@@ -59,6 +62,16 @@ def describe_typical_years(rankings: Sequence[Ranking], profile: str) -> list[st
     return [
         *typical,
         *(verdict.upper_bound_text for verdict in inconclusive if verdict.upper_bound_text),
+    ]
+
+
+def describe_downtime_gaps(rankings: Sequence[Ranking], profile: str) -> list[str]:
+    """State the paired difference in downtime between the best design and each other one."""
+    ranking = next(r for r in rankings if r.profile == profile and r.metric == DOWNTIME)
+    return [
+        f"{verdict.text()}." if verdict.more.is_significantly_positive else verdict.upper_bound_text
+        for verdict in verdicts(ranking)[:_MAX_GAPS]
+        if verdict.more.is_significantly_positive or verdict.upper_bound_text
     ]
 
 
@@ -160,11 +173,16 @@ def render_comparison(
     return render_metrics(
         [by_design[design] for design in designs],
         HEADLINE,
-        f"under {profile}, {profile_rankings[0].runs} paired {profile_rankings[0].period}s",
+        _format_title(profile_rankings[0]),
         ["", *designs],
         note="(!) Significantly above the lowest, by the paired difference." * bool(worse),
         mark=lambda summary, metric: " (!)" * ((summary.design, metric) in worse),
     )
+
+
+def _format_title(ranking: Ranking) -> str:
+    sample = f"{ranking.runs} paired {ranking.period}s" if ranking.runs else "from paired incidents"
+    return f"under {ranking.profile}, {sample}"
 
 
 def render_rankings(
@@ -182,12 +200,13 @@ def render_rankings(
         for ranking in compared
         if ranking.metric in HARM or any(row.value.estimate for row in ranking.standings)
     ]
-    period = displayed[0].period
+    has_years = bool(displayed[0].runs)
+    worse_in = f" Worse in: the share of {displayed[0].period}s in which the best did better."
     table = number_table(
-        f"under {profile}, {displayed[0].runs} paired {period}s",
-        ("a year", "more than the best", "worse in"),
+        _format_title(displayed[0]),
+        ("a year", "more than the best", *["worse in"] * has_years),
         "In brackets: 95 % CI. More than the best: the paired difference; (!) marks a\n"
-        f"significant one. Worse in: the share of {period}s in which the best did better.\n"
+        f"significant one.{worse_in * has_years}\n"
         f"{ROUGH_NOTE}{_confidence_note(displayed)}{_pairing_note(displayed)}"
         f"{_estimator_note(displayed)}{_rates_note(displayed)}{small_sample_note(summaries)}",
     )
@@ -195,7 +214,7 @@ def render_rankings(
         table.add_row(strip_time_unit(ranking.metric.title), style="bold")
         number = choose_formatter(ranking.metric.number or ranking.metric.column)
         for standing in ranking.standings:
-            table.add_row(*_standing_cells(standing, number))
+            table.add_row(*_standing_cells(standing, number)[: 3 + has_years])
         if ranking.metric == SPLIT_BRAIN and summaries:
             table.add_row(summaries[0].label_of(SPLIT_BRAIN_RISK.number), style="bold")
             risks = {
@@ -211,7 +230,7 @@ def _standing_cells(standing: Standing, number: Formatter) -> tuple[str, str, st
     name = f"  {standing.rank} {standing.design}"
     is_unseen = standing.value.p_any_high is not None
     value = "none seen" if is_unseen else stacked_cell(standing.value, number)
-    if standing.difference is None or standing.p_better is None:
+    if standing.difference is None:
         return name, value, "", ""
     difference = stacked_cell(standing.difference, number, " (!)" * standing.sure)
     return name, value, difference, stacked_cell(standing.p_better, format_percent)
@@ -252,7 +271,7 @@ def _estimator_note(displayed: Sequence[Ranking]) -> str:
     names = [
         ranking.metric.title
         for ranking in displayed
-        if ranking.standings[0].value.period == INCIDENT
+        if ranking.runs and ranking.standings[0].value.period == INCIDENT
     ]
     return f"\nEstimated from single incidents: {', '.join(names)}." if names else ""
 

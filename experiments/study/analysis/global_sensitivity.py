@@ -19,7 +19,8 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 import numpy as np
 from numpy.typing import NDArray
 
-from sengu.experiments.study.analysis.one_at_a_time import yearly_values
+from sengu.experiments.annual.summary import HARMS
+from sengu.experiments.study.analysis.one_at_a_time import MEASURES, yearly_values
 from sengu.experiments.study.analysis.ranges import Range
 
 if TYPE_CHECKING:
@@ -93,6 +94,12 @@ def point_means(result: StudyResult, metric: str, points: int) -> tuple[Floats, 
 
     The mean is NaN if no run succeeded. The standard error of a single run is reported as 0.
     """
+    if estimates := result.estimates:
+        measure = MEASURES[metric]
+        figures = [year.figure_of(HARMS[measure.column]) for year in estimates]
+        pairs = [(figure.value, np.sqrt(np.mean(figure.errors**2))) for figure in figures]
+        estimated = np.array(pairs) / measure.scale
+        return estimated[:, 0], estimated[:, 1]
     runs = result.tables.runs
     order = list(dict.fromkeys(runs["design"]))
     if len(order) != points:

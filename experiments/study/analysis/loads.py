@@ -15,6 +15,8 @@ from sengu.experiments.results.number_table import number_cell, number_table
 from sengu.experiments.results.parquet import read_row_ranges, read_rows
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
+from sengu.experiments.simulation.world.building import build_world
+from sengu.sim.engine import Kernel
 
 if TYPE_CHECKING:
     from numpy.typing import NDArray
@@ -96,6 +98,21 @@ def _mean_level(values: NDArray[np.float64], period: str, largest: float = math.
     if interval.low is None and len(values) > 1:
         return replace(interval, low=interval.estimate, high=interval.estimate)
     return replace(interval, high=interval.high and min(interval.high, largest))
+
+
+def has_uneven_loads(points: Sequence[StudyPoint], seed: int) -> bool:
+    """Return whether the points spread their requests differently even without a fault."""
+
+    def read_shares(point: StudyPoint) -> dict[str, float]:
+        world = build_world(
+            point.design, point.profile, Kernel(seed=seed), traced=False, driven=True
+        )
+        world.kernel.settle()
+        loads = {app.process.path: app.load_per_s for app in world.instances if app.callers}
+        return {path: round(load / (sum(loads.values()) or 1.0), 2) for path, load in loads.items()}
+
+    first, *others = map(read_shares, points)
+    return any(shares != first for shares in others)
 
 
 def is_load_notable(balances: Sequence[Balance]) -> bool:

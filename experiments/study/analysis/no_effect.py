@@ -5,11 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from sengu.experiments.annual.summary import AnnualSummary
+from sengu.experiments.results.metrics import ESTIMATED
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.spec.json_schema import describe_key
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.analysis.sweep import group_into_lines, swept_values
+from sengu.experiments.study.analysis.sweep_metrics import BUSIEST_SHARE
 from sengu.models.assembly.design.design import DesignSpec
 
 if TYPE_CHECKING:
@@ -25,8 +28,11 @@ def describe_ineffective(
     ``paths`` are the full keys, in the order in which they appear in the points' names. ``point``
     is any of the points.
     """
+    evidence = "every run is identical for all values"
+    if isinstance(summaries[0], AnnualSummary):
+        evidence = f"no fault of {point.profile_name} exercises it"
     return [
-        f"{name} has no effect here: every run is identical for all values. "
+        f"{name} has no effect here: {evidence}. "
         f"{_describe_reason(path, summaries, point)}".rstrip()
         for name, path in zip(swept_values(summaries[0].design), paths, strict=False)
         if all(
@@ -37,6 +43,10 @@ def describe_ineffective(
 
 
 def _have_equal_results(summaries: Sequence[DesignSummary]) -> bool:
+    if points := [summary for summary in summaries if isinstance(summary, AnnualSummary)]:
+        gaps = (point.minus(points[0], metric) for point in points[1:] for metric in ESTIMATED)
+        loads = {repr(point.estimate(BUSIEST_SHARE.number)) for point in points}
+        return len(loads) == 1 and all(gap and gap.p_any_high for gap in gaps)
     first, *others = (
         {**summary.numbers, **summary.unserved_minutes_by_cause} for summary in summaries
     )
@@ -60,5 +70,5 @@ def _describe_reason(path: str, summaries: Sequence[DesignSummary], point: Study
     }
     if point.design.stores and not (seen["true"] or seen["false"]):
         missed = ", although some were needed; `sengu check` may show why" * seen["missed"]
-        reasons.append(f"There was no failover in these runs{missed}.")
+        reasons.append(f"There was no failover{missed}.")
     return " ".join(reasons)

@@ -105,19 +105,17 @@ class Effect(NamedTuple):
         return max(means) - min(means)
 
 
-def read_runs(result: StudyResult, metric: str) -> pd.DataFrame:
-    """Return the columns of a study's runs that `effects_from_runs` needs."""
-    columns = ("design", "profile", "replication", "status", "horizon_s", MEASURES[metric].column)
-    return result.load_columns("runs", columns).runs
-
-
 def effects(result: StudyResult, ranges: Sequence[Range], metric: str) -> list[Effect]:
     """Return the effect of each range, largest first; ranges without a run are omitted."""
-    return effects_from_runs(read_runs(result, metric), result.summaries(), ranges, metric)
+    runs = result.paired_runs([MEASURES[metric].column])
+    return effects_from_runs(runs, result.headline_summaries(), ranges, metric)
 
 
 def effects_from_runs(
-    runs: pd.DataFrame, summaries: Sequence[DesignSummary], ranges: Sequence[Range], metric: str
+    runs: pd.DataFrame | None,
+    summaries: Sequence[DesignSummary],
+    ranges: Sequence[Range],
+    metric: str,
 ) -> list[Effect]:
     """Like `effects`, for results whose designs are named as in `build_tornado_points`."""
     measure = MEASURES[metric]
@@ -172,7 +170,7 @@ def save_effects(table: pd.DataFrame, directory: Path, name: str = SENSITIVITY) 
         table.to_csv(path, index=False)
 
 
-def load_effects(directory: Path) -> list[Effect]:
+def load_effects(result: StudyResult) -> list[Effect]:
     """Load the effects of a sensitivity study; raises ResultsError for any other study.
 
     Only the varied ranges are read from the table. The estimates are recomputed from the runs by
@@ -180,8 +178,7 @@ def load_effects(directory: Path) -> list[Effect]:
     """
     import pandas as pd
 
-    from sengu.experiments.study.result import StudyResult
-
+    directory = result.directory
     path = directory / SENSITIVITY
     if not path.is_file():
         raise ResultsError(f"{directory} is not a sensitivity study: there is no {SENSITIVITY}")
@@ -197,4 +194,4 @@ def load_effects(directory: Path) -> list[Effect]:
     except (OSError, ValueError, KeyError) as error:
         reason = " ".join(str(error).split())[:200]
         raise ResultsError(f"{path} cannot be read: {reason}") from None
-    return effects(StudyResult(directory, 0), ranges, metric)
+    return effects(result, ranges, metric)

@@ -10,7 +10,7 @@ rates.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import combinations
 from types import MappingProxyType
@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 from numpy.typing import NDArray
 
+from sengu.experiments.annual.summary import AnnualSummary
 from sengu.experiments.results.metrics import CLASS_DOWN, COMPARED, DOWNTIME, Metric
 from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
 from sengu.experiments.results.statistics.differences import difference_of_designs, subtract_paired
@@ -76,7 +77,10 @@ class Standing:
 
 @dataclass(frozen=True)
 class Ranking:
-    """The designs ranked by one metric under one profile, best first, over ``runs`` paired runs."""
+    """The designs ranked by one metric under one profile, best first, over ``runs`` paired runs.
+
+    ``runs`` is 0 for annual estimates.
+    """
 
     profile: str
     metric: Metric
@@ -90,11 +94,11 @@ class Ranking:
 
 
 def rankings(
-    tables: Tables,
+    tables: Tables | None,
     summaries: Sequence[DesignSummary] = (),
     confidences: Mapping[Metric, float] = MappingProxyType({}),
 ) -> list[Ranking]:
-    """Rank all designs for each profile and metric.
+    """Rank all designs for each profile and metric; annual estimates have no ``tables``.
 
     A replication counts only if every design finished it. If ``summaries`` are given, each design's
     value and interval come from them, but the paired years determine the order. ``confidences``
@@ -102,7 +106,12 @@ def rankings(
     all designs.
     """
     results = []
-    for profile, runs in tables.runs.groupby("profile", sort=False):
+    groups: Iterable[tuple[object, pd.DataFrame | None]] = (
+        dict.fromkeys(summary.profile for summary in summaries).items()
+        if tables is None
+        else tables.runs.groupby("profile", sort=False)
+    )
+    for profile, runs in groups:
         profile_summaries = [summary for summary in summaries if summary.profile == profile]
         for metric in RANKED:
             ranking = rank_by_metric(runs, profile_summaries, metric, confidences.get(metric, 0.95))
@@ -113,21 +122,33 @@ def rankings(
 
 
 def rank_by_metric(
-    runs: pd.DataFrame,
+    runs: pd.DataFrame | None,
     summaries: Sequence[DesignSummary],
     metric: Metric,
     confidence: float = 0.95,
 ) -> Ranking | None:
     """Rank the designs by one metric, given the runs and summaries of one profile.
 
-    Returns None if no replication was finished by all designs.
+    Annual estimates have no runs. Returns None if no replication was finished by all designs.
     """
+    if runs is None:
+        return _rank_estimates([s for s in summaries if isinstance(s, AnnualSummary)], metric)
     values = paired_years(runs, metric)
     if values is None:
         return None
     standings = _standings(values, summaries, metric, confidence)
     years = next(iter(values.values())).size
     return Ranking(str(runs["profile"].iloc[0]), metric, years, standings)
+
+
+def _rank_estimates(summaries: Sequence[AnnualSummary], metric: Metric) -> Ranking:
+    best, *others = sorted(summaries, key=lambda point: point.mean_of(metric).estimate)
+    standings = [Standing(best.design, 1, best.mean_of(metric), None, None)]
+    standings += (
+        Standing(point.design, rank, point.mean_of(metric), point.minus(best, metric), None)
+        for rank, point in enumerate(others, start=2)
+    )
+    return Ranking(best.profile, metric, 0, tuple(standings))
 
 
 def paired_years(runs: pd.DataFrame, metric: Metric) -> dict[str, Floats] | None:
@@ -161,7 +182,7 @@ def collect_means(
 
 
 def difference_between(
-    runs: pd.DataFrame,
+    runs: pd.DataFrame | None,
     summaries: Sequence[DesignSummary],
     metric: Metric,
     first: str,
@@ -171,8 +192,11 @@ def difference_between(
     """Return the annual difference ``first`` minus ``second``, as a ranking reports it.
 
     ``runs`` and ``summaries`` must belong to one profile. Returns None if the two designs have no
-    finished year in common.
+    finished year in common. Annual estimates have no runs, and a confidence of 95 %.
     """
+    if runs is None:
+        points = {s.design: s for s in summaries if isinstance(s, AnnualSummary)}
+        return points[first].minus(points[second], metric)
     values = paired_years(runs[runs["design"].isin([first, second])], metric)
     if values is None or len(values) < 2:
         return None

@@ -37,7 +37,7 @@ PARETO_METRICS: Final = (DOWNTIME, SPLIT_BRAIN)
 
 
 def dominated_designs(
-    runs: pd.DataFrame, summaries: Sequence[DesignSummary], hosts: Mapping[str, int]
+    runs: pd.DataFrame | None, summaries: Sequence[DesignSummary], hosts: Mapping[str, int]
 ) -> frozenset[tuple[str, str]]:
     """Return the (design, profile) pairs that another design significantly dominates.
 
@@ -48,7 +48,8 @@ def dominated_designs(
     dominated = set()
     for profile in dict.fromkeys(summary.profile for summary in summaries if summary.runs):
         finished = [summary for summary in summaries if summary.profile == profile and summary.runs]
-        comparison = _ProfileComparison(runs[runs["profile"] == profile], finished, hosts)
+        own_runs = None if runs is None else runs[runs["profile"] == profile]
+        comparison = _ProfileComparison(own_runs, finished, hosts)
         dominated |= {
             (design, profile) for design in filter(comparison.is_dominated, comparison.means)
         }
@@ -59,7 +60,10 @@ class _ProfileComparison:
     """The designs under one profile. ``means`` are by design, in the order of `PARETO_METRICS`."""
 
     def __init__(
-        self, runs: pd.DataFrame, summaries: Sequence[DesignSummary], hosts: Mapping[str, int]
+        self,
+        runs: pd.DataFrame | None,
+        summaries: Sequence[DesignSummary],
+        hosts: Mapping[str, int],
     ) -> None:
         self.runs, self.summaries, self.hosts = runs, summaries, hosts
         self.means = {

@@ -43,7 +43,6 @@ from sengu.experiments.study.analysis.periods import (
     split_by_period,
 )
 from sengu.experiments.study.spec_json import study_from_document
-from sengu.experiments.study.storage import read_document
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -225,7 +224,7 @@ class Promise(NamedTuple):
             return f"more years would not settle it; measure your own rate of {self.to_count}"
         if self.years_needed is None:
             return "the share is too close to that limit for more years to settle it"
-        return f"about {self.years_needed:,} years would settle it"
+        return "that takes more years; without --years, sengu estimates it from single incidents"
 
 
 def format_exact_percent(share: float) -> str:
@@ -243,7 +242,7 @@ def check_slo(result: StudyResult, share: float, at_most: float = AT_MOST) -> li
     """Return the verdicts on an SLO for a finished study; see `evaluate_slo`."""
     runs = result.load_columns("runs", _NEEDED["runs"]).runs
     incidents = result.load_columns("incidents", _NEEDED["incidents"]).incidents
-    points = study_from_document(read_document(result.directory), result.directory).points
+    points = study_from_document(result.document, result.directory).points
     profiles = {point.profile_name: point.profile for point in points}
     for name, profile in profiles.items():
         excluded = [cause for cause, work in profile.planned.items() if not work.counts]

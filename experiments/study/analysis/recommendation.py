@@ -20,6 +20,8 @@ from dataclasses import dataclass, field
 from itertools import permutations, product
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.annual.estimate import HARM_OF, YearlyTotal
+from sengu.experiments.annual.summary import AnnualSummary
 from sengu.experiments.results.formatting import format_percent, short_number
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -315,8 +317,26 @@ def _describe_lead(metric: Metric, low: float, high: float) -> str:
     return f"{format_percent(1 - low / high)} {metric.less}"
 
 
+def recommend_by_year(
+    years: Mapping[str, YearlyTotal], long_split_brain_s: float = LONG_SPLIT_BRAIN_S
+) -> Recommendation:
+    """Recommend a design from the annual estimates of several, by name."""
+
+    def excess(metric: Metric, design: str, other: str) -> Interval | None:
+        # The rule takes each metric in its own unit, which for downtime is minutes.
+        more = years[design].excess(metric, years[other], long_split_brain_s)
+        return more and more.scaled(1 / metric.scale)
+
+    def mean_of(metric: Metric, design: str) -> float:
+        if metric == SPLIT_BRAIN_RISK:
+            return years[design].risk(long_split_brain_s).estimate
+        return years[design].mean_of(HARM_OF[metric]) / metric.scale
+
+    return recommend([*years], excess, mean_of=mean_of)
+
+
 def recommend_by_years(
-    runs: pd.DataFrame,
+    runs: pd.DataFrame | None,
     summaries: Sequence[DesignSummary],
     decided: Metric | None = None,
     name: str = "{}",
@@ -325,12 +345,15 @@ def recommend_by_years(
 
     Args:
         runs: the runs, with the columns of ``paired_comparison.NEEDED``; runs under other profiles
-            are ignored.
+            are ignored. Annual estimates have none.
         summaries: the summaries of the designs under one profile.
         decided: the metric of ``--decide``.
         name: the format of a design's name.
     """
     by_name = {name.format(summary.design): summary for summary in summaries}
+    if runs is None:
+        years = {name: s.year for name, s in by_name.items() if isinstance(s, AnnualSummary)}
+        return recommend_by_year(years, summaries[0].long_split_brain_s)
     runs = runs[runs["profile"] == summaries[0].profile]
 
     def excess(metric: Metric, design: str, other: str) -> Interval | None:

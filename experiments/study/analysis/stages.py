@@ -17,8 +17,7 @@ from sengu.sim.clock import format_duration
 
 if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.plan import StudyPoint
+    from sengu.experiments.study.result import StudyResult
     from sengu.models.assembly.design.design import DesignSpec
 
 Point = tuple[str, str]
@@ -65,21 +64,30 @@ def _stage_rows(
         return
 
 
-def describe_stuck_clients(
-    directory: Path, summaries: Sequence[DesignSummary], points: Sequence[StudyPoint]
-) -> list[str]:
-    """Return a note on the design most affected by stuck clients, if they cause much downtime."""
-    stuck_s = defaultdict[Point, float](float)
-    for point, _, seconds in _stage_rows(directory, ("stuck",)):
-        stuck_s[point] += seconds
-    shares = {
-        point: stuck_s[point] / 60.0 / summary.years / summary.numbers[DOWNTIME.number].estimate
-        for summary in summaries
-        if (point := (summary.design, summary.profile)) in stuck_s
+def _measure_stuck_shares(result: StudyResult) -> dict[Point, float]:
+    """Return the share of each point's downtime in which clients are stuck."""
+    if result.estimates:
+        return {
+            (point.design_name, point.profile_name): stuck_s / year.mean_of("down_s")
+            for point, year in zip(result.points, result.estimates, strict=True)
+            if (stuck_s := year.mean_of("stage:stuck")) and year.mean_of("down_s")
+        }
+    totals_s = defaultdict[Point, float](float)
+    for key, _, seconds in _stage_rows(result.directory, ("stuck",)):
+        totals_s[key] += seconds
+    return {
+        key: totals_s[key] / 60.0 / summary.years / summary.numbers[DOWNTIME.number].estimate
+        for summary in (result.summaries() if totals_s else ())
+        if (key := (summary.design, summary.profile)) in totals_s
     }
+
+
+def describe_stuck_clients(result: StudyResult) -> list[str]:
+    """Return a note on the design most affected by stuck clients, if they cause much downtime."""
+    shares = _measure_stuck_shares(result)
     affected = [
         point
-        for point in points
+        for point in result.points
         if shares.get((point.design_name, point.profile_name), 0.0) >= DECISIVE_SHARE
     ]
     if not affected:

@@ -14,6 +14,7 @@ from math import inf
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.results.metrics import (
+    DETECTION_TIME,
     DOWNTIME,
     FAILOVERS_FALSE,
     SPLIT_BRAIN,
@@ -22,7 +23,6 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.analysis.metric_table import render_metrics
-from sengu.experiments.study.analysis.sweep_metrics import DETECTION_TIME
 from sengu.sim.clock import NS_PER_S, parse_duration
 
 if TYPE_CHECKING:

@@ -5,21 +5,23 @@ series of points that differ in only one parameter. These are the ends of the li
 minimum and maximum if that pair shows more effects. The extremes are selected from the data, so
 their confidence level has a Bonferroni correction for all pairs that could have been selected.
 
-An effect is judged by the paired years. The interval of the mean difference allows for a long
-outage that was not observed, and can contain zero although every single year moves in the same
-direction. So an effect also counts if the sign test is significant; the sentence then states in how
-many years the effect occurred.
+An effect is judged by its paired difference. Annual estimates, which have no ``runs``, also bound a
+change in downtime that is too small to name. With whole years, the interval of the mean difference
+allows for a long outage that was not observed, and can contain zero although every single year
+moves in the same direction. So there an effect also counts if the sign test is significant; the
+sentence then states in how many years the effect occurred.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from math import comb
+from math import ceil, comb
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import (
+    DETECTION_TIME,
     DOWNTIME,
     FAILOVERS_FALSE,
     FAILOVERS_TRUE,
@@ -36,7 +38,6 @@ from sengu.experiments.study.analysis.recommendation import is_material
 from sengu.experiments.study.analysis.sweep import group_into_lines, swept_values
 from sengu.experiments.study.analysis.sweep_metrics import (
     BUSIEST_SHARE,
-    DETECTION_TIME,
     OVERLOAD,
     PEAK_LOAD,
     display_value,
@@ -53,9 +54,6 @@ CONCLUSION_METRICS: Final = (
     *(BUSIEST_SHARE, PEAK_LOAD, OVERLOAD),
 )
 """The metrics of a conclusion, in the order in which they are mentioned."""
-
-PAIRED_BY: Final = ("design", "profile", "replication", "status", "horizon_s")
-"""The columns of ``runs`` that a conclusion needs in addition to those of its metrics."""
 
 _MIN_SHARE: Final = 0.15
 """Heuristic: a smaller relative change is not worth a conclusion, even if it is significant."""
@@ -100,7 +98,7 @@ class Step(NamedTuple):
 
 
 def conclude(
-    runs: pd.DataFrame,
+    runs: pd.DataFrame | None,
     summaries: Sequence[DesignSummary],
     metrics: Sequence[Metric] = CONCLUSION_METRICS,
     names: Sequence[str] = (),
@@ -112,14 +110,35 @@ def conclude(
     """
     step = _main_step(runs, summaries, metrics, names)
     if step is None:
-        return ""
+        varied = join_words([*(names or swept_values(summaries[0].design))])
+        bound = _bound_change(runs, summaries, DOWNTIME)
+        return bound and f"Over all values of {varied}, downtime changes by {bound}."
     first, last, others = _step_values(step)
     changes = _join_effects(step, _describe_change)
-    return capitalise_first(f"from {step.name}={first} to {last}{others}, {changes}.")
+    sentence = capitalise_first(f"from {step.name}={first} to {last}{others}, {changes}.")
+    is_named = any(effect.metric == DOWNTIME for effect in step.effects)
+    bound = "" if is_named else _bound_change(runs, [step.start, step.end], DOWNTIME)
+    return f"{sentence} Downtime changes by {bound}." if bound else sentence
+
+
+def _bound_change(
+    runs: pd.DataFrame | None, points: Sequence[DesignSummary], metric: Metric
+) -> str:
+    """Bound the relative change of an annual estimate from the first point: ``under 2 %``."""
+    first, *others = points
+    level = first.estimate(metric.number)
+    if runs is not None or level is None or not level.estimate:
+        return ""
+    reach = 0.0
+    for point in others:
+        if (change := difference_between(None, points, metric, point.design, first.design)) is None:
+            return ""
+        reach = max(reach, -(change.low or 0.0), change.high or 0.0)
+    return f"under {max(1, ceil(100 * reach / level.estimate))} %"
 
 
 def format_conclusion_title(
-    runs: pd.DataFrame,
+    runs: pd.DataFrame | None,
     summaries: Sequence[DesignSummary],
     metrics: Sequence[Metric],
     names: Sequence[str] = (),
@@ -127,9 +146,11 @@ def format_conclusion_title(
     """Format the conclusion as a figure title that starts with the effect; see `conclude`."""
     step = _main_step(runs, summaries, metrics, names)
     if step is None:
-        is_small = min(summary.runs for summary in summaries) < FEW_YEARS
+        is_small = runs is not None and min(summary.runs for summary in summaries) < FEW_YEARS
         verdict = "Too few years to show an effect" if is_small else "No significant effect"
         varied = join_words([*(names or swept_values(summaries[0].design))], "or")
+        if bound := _bound_change(runs, summaries, metrics[0]):
+            return capitalise_first(f"{metrics[0].name} changes by {bound} with {varied}")
         return f"{verdict} of {varied} on {join_words([metric.name for metric in metrics], 'or')}"
     first, last, others = _step_values(step)
     changes = _join_effects(step, _describe_ratio)
@@ -137,7 +158,7 @@ def format_conclusion_title(
 
 
 def _main_step(
-    runs: pd.DataFrame,
+    runs: pd.DataFrame | None,
     summaries: Sequence[DesignSummary],
     metrics: Sequence[Metric],
     names: Sequence[str],
@@ -152,7 +173,7 @@ def _main_step(
 
 
 def _candidate_steps(
-    runs: pd.DataFrame,
+    runs: pd.DataFrame | None,
     name: str,
     lines: Sequence[Sequence[DesignSummary]],
     metrics: Sequence[Metric],
@@ -184,7 +205,7 @@ def _find_extremes(
 
 
 def _significant_effect(
-    runs: pd.DataFrame,
+    runs: pd.DataFrame | None,
     points: tuple[DesignSummary, DesignSummary],
     metric: Metric,
     error_rate: float,
@@ -197,7 +218,11 @@ def _significant_effect(
     effect, level = Effect(metric, before, after), max(before.estimate, after.estimate)
     if not is_material(metric, after.estimate - before.estimate, level, _MIN_SHARE):
         return None
-    if not metric.column:
+    if runs is None and (
+        paired := difference_between(None, points, metric, end.design, start.design)
+    ):
+        return effect if paired.is_significant else None
+    if runs is None or not metric.column:
         is_disjoint = _is_entirely_below(before, after) or _is_entirely_below(after, before)
         return effect if is_disjoint and effect.has_reliable_means else None
     change = difference_between(runs, points, metric, end.design, start.design, 1 - error_rate)

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.results.metrics import (
+    DETECTION_TIME,
     DOWNTIME,
     ESTIMATED,
     SPLIT_BRAIN_RISK,
@@ -20,10 +21,8 @@ from sengu.experiments.study.analysis.stages import detection_times
 if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.study.result import StudyResult
 
-DETECTION_TIME: Final = Metric(
-    *("", "detection time, s", 1.0, "detection_time_s", "detection-time", "detection time", " s")
-)
 BUSIEST_SHARE: Final = Metric(
     *("", "share of the busiest instance, %", 1.0, "busiest_instance_percent"),
     *("busiest-share", "the busiest instance's share", " %"),
@@ -40,6 +39,9 @@ WORST_YEAR: Final = DOWNTIME._replace(
     column="", number="unserved_minutes_p95", word="worst-year", name="the downtime of a bad year"
 )
 
+LOAD_METRICS: Final = (BUSIEST_SHARE, PEAK_LOAD, OVERLOAD)
+"""The metrics that only whole years measure."""
+
 _AXIS_NAMES: Final = {
     BUSIEST_SHARE: "busiest instance's share",
     PEAK_LOAD: "peak load after a crash",
@@ -48,7 +50,7 @@ _AXIS_NAMES: Final = {
 
 SWEPT: Final = (
     *ESTIMATED,
-    *(SPLIT_BRAIN_RISK, WORST_YEAR, DETECTION_TIME, BUSIEST_SHARE, PEAK_LOAD, OVERLOAD),
+    *(SPLIT_BRAIN_RISK, WORST_YEAR, DETECTION_TIME, *LOAD_METRICS),
 )
 """The metrics that ``--metric`` accepts by name."""
 
@@ -97,3 +99,24 @@ def display_label(summary: DesignSummary, metric: Metric) -> str:
     unit = f"{metric.unit}{' a year' * metric.number.endswith('_per_year')}".strip()
     separator = "," * bool(metric.unit) + ("\n" if " " in unit else " ")
     return f"{name}{separator}{unit}".rstrip()
+
+
+def read_sweep_points(result: StudyResult) -> list[DesignSummary]:
+    """Return the headline summaries with the metrics of a sweep.
+
+    Only whole years measure the load, so an annual estimate has it only if they were simulated.
+    """
+    if not result.has_years:
+        return result.headline_summaries()
+    simulated = add_sweep_metrics(result.directory, result.summaries())
+    if not (estimated := result.annual_summaries()):
+        return simulated
+    names = [metric.number for metric in LOAD_METRICS]
+    loads = {
+        (point.design, point.profile): {n: point.numbers[n] for n in names if n in point.numbers}
+        for point in simulated
+    }
+    return [
+        replace(point, numbers=point.numbers | loads.get((point.design, point.profile), {}))
+        for point in estimated
+    ]

@@ -60,7 +60,9 @@ def test_the_cost_of_a_fault_is_its_rate_times_its_duration() -> None:
     assert crash.mean_of("down_s") / 60 == pytest.approx(10 * 62, rel=0.02)
     assert switch.mean_of("down_s") / 60 == pytest.approx(120, rel=0.02)
     assert result.downtime.estimate == pytest.approx(740, rel=0.02)
-    assert result.frame["times_per_year"].tolist() == pytest.approx([10, 1])
+    # An uptime starts when the previous fault ends.
+    rates = [8766 / (876.6 + 1), 8766 / (8766 + 2)]
+    assert result.frame["times_per_year"].tolist() == pytest.approx(rates, abs=1e-4)
     assert "crash db" in str(result)
 
 

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 import sengu
-from sengu.experiments.api.annual_table import HEADLINE, format_estimate, recommend_by_year
+from sengu.experiments.api.annual_table import HEADLINE, format_estimate
 from sengu.experiments.cli import main
 from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.simulator import Simulator
@@ -16,6 +16,7 @@ from sengu.experiments.commands.board.state import BoardState
 from sengu.experiments.commands.review import appendix
 from sengu.experiments.fmea import remedies
 from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.study.analysis.recommendation import recommend_by_year
 from sengu.experiments.study.workers import InlineExecutor
 from sengu.sim.process_lock import PROCESS_LOCK
 

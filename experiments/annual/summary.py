@@ -1,0 +1,151 @@
+"""The annual estimate as a `DesignSummary`, which the tables and figures of studies take."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+from typing import Final
+
+import numpy as np
+
+from sengu.experiments.annual.bounds import Figure
+from sengu.experiments.annual.distribution import DrawnYears
+from sengu.experiments.annual.estimate import YearlyTotal
+from sengu.experiments.annual.harm import MEASURED
+from sengu.experiments.results.estimates import PERCENTILES, StoreHarm, uptime_numbers
+from sengu.experiments.results.metrics import (
+    CLASS_DOWN,
+    DETECTION_TIME,
+    DOWNTIME,
+    HARM,
+    LONG_SPLIT_BRAIN_S,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WRITES_LOST,
+    Metric,
+)
+from sengu.experiments.results.statistics.interval import INCIDENT, Interval
+from sengu.experiments.results.summary import DesignSummary
+
+HARMS: Final = {
+    DOWNTIME.column: "down_s",
+    CLASS_DOWN.column: "class_down_s",
+    "split_brain_unserved_s": "split_unserved_s",
+    "split_brain_written_s": "split_written_s",
+    "failovers_needless": "needless_failovers",
+} | {
+    name: name
+    for name in (
+        *("split_brain_s", "writes_lost", "escalated_s", "pages", "interventions"),
+        *("failovers_true", "failovers_false", "failovers_missed"),
+    )
+}
+"""The harm behind each column of ``runs`` that the model estimates."""
+
+_DETECTING: Final = [MEASURED.index(f"stage:{stage}") for stage in ("detect", "agree")]
+
+
+@dataclass(frozen=True)
+class AnnualSummary(DesignSummary):
+    """The summary of an annual estimate; ``runs`` is the number of simulated incidents."""
+
+    year: YearlyTotal = field(kw_only=True)
+
+    @property
+    def observation(self) -> str:
+        return INCIDENT
+
+    def mean_of(self, metric: Metric) -> Interval:
+        """Return the annual mean of a metric that has a column, in the metric's unit."""
+        return self.year.interval_of(HARMS[metric.column]).scaled(1 / metric.scale)
+
+    def minus(self, other: AnnualSummary, metric: Metric) -> Interval | None:
+        """Return the paired difference in a metric; None if the model does not pair it.
+
+        ``p_any_high`` is set if the designs respond alike to every incident.
+        """
+        if metric == SPLIT_BRAIN_RISK:
+            difference = other.year.risk_reduction(self.year, self.long_split_brain_s)
+        elif metric.column in HARMS:
+            difference = other.year.reduction(HARMS[metric.column], self.year)
+        else:
+            return None
+        is_zero = max(-(difference.low or 0.0), difference.high or 0.0) < 1e-9
+        return replace(difference.scaled(1 / metric.scale), p_any_high=1.0 if is_zero else None)
+
+    def describe_contradictions(self, years: DesignSummary) -> Iterator[str]:
+        """Yield a sentence for each harm whose interval in whole years excludes this one."""
+        for metric in HARM:
+            ours, theirs = self.numbers[metric.number], years.estimate(metric.number)
+            if theirs is None or theirs.low is None or theirs.high is None or theirs.needed:
+                continue
+            is_lower = theirs.high < (ours.low or 0.0)
+            if is_lower or theirs.low > (ours.high or 0.0) + 1 / metric.scale:
+                hint = "So few years can miss rare faults" if is_lower else "Check it with --years"
+                yield (
+                    f"The {years.runs:,} whole years of {self.design} contradict the estimate of "
+                    f"{metric.name}: {theirs.text(metric.format, brief=True)} against "
+                    f"{ours.text(metric.format, brief=True)}. {hint}."
+                )
+
+    def minutes_by_stage(self) -> dict[str, Interval]:
+        """Return the downtime in each stage; that during a split brain is ``split-brain``."""
+        harms = {name.removeprefix("stage:"): name for name in MEASURED if "stage:" in name}
+        harms["split-brain"] = "split_unserved_s"
+        means = {stage: self.year.interval_of(harm).scaled(1 / 60) for stage, harm in harms.items()}
+        return {stage: mean for stage, mean in means.items() if mean.estimate}
+
+
+def summarise_year(
+    design: str, profile: str, year: YearlyTotal, long_split_brain_s: float = LONG_SPLIT_BRAIN_S
+) -> AnnualSummary:
+    """Summarise an estimate of the model, under the names that summaries of whole years use."""
+    assert isinstance(year.distribution, DrawnYears)
+    numbers = {f"{column}_per_year": year.interval_of(harm) for column, harm in HARMS.items()}
+    for metric in (DOWNTIME, CLASS_DOWN):
+        numbers[metric.number] = numbers.pop(f"{metric.column}_per_year").scaled(1 / metric.scale)
+    for metric in HARM:
+        if (ranged := year.rate_range_of(HARMS[metric.column])) is not None:
+            numbers[f"{metric.number}_with_unknown_rates"] = ranged.scaled(1 / metric.scale)
+    for p in PERCENTILES:
+        numbers[f"unserved_minutes_p{100 * p:.0f}"] = year.distribution.quantile(p).scaled(1 / 60)
+    numbers |= uptime_numbers(numbers[DOWNTIME.number])
+    numbers[SPLIT_BRAIN_RISK.number] = year.risk(long_split_brain_s)
+    if (detection := _estimate_detection_time(year.distribution)) is not None:
+        numbers[DETECTION_TIME.number] = detection
+    by_store = (SPLIT_BRAIN, WRITES_LOST)
+    stores = {
+        store: StoreHarm({m.number: year.interval_of(f"{m.column}:{store}") for m in by_store}, {})
+        for store in year.distribution.model.table.stores
+    }
+    return AnnualSummary(
+        *(design, profile, year.sample_size, 0, 0.0, "year", 0, numbers),
+        harm_by_cause={metric.number: _split_by_cause(year, metric) for metric in by_store},
+        stores=stores,
+        unserved_minutes_by_cause=_split_by_cause(year, DOWNTIME),
+        long_split_brain_s=long_split_brain_s,
+        year=year,
+    )
+
+
+def _split_by_cause(year: YearlyTotal, metric: Metric) -> dict[str, Interval]:
+    """Return each cause's part of a metric, the largest first."""
+    parts = year.intervals_by_cause(HARMS[metric.column])
+    ranked = sorted(parts, key=lambda cause: -parts[cause].estimate)
+    return {cause: parts[cause].scaled(1 / metric.scale) for cause in ranked}
+
+
+def _estimate_detection_time(years: DrawnYears) -> Interval | None:
+    """Return the mean time from a master's failure until its failover begins, if there is one."""
+    model = years.model
+    singles = model.frequencies.size - model.table.overlaps.weights.size
+    harms, frequencies = model.harms[:singles], model.frequencies[:singles]
+    seconds = harms[:, _DETECTING].sum(axis=1)
+    failovers = harms[:, MEASURED.index("failovers_true")]
+    weights = np.logical_and(seconds, failovers)
+    if not (total := float(frequencies @ weights)):
+        return None
+    times_s = weights * seconds / np.maximum(failovers, 1)
+    mean_s = float(frequencies @ times_s) / total
+    errors = model.deviations[:, :singles] @ (times_s - mean_s * weights) / total
+    return Figure(mean_s, errors).interval(model.table.size)

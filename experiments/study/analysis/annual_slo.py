@@ -1,0 +1,95 @@
+"""The verdict on an SLO from the annual model's drawn months."""
+
+from __future__ import annotations
+
+from sengu.experiments.annual.summary import AnnualSummary
+from sengu.experiments.results.formatting import format_elapsed, format_odds
+from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.results.statistics.unknown_rates import (
+    add_rate_uncertainty,
+    most_uncertain_cause,
+)
+from sengu.experiments.results.wording import CAUSES
+from sengu.experiments.study.analysis.promise import (
+    MONTHS,
+    Answer,
+    Broken,
+    Promise,
+    error_budget_s,
+    format_exact_percent,
+)
+
+
+class EstimatedSlo(Promise):
+    """A verdict whose months and years were drawn from simulated incidents."""
+
+    __slots__ = ()
+
+    @property
+    def text(self) -> str:
+        """The frequency of misses and the verdict, in words."""
+        head = f"{format_exact_percent(self.share)} a month with {self.design} under {self.profile}"
+        allowed = format_elapsed(error_budget_s("month", self.share))
+        misses = f"{self.rate} has more than {allowed} of downtime"
+        limit = f"{format_exact_percent(self.at_most)} of months"
+        reason = (
+            f"depends on the rate of {self.to_count}" if self.to_count else "is too close to call"
+        )
+        verdicts = {
+            "yes": f"yes, the SLO is missed in at most {limit}",
+            "no": f"no, the SLO is missed in more than {limit}",
+            "not sure yet": f"not sure yet; whether that is at most {limit} {reason}",
+        }
+        cause = f", {self.worst}" if self.worst else ""
+        verdict = verdicts[self.answer]
+        return f"{head}: {misses}{cause}. Verdict: {verdict}. Expect a missed month {self.credit}."
+
+    @property
+    def rate(self) -> str:
+        """The frequency of missed months, as text: ``1 month in 200``."""
+        if self.months.seen:
+            return format_odds(self.months.share, "month")
+        return (
+            f"at most {format_odds(self.months.high, 'month')}" if self.months.high else "no month"
+        )
+
+    @property
+    def worst(self) -> str:
+        """The main cause of downtime in the months that miss the SLO; empty if there are none."""
+        for cause, times in self.causes.items():
+            extent = "mostly" if 2 * times > sum(self.causes.values()) else "most often"
+            return f"{extent} from {CAUSES.get(cause, cause)}"
+        return ""
+
+    def to_json(self) -> dict[str, object]:
+        return {**super().to_json(), "drawn": True}
+
+
+def estimate_slo(summary: AnnualSummary, share: float, at_most: float) -> EstimatedSlo:
+    """Return the verdict on a monthly SLO; it allows for uncertain failure rates."""
+    drawn, budget_s = summary.year.distribution, error_budget_s("month", share)
+    assert drawn is not None
+    missed, causes = drawn.exceedance(budget_s, MONTHS), drawn.main_causes(budget_s, MONTHS)
+    answer, to_count = _decide(missed, at_most), ""
+    if (unknown := summary.year.rate_uncertainty(causes)) is not None:
+        total = sum(causes.values())
+        parts = {cause: missed.scaled(times / total) for cause, times in causes.items()}
+        if _decide(add_rate_uncertainty(missed, parts, unknown), at_most) != answer:
+            answer, to_count = "not sure yet", most_uncertain_cause(parts, unknown)
+    years = drawn.lives.years
+    return EstimatedSlo(
+        *(summary.design, summary.profile, share, _count(missed, MONTHS * years)),
+        *(_count(drawn.exceedance(error_budget_s("year", share)), years), causes, "", at_most),
+        answer=answer,
+        to_count=to_count,
+    )
+
+
+def _decide(missed: Interval, at_most: float) -> Answer:
+    if (missed.high or 0.0) <= at_most:
+        return "yes"
+    return "no" if (missed.low or 0.0) > at_most else "not sure yet"
+
+
+def _count(missed: Interval, periods: int) -> Broken:
+    return Broken(round(missed.estimate * periods), periods, 0.0, 0.0).with_bounds(missed)
