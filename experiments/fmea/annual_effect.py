@@ -6,11 +6,11 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.annual.harm import NEGLIGIBLE
-from sengu.experiments.api.annual_table import HEADLINE, format_mean, recommend_by_year
+from sengu.experiments.api.annual_table import HEADLINE, format_mean
 from sengu.experiments.fmea.changes import MANY_WRITES
 from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.recommendation import MIN_SHARE
+from sengu.experiments.study.analysis.recommendation import MIN_SHARE, recommend_by_year
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal

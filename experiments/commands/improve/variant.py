@@ -16,7 +16,6 @@ from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.candidates import affects
 from sengu.experiments.fmea.evaluator import Regression
-from sengu.experiments.study.analysis.recommendation import recommend_by_year
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
 
