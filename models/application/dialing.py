@@ -25,6 +25,9 @@ Outcome = CallOutcome | Literal["unreachable"]
 GO_MIN_ATTEMPT_NS: Final = 2 * NS_PER_S
 """The least time that Go gives an address (``saneMinimum`` in ``net/dial.go``)."""
 
+CURL_LATENESS_NS: Final = NS_PER_S
+"""A fit: curl 7.88 left its first address up to this much later than its source suggests."""
+
 
 class BackendShare(NamedTuple):
     """A backend, the probability that a request tries it first, and an optional proxy."""
@@ -109,9 +112,11 @@ def attempt_ns(spec: CallSpec, outcome: Outcome, elapsed_ns: int = 0, addresses:
         return min(spec.connect_timeout, kernel_ns)
     if per_address == "half":
         left_ns = min(spec.connect_timeout, spec.timeout or FOREVER_NS) - elapsed_ns
-        return min(left_ns // 2, kernel_ns)
-    left_ns = spec.connect_timeout - elapsed_ns
-    wait_ns = min(max(left_ns // addresses, GO_MIN_ATTEMPT_NS), kernel_ns)
+        wait_ns = left_ns // 2 + (0 if elapsed_ns else CURL_LATENESS_NS)
+    else:
+        left_ns = spec.connect_timeout - elapsed_ns
+        wait_ns = max(left_ns // addresses, GO_MIN_ATTEMPT_NS)
+    wait_ns = min(wait_ns, kernel_ns)
     return wait_ns if wait_ns < left_ns else FOREVER_NS
 
 

@@ -150,9 +150,10 @@ APPLICATION: Final = System(
     role="application",
     name="application",
     evidence=Evidence(
-        "database clients",
+        "client libraries",
         Level.FITTED,
-        "Compared with real clients during a failover. Connector/J was not tested.",
+        "Compared with real database clients during a failover, and with seven HTTP clients. "
+        "Connector/J was not tested.",
     ),
     omits=(
         "Individual requests, retries, latency and queues are not simulated: an application is "

@@ -36,7 +36,7 @@ CALLERS = {
     "nginx-default": [*PYTHON, LAB / "callers/caller.py", "urllib", "5"],
     "python-first": [*PYTHON, LAB / "callers/caller.py", "first", "5"],
     # With the changes that sengu proposes, and always with "multi on".
-    "curl-advised": [*PYTHON, LAB / "callers/caller.py", "curl", "5", "--connect-timeout", "2"],
+    "curl-advised": [*PYTHON, LAB / "callers/caller.py", "curl", "5", "--connect-timeout", "4"],
     "python-first-advised": [*PYTHON, LAB / "callers/caller.py", "urllib", "1"],
     "ruby-advised": ["ruby", LAB / "callers/caller.rb", "1"],
     "go-advised": [BUILD / "caller", "new", "6s"],
