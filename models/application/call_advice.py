@@ -67,11 +67,11 @@ def _calls_by_name(design: DesignSpec) -> Iterator[tuple[str, str, str, CallSpec
 def _advised_timeouts(call: CallSpec, addresses: int) -> list[tuple[str, str, int]]:
     """Return the timeouts to shorten: the design's key, the client's option, and the seconds.
 
-    A silent address should cost 1 s, or the 2 s that are Go's minimum. With 2 s in all, curl often
-    fails before it tries the second address.
+    A silent address should cost 1 s, or the 2 s that are Go's minimum. curl needs more than 4 s
+    in all, or it fails at the second address.
     """
     client = call.library
-    connect_s = {"all": 1, "half": 4, "equal part": 2 * addresses}[client.per_address]
+    connect_s = {"all": 1, "half": 6, "equal part": 2 * addresses}[client.per_address]
     timeouts = []
     # An assumed timeout is stated too, because the result depends on it.
     is_assumed = not (client.values or call.tries_next_address)

@@ -26,7 +26,9 @@ GO_MIN_ATTEMPT_NS: Final = 2 * NS_PER_S
 """The least time that Go gives an address (``saneMinimum`` in ``net/dial.go``)."""
 
 CURL_LATENESS_NS: Final = NS_PER_S
-"""A fit: curl 7.88 left its first address up to this much later than its source suggests."""
+"""A fit: after a timeout, curl 7.88 connects to the next address this much later, although that
+address's time is already running. If it has no more time than this, the request fails.
+"""
 
 
 class BackendShare(NamedTuple):
@@ -111,13 +113,20 @@ def attempt_ns(spec: CallSpec, outcome: Outcome, elapsed_ns: int = 0, addresses:
     if per_address == "all":
         return min(spec.connect_timeout, kernel_ns)
     if per_address == "half":
-        left_ns = min(spec.connect_timeout, spec.timeout or FOREVER_NS) - elapsed_ns
-        wait_ns = left_ns // 2 + (0 if elapsed_ns else CURL_LATENESS_NS)
-    else:
-        left_ns = spec.connect_timeout - elapsed_ns
-        wait_ns = max(left_ns // addresses, GO_MIN_ATTEMPT_NS)
-    wait_ns = min(wait_ns, kernel_ns)
+        return _curl_attempt_ns(spec, kernel_ns, elapsed_ns, addresses)
+    left_ns = spec.connect_timeout - elapsed_ns
+    wait_ns = min(max(left_ns // addresses, GO_MIN_ATTEMPT_NS), kernel_ns)
     return wait_ns if wait_ns < left_ns else FOREVER_NS
+
+
+def _curl_attempt_ns(spec: CallSpec, kernel_ns: int, elapsed_ns: int, addresses: int) -> int:
+    """Return `attempt_ns` for curl, whose late start counts once towards the total delay."""
+    left_ns = spec.connect_limit_ns - max(elapsed_ns - CURL_LATENESS_NS, 0)
+    wait_ns = min(left_ns // 2, kernel_ns)
+    next_ns = (left_ns - wait_ns) // (2 if addresses > 2 else 1)
+    if next_ns <= CURL_LATENESS_NS:
+        return FOREVER_NS
+    return wait_ns + (0 if elapsed_ns else CURL_LATENESS_NS)
 
 
 def _p_skipped(slow: Sequence[BackendShare], reached: Sequence[BackendShare]) -> Iterator[float]:

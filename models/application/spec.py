@@ -424,6 +424,11 @@ class CallSpec(StrictModel):
         return self.resolver in _NAME_RESOLVERS
 
     @property
+    def connect_limit_ns(self) -> int:
+        """The connect timeout, or the request's timeout if that is shorter, in ns."""
+        return min(self.connect_timeout, self.timeout or FOREVER_NS)
+
+    @property
     def deadline_ns(self) -> int:
         """The delay from which a request fails, in ns."""
         return self.timeout or _PATIENCE_NS

@@ -28,6 +28,9 @@ FAULT_S: Final = 60
 
 CALLERS: Final = {
     "curl": "client=curl timeout=5s",
+    "curl-30s": "client=curl timeout=30s",
+    "curl-connect-2s": "client=curl timeout=5s connect-timeout=2s",
+    "curl-connect-4s": "client=curl timeout=5s connect-timeout=4s",
     "python": "client=urllib connect-timeout=5s",
     "python-first": "connect-timeout=5s",
     "ruby": "client=net-http connect-timeout=5s",
@@ -67,6 +70,8 @@ def build_design(caller: str, *settings: str) -> DesignSpec:
     """Return the lab's design for one caller."""
     options = CALLERS[caller.removesuffix("-advised")].split()
     overrides = [*(f"{CALL}.{option}" for option in options), *settings]
+    if "connect" in caller:
+        overrides.append("hosts-file.multi=yes")  # part of the advice that they tried
     design = load_design(DESIGN, overrides)[1]
     if not caller.endswith("-advised"):
         return design

@@ -62,7 +62,7 @@ def loads(trial: Trial) -> list[float]:
         ("client=urllib", "isolate a", 300, 0),
         ("client=urllib connect-timeout=5s timeout=4s keep-alive=yes", "isolate a", 300, 0),
         ("client=urllib network.unreachable-hosts=dropped", "down a", 300, 0),
-        ("client=curl connect-timeout=2s", "isolate a", 300, 0),
+        ("client=curl connect-timeout=4s", "isolate a", 300, 0),
         ("client=node", "isolate a", 0, 0),
         ("client=java", "down api1@a", 300, 0),
     ],
@@ -172,7 +172,7 @@ def test_the_cause_of_a_failed_fallback(options: str, fault: str, cause: str) ->
     ("options", "text"),
     [
         ("", "cannot connect, with a connect timeout of 1 s"),
-        ("client=curl", "cannot connect, with --connect-timeout 4 s"),
+        ("client=curl", "cannot connect, with --connect-timeout 6 s"),
         ("client=go", "cannot connect, with Dialer.Timeout 6 s"),
         ("client=node hosts-file.multi=no", "cannot connect, with multi on in /etc/host.conf"),
         ("client=nginx", "no reply, with proxy_connect_timeout 1 s and proxy_read_timeout 5 s"),

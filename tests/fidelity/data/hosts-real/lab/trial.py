@@ -36,7 +36,9 @@ CALLERS = {
     "nginx-default": [*PYTHON, LAB / "callers/caller.py", "urllib", "5"],
     "python-first": [*PYTHON, LAB / "callers/caller.py", "first", "5"],
     # With the changes that sengu proposes, and always with "multi on".
-    "curl-advised": [*PYTHON, LAB / "callers/caller.py", "curl", "5", "--connect-timeout", "4"],
+    "curl-30s-advised": [*PYTHON, LAB / "callers/caller.py", "curl", "30", "--connect-timeout", "6"],
+    "curl-connect-2s": [*PYTHON, LAB / "callers/caller.py", "curl", "5", "--connect-timeout", "2"],
+    "curl-connect-4s": [*PYTHON, LAB / "callers/caller.py", "curl", "5", "--connect-timeout", "4"],
     "python-first-advised": [*PYTHON, LAB / "callers/caller.py", "urllib", "1"],
     "ruby-advised": ["ruby", LAB / "callers/caller.rb", "1"],
     "go-advised": [BUILD / "caller", "new", "6s"],
@@ -161,7 +163,7 @@ for tick in range(-2 * WARM_UP_S, 2 * max(map(length_s, SCENARIOS))):
         if tick >= 2 * length_s(scenario):
             continue
         for caller in CALLERS:
-            is_off = scenario.endswith("multi-off") and not caller.endswith("advised")
+            is_off = scenario.endswith("multi-off") and not ("advised" in caller or "connect" in caller)
             multi = "off" if is_off else "on"
             url = f"http://{scenario}.test/"
             if caller.startswith("nginx"):
