@@ -15,4 +15,4 @@ mysqlfailover:
     exec-after: [make-new-master-writable, move-address]
     fencing: {on-failure: abort}
 address: {vip: {hosts: [a, b]}}
-applications: {web: {instances: [w], stores: {db: {resolver: address}}}}
+applications: {web: {instances: [w], stores: {db: {resolver: address, read-timeout: 1min}}}}
