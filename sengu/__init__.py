@@ -5,7 +5,7 @@ This is the whole public interface; `docs/python.md` explains it. Everything els
 design, profile         load a built-in one by name, or a YAML file
 parse_design, parse_profile   the same from text
 designs, profiles       list the built-in names
-run, compare, sweep     simulate years of designs; return Results or a Comparison
+run, compare, sweep     estimate annual downtime and risk; return Results, Comparison, Sweep
 incident_mode           a rare metric's mean, by importance sampling; returns IncidentMeans
 splitting               the same by multilevel splitting; returns SplitMeans
 review                  write a page for a design review

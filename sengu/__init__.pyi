@@ -1,5 +1,6 @@
 """The public names and their modules, for type checkers and for `__init__.py`."""
 
+from sengu.experiments.api.annual_results import Estimates as Estimates
 from sengu.experiments.api.arguments import ArgumentError as ArgumentError
 from sengu.experiments.api.configs import Findings as Findings
 from sengu.experiments.api.configs import draft as draft

@@ -26,6 +26,7 @@ from sengu.experiments.results.statistics.clustering import widen_for_clustering
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.quantiles import quantile
 from sengu.experiments.results.statistics.rates import count_rate
+from sengu.models.base.aliases import aliases
 from sengu.sim.clock import YEAR_S
 
 MINUTES_PER_YEAR: Final = YEAR_S / 60.0
@@ -269,6 +270,7 @@ def _estimate_by_cause(sample: Sample, causes: Causes) -> HarmByCause:
     }
 
 
+@aliases(told="estimate")
 @dataclass(frozen=True)
 class StoreHarm:
     """The yearly split brain and lost writes of one data store.
@@ -285,8 +287,6 @@ class StoreHarm:
     def estimate(self, name: str) -> Interval | None:
         """Return a metric with its confidence interval, or None if it is not available."""
         return self.numbers.get(name)
-
-    told = estimate  # Released name.
 
 
 def estimate_harm_by_store(sample: Sample) -> dict[str, StoreHarm]:

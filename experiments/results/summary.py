@@ -16,13 +16,16 @@ from sengu.experiments.results.estimates import (
     uptime_numbers,
 )
 from sengu.experiments.results.metrics import DOWNTIME, LONG_SPLIT_BRAIN_S, SPLIT_BRAIN_RISK
+from sengu.experiments.results.named_values import NamedValues
 from sengu.experiments.results.parquet import Rows, iter_batches, read_row_ranges
 from sengu.experiments.results.sample import NEEDED, Sample, read_sample
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.unknown_rates import RateUncertainty
 from sengu.experiments.results.wording import METRICS, risk_label
+from sengu.models.base.aliases import aliases
 
 
+@aliases(told="estimate")
 @dataclass(frozen=True)
 class DesignSummary:
     """The results of one design under one profile.
@@ -78,6 +81,9 @@ class DesignSummary:
     unserved_minutes_by_cause: dict[str, Interval] = field(default_factory=dict)
     long_split_brain_s: float = LONG_SPLIT_BRAIN_S
 
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "numbers", NamedValues(self.numbers))
+
     @property
     def observation(self) -> str:
         """The name of what ``runs`` counts."""
@@ -95,10 +101,13 @@ class DesignSummary:
         """Return a metric with its confidence interval, or None if it is not available."""
         return self.numbers.get(name)
 
-    told = estimate  # Released name.
-
     def rate_range(self, name: str) -> Interval | None:
-        """Return the interval that includes the uncertainty of the failure rates, if any."""
+        """Return the interval that includes the uncertainty of the failure rates, if any.
+
+        Raises KeyError for an unknown metric.
+        """
+        if self.numbers:
+            _ = self.numbers[name]
         return self.numbers.get(f"{name}_with_unknown_rates")
 
     def label_of(self, name: str) -> str:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.annual_notes import estimates_to_json
-from sengu.experiments.api.answer import Answer
+from sengu.experiments.api.annual_results import AnnualResults
 from sengu.experiments.api.display import format_notes, format_paragraph
 from sengu.experiments.api.progress import emit
 from sengu.experiments.api.studies import derive_exit_status
@@ -35,6 +35,7 @@ from sengu.experiments.study.analysis.recommendation import Recommendation, reco
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.plan import Study
 from sengu.experiments.study.result import StudyResult, read_provenance
+from sengu.models.base.aliases import unlisted
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -43,6 +44,14 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.results.tables import Tables
 
+
+_STANDARD_COLUMNS: Final = {
+    "difference": "more_than_best",
+    "difference_low": "low",
+    "difference_high": "high",
+    "significant": "sure",
+}
+"""The columns of `Comparison.frame` that repeat a released column under its standard name."""
 
 _SINGLE_FAULTS = "Single faults, not weighted by how often they occur:"
 """The heading of the single faults. These and the annual metrics may favour different designs."""
@@ -67,7 +76,8 @@ def print_fault_contrast(sentences: list[str], study: Study, execution: Executio
         emit(sentence)
 
 
-class Comparison(Answer):
+@unlisted("of", "ranges", "rates", "said")
+class Comparison(AnnualResults):
     """Designs ranked by downtime, split brain and lost writes, by paired differences.
 
     Attributes:
@@ -175,13 +185,35 @@ class Comparison(Answer):
             },
         }
 
+    def _list_points(self) -> list[DesignSummary]:
+        return self._shown_summaries
+
+    @property
+    def by_design(self) -> pd.DataFrame:
+        """A row for each design and profile, with the columns of `sengu.Results.frame`."""
+        return self._tabulate()
+
+    @property
+    def best(self) -> str | None:
+        """The design that is recommended under every profile; None if there is none."""
+        recommended = {advice.design or None for advice in self.recommendations.values()}
+        return recommended.pop() if len(recommended) == 1 else None
+
+    @property
+    def conclusion(self) -> str:
+        """The recommendation with its reason; under several profiles, one line for each."""
+        lead = "Under {}. " * (len(self.recommendations) > 1)
+        advice = self.recommendations.items()
+        return "\n".join(lead.format(profile) + item.text for profile, item in advice)
+
     @property
     def frame(self) -> pd.DataFrame:
-        """A row for each design, metric and profile.
+        """A row for each design, metric and profile; `by_design` has a row for each design.
 
-        The columns are profile, metric, rank, design, estimate (per year), more_than_best (the
-        paired difference from the best design), low and high (the 95 % CI of that difference), and
-        sure (whether it is significant). The best design has no difference or CI.
+        The columns are profile, metric (with its unit), rank, design, estimate, difference (the
+        paired difference from the best design), difference_low and difference_high (its 95 % CI),
+        and significant. The best design has no difference. The columns more_than_best, low, high
+        and sure are the old names of the last four.
         """
         import pandas as pd
 
@@ -201,7 +233,8 @@ class Comparison(Answer):
             for standing in ranking.standings
         ]
         numbers = ("estimate", "more_than_best", "low", "high")
-        return pd.DataFrame(rows).astype(dict.fromkeys(numbers, "float64"))
+        frame = pd.DataFrame(rows).astype(dict.fromkeys(numbers, "float64"))
+        return frame.assign(**{name: frame[old] for name, old in _STANDARD_COLUMNS.items()})
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the single faults, then each profile's recommendation and headline metrics."""

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
 from sengu.experiments.annual.estimator import estimate_year
+from sengu.experiments.api.annual_results import AnnualResults, PointNumbers
 from sengu.experiments.api.annual_table import describe_year, yearly_row, yearly_table
 from sengu.experiments.api.answer import ExitStatus, Rows
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike
@@ -57,6 +58,8 @@ from sengu.experiments.fmea.table import (
 )
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.fmea.wording import headline
+from sengu.experiments.results.estimates import uptime_numbers
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.phrases import join_first, join_words
 from sengu.experiments.study.analysis.sweep import label
@@ -65,11 +68,11 @@ from sengu.models.base.aliases import unlisted
 from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:
+    import pandas as pd
     from matplotlib.axes import Axes
     from rich.table import Table
 
     from sengu.experiments.figures.picture import Picture
-    from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.study.execution import Execution
     from sengu.models.assembly.design.design import DesignSpec
 
@@ -208,7 +211,7 @@ def estimate_yearly_faults(
     return YearlyFaults(design, rates, year)
 
 
-class YearlyFaults(Rows):
+class YearlyFaults(Rows, AnnualResults):
     """The annual cost of each fault: its rate times the mean harm of one incident.
 
     Attributes:
@@ -230,9 +233,21 @@ class YearlyFaults(Rows):
         return [yearly_row(self.year, fault) for fault in self.found]
 
     @property
-    def downtime(self) -> Interval:
-        """The annual downtime of all faults in minutes, with its sampling error."""
-        return self.year.interval_of("down_s").scaled(1 / 60)
+    def frame(self) -> pd.DataFrame:
+        """The rows; downtime_min_per_year is each fault's part of the printed downtime."""
+        minutes = [fault.mean_of("down_s") / 60 for fault in self.found]
+        return super().frame.assign(downtime_min_per_year=minutes)
+
+    def _list_points(self) -> list[PointNumbers]:
+        downtime = self.year.interval_of("down_s").scaled(1 / 60)
+        numbers = {
+            DOWNTIME.number: downtime,
+            SPLIT_BRAIN_RISK.number: self.year.risk(),
+            WRITES_LOST.number: self.year.interval_of("writes_lost"),
+        }
+        return [
+            PointNumbers(self.design.name, self.profile.name, numbers | uptime_numbers(downtime))
+        ]
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the most harmful faults, and the totals."""

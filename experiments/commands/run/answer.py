@@ -10,7 +10,8 @@ from shlex import quote
 from typing import TYPE_CHECKING, Any, Final, NoReturn, Union
 
 from sengu.experiments.api.annual_notes import describe_estimates, estimates_to_json
-from sengu.experiments.api.answer import Answer, ExitStatus
+from sengu.experiments.api.annual_results import AnnualResults, Estimates
+from sengu.experiments.api.answer import ExitStatus
 from sengu.experiments.api.argument_types import Script
 from sengu.experiments.api.arguments import (
     ArgumentError,
@@ -24,7 +25,12 @@ from sengu.experiments.api.designs import load_scripts
 from sengu.experiments.api.display import Renderable, Verbatim, format_notes, format_paragraph
 from sengu.experiments.api.studies import add_estimates, continue_study, derive_exit_status
 from sengu.experiments.commands.compare.answer import Comparison
-from sengu.experiments.commands.run.data_frames import add_swept_columns, convert_tables
+from sengu.experiments.commands.run.callable_risk import make_callable
+from sengu.experiments.commands.run.data_frames import (
+    add_swept_columns,
+    add_total_downtime,
+    convert_tables,
+)
 from sengu.experiments.commands.run.headline import headline
 from sengu.experiments.commands.run.promises import (
     Promises,
@@ -34,7 +40,7 @@ from sengu.experiments.commands.run.promises import (
 )
 from sengu.experiments.figures.metrics_table import metrics_table
 from sengu.experiments.results.metrics import DOWNTIME, HARM_COLUMNS, SPLIT_BRAIN_RISK, WRITES_LOST
-from sengu.experiments.results.statistics.interval import INCIDENT
+from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.summary import DesignSummary, summarise_stored
 from sengu.experiments.results.summary_table import render_summary, to_json
 from sengu.experiments.results.tables import Tables
@@ -63,6 +69,7 @@ from sengu.experiments.study.storage import (
     read_stopping_outcome,
     require_complete,
 )
+from sengu.models.base.aliases import aliases
 from sengu.models.base.spec.remarks import user_stacklevel
 from sengu.sim.clock import NS_PER_S
 
@@ -81,16 +88,17 @@ IncidentLike = Union[str, int, Mapping[str, Any], "pd.Series[Any]", "pd.DataFram
 
 _ATTRIBUTE_HINTS: Final = {
     "plot draw chart hist": ": figure('ccdf') draws a figure; help(results.figure) lists others",
-    "df data frame to_frame dataframe to_pandas runs causes stages to_csv to_excel to_parquet": (
-        ": tables.runs, tables.incidents and others are data frames, "
-        "as in results.tables.incidents.to_csv('incidents.csv')"
+    "df data to_frame dataframe to_pandas to_csv to_excel to_parquet": (
+        ": frame has a row for each design, as in results.frame.to_csv('designs.csv')"
     ),
+    "runs causes stages": ": tables.runs, tables.causes and others are data frames",
     "save": ": out='results' saves a study; figure('ccdf').save('ccdf.png') saves a figure",
 }
 """Hints for attribute names that users know from other libraries."""
 
 
-class Results(Answer):
+@aliases(promise="check_slo", promised="slo_results")
+class Results(AnnualResults):
     """The results of a study.
 
     Unless ``years`` was given, the printed figures come from the annual model. Tables, summaries,
@@ -130,6 +138,22 @@ class Results(Answer):
             )
             raise AttributeError(f"results have no '{name}'{hint}", name=name, obj=self)
 
+    def _list_points(self) -> list[DesignSummary]:
+        return self._stored.headline_summaries()
+
+    @property
+    def frame(self) -> pd.DataFrame:
+        """A row for each design and profile, with the figures that the results print.
+
+        Columns: design and profile; downtime_min_per_year, split_brain_risk and
+        writes_lost_per_year, each with ``_low`` and ``_high`` (its 95 % CI); availability;
+        split_brain_s_per_year; downtime_min_p50 and downtime_min_p95 (a typical and a bad year);
+        failovers_needless_per_year; and pages_per_year. If the profile has uncertain rates,
+        ``_rates_low`` and ``_rates_high`` also allow for them. A sweep has a column for each
+        setting; a duration is text such as ``30s``, and in seconds in a column that ends in ``_s``.
+        """
+        return self._tabulate()
+
     @cached_property
     def tables(self) -> Tables:
         """The tables as data frames: ``tables.runs``, ``tables.incidents`` and others.
@@ -144,7 +168,7 @@ class Results(Answer):
         """Return the harm in each month, including months without an incident.
 
         Columns: design, profile, replication, month (within its run, from 1), downtime_s,
-        split_brain_s, writes_lost, unserved_s (the headline downtime), and any swept parameters.
+        split_brain_s, writes_lost, total_downtime_s (the printed downtime), and swept parameters.
 
         Args:
             period: year, quarter, month, week or day. A month is a twelfth of a year. An incomplete
@@ -152,9 +176,8 @@ class Results(Answer):
 
         Raises ValueError if the period is unknown or longer than the runs.
         """
-        return add_swept_columns(
-            self._group_by_period(period), list(dict.fromkeys(self.tables.runs["design"]))
-        )
+        designs = list(dict.fromkeys(self.tables.runs["design"]))
+        return add_total_downtime(add_swept_columns(self._group_by_period(period), designs))
 
     def exceeds(
         self, amount: str | float, *, per: str = "month", metric: str = "downtime"
@@ -185,7 +208,7 @@ class Results(Answer):
             column = downtime_column(periods)
         return exceedance_probabilities(periods, column, more_than, per)
 
-    def promise(self, share: float, *, at_most: float = AT_MOST) -> Promises:
+    def check_slo(self, share: float, *, at_most: float = AT_MOST) -> Promises:
         """Check a monthly availability SLO, such as 0.9995.
 
         The result is a list that prints as a table. Each item has ``answer``, ``text``, ``months``
@@ -204,15 +227,17 @@ class Results(Answer):
         return Promises([*estimated] or check_slo(self._stored, share, at_most))
 
     @cached_property
-    def promised(self) -> Sequence[Promise]:
+    def slo_results(self) -> Sequence[Promise]:
         """The verdicts on the requested SLO, if any."""
-        return [] if self._slo is None else self.promise(self._slo.share, at_most=self._slo.at_most)
+        return (
+            [] if self._slo is None else self.check_slo(self._slo.share, at_most=self._slo.at_most)
+        )
 
     @cached_property
     def ending(self) -> ExitStatus:  # type: ignore[override]
         """The exit status; its code is 1 if runs failed, or a goal or the SLO was missed."""
         status = derive_exit_status(self._stored)
-        return status._replace(exit_code=status.exit_code or derive_slo_exit_code(self.promised))
+        return status._replace(exit_code=status.exit_code or derive_slo_exit_code(self.slo_results))
 
     def _group_by_period(self, period: str) -> pd.DataFrame:
         read_choice("period", period, list(PERIODS))
@@ -222,16 +247,13 @@ class Results(Answer):
             raise ArgumentError("period", f"no run is as long as a {period}")
         return periods
 
-    def split_brain_risk(self, longer_than: str | None = None) -> pd.DataFrame:
-        """Return the probability that a year has a long split brain.
+    @property
+    def split_brain_risk(self) -> Interval | Estimates:
+        """The probability that a year has a split brain longer than ``long_split_brain``."""
+        return make_callable(super().split_brain_risk, self._count_long_split_brains)
 
-        There is one row per design and profile, with the columns chance (0 to 1), low and high (its
-        95 % CI; ``high`` is the upper bound if none was seen), seen (the number of years with a
-        long split brain) and periods (the number of years).
-
-        Args:
-            longer_than: a duration such as ``"5min"``; by default the study's ``long_split_brain``.
-        """
+    def _count_long_split_brains(self, longer_than: str | None) -> pd.DataFrame:
+        """Return the share of whole years with a long split brain, in the form of `exceeds`."""
         import pandas as pd
 
         limit_s = self._stored.long_split_brain_s
@@ -293,8 +315,8 @@ class Results(Answer):
 
         Args:
             worst: the number of incidents; by default all.
-            by: the column of ``tables.incidents`` to sort by, such as ``unserved_s`` (the headline
-                downtime) or ``writes_lost``. Incidents with 0 in that column are omitted.
+            by: the column of ``tables.incidents`` to sort by, such as ``total_downtime_s`` (the
+                printed downtime) or ``writes_lost``. Incidents with 0 in that column are omitted.
 
         Raises ValueError for an unknown column.
         """
@@ -413,7 +435,9 @@ class Results(Answer):
         summaries, estimated = stored.headline_summaries(), stored.annual_summaries()
         balances = read_balances(stored.directory, stored.summaries()) if stored.has_years else []
         return [
-            *format_paragraph([*(verdict.text for verdict in self.promised), *self._site_losses]),
+            *format_paragraph(
+                [*(verdict.text for verdict in self.slo_results), *self._site_losses]
+            ),
             *format_paragraph(self.decisions),
             *headline(summaries, describe_study_rates(self._stored), self._stores),
             *(describe_estimates(estimated) if estimated else describe_first_years(stored)),
@@ -432,7 +456,7 @@ class Results(Answer):
     def every_number(self) -> Iterable[Table | str]:
         """Yield the output of ``--all``; an annual estimate is followed by the whole years."""
         yield from format_paragraph(
-            [*(verdict.text for verdict in self.promised), *self._site_losses]
+            [*(verdict.text for verdict in self.slo_results), *self._site_losses]
         )
         yield from format_paragraph(self.decisions)
         if estimated := self._stored.annual_summaries():
@@ -452,7 +476,9 @@ class Results(Answer):
         if self._slo is not None:
             document["promise"] = [slo.to_json() for slo in check_slo(self._stored, *self._slo)]
         document["summaries"] = to_json(self._stored.summaries())
-        return document | estimates_to_json(self._stored, slo=[s.to_json() for s in self.promised])
+        return document | estimates_to_json(
+            self._stored, slo=[s.to_json() for s in self.slo_results]
+        )
 
 
 @expose_to_python
@@ -494,7 +520,7 @@ def resume_results(
         results = Results(stored, asked=slo)
         # The stopping outcome was reported when the study finished.
         message = f"{directory}: the study is already complete{ignored}"
-        results.ending = ExitStatus(derive_slo_exit_code(results.promised), (message,))
+        results.ending = ExitStatus(derive_slo_exit_code(results.slo_results), (message,))
         return results
     stored = end_study(directory) if as_is else continue_study(directory, execution)
     stored.long_split_brain_s = long_split_brain_s

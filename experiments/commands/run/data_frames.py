@@ -20,13 +20,22 @@ def convert_tables(stored: Tables) -> Tables:
 
     Numbers are ``int64`` or ``float64``; a count column with failed runs becomes ``float64`` with
     NaN. A column is appended for each swept parameter, and ``incidents`` also gets the month.
+    ``runs`` and ``incidents`` get ``total_downtime_s``.
     """
     designs = list(dict.fromkeys(stored.runs["design"]))
     tables = Tables(
         *(add_swept_columns(convert_to_numpy_types(table), designs) for table in stored)
     )
     month = tables.incidents["start_s"] // (YEAR_S / MONTHS_A_YEAR) + 1
-    return tables._replace(incidents=tables.incidents.assign(month=month.astype("int64")))
+    incidents = tables.incidents.assign(month=month.astype("int64"))
+    return tables._replace(
+        runs=add_total_downtime(tables.runs), incidents=add_total_downtime(incidents)
+    )
+
+
+def add_total_downtime(table: pd.DataFrame) -> pd.DataFrame:
+    """Append the printed downtime under its standard name; ``downtime_s`` excludes split brain."""
+    return table.assign(total_downtime_s=table["unserved_s"])
 
 
 def convert_to_numpy_types(table: pd.DataFrame) -> pd.DataFrame:

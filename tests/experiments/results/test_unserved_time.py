@@ -87,8 +87,8 @@ def test_an_old_study_has_the_headline_and_reports_missing_data(
     assert by_cause["split-brain"] > 0
     total = summary.numbers["unserved_minutes_per_year"].estimate
     assert sum(by_cause.values()) == pytest.approx(total)
-    assert "earlier version" in old.promise(0.999)[0].text
-    assert "earlier version" not in new.promise(0.999)[0].text
+    assert "earlier version" in old.check_slo(0.999)[0].text
+    assert "earlier version" not in new.check_slo(0.999)[0].text
     with pytest.warns(UserWarning, match="earlier version"):
         old.exceeds("1min")
     listed = sengu.incidents(directory, sort="split-brain", limit=1)

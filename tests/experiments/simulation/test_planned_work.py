@@ -149,7 +149,7 @@ def test_patch_days_are_reported_separately(tmp_path: Path) -> None:
     assert incidents["start_s"].min() == 30 * 86_400 + 3 * 3600
     down_s = incidents["downtime_s"].sum()
     assert 60 < down_s < careless.tables.incidents["downtime_s"].sum() / 2
-    (counted,), (left_out,) = (results.promise(0.999999) for results in (careful, careless))
+    (counted,), (left_out,) = (results.check_slo(0.999999) for results in (careful, careless))
     assert counted.months.seen == 12 and "Planned work (patch-day) counts." in counted.text
     assert left_out.months.seen == 0 and "Planned work (patch-day) is excluded." in left_out.text
     spec = parse_spec(PATCH_DAY % ("yes", "yes"), "patches.yaml", ProfileSpec)

@@ -109,16 +109,16 @@ def test_the_estimated_years_suffice() -> None:
 def test_an_slo_is_not_confirmed_without_the_rare_causes() -> None:
     """If this fails, two years without a zone outage would confirm 99.9 %."""
     results = sengu.run("patroni-2-sites", "cloud-2026", years=2)
-    (verdict,) = results.promise(0.999)
+    (verdict,) = results.check_slo(0.999)
     assert not verdict.kept
     assert verdict.answer == "not sure yet"
     assert "; 2 years are too few" in verdict.text
-    assert "not sure yet" in str(results.promise(0.999))
+    assert "not sure yet" in str(results.check_slo(0.999))
 
 
 def test_without_faults_any_slo_is_met() -> None:
     """If this fails, a profile without faults would ask for more years."""
-    (verdict,) = sengu.run("sentinel-2-hosts", "no-faults", years=1).promise(0.9999)
+    (verdict,) = sengu.run("sentinel-2-hosts", "no-faults", years=1).check_slo(0.9999)
     assert (verdict.answer, verdict.credit) == ("yes", "never")
     assert "because nothing fails under no-faults" in verdict.text
 
@@ -128,9 +128,9 @@ def test_a_share_lies_between_0_and_1(share: float) -> None:
     """If this fails, 99.95 without a percent sign would be accepted as a share."""
     results = sengu.run("sentinel-2-hosts", "no-faults", years=1)
     with pytest.raises(ValueError, match="promise: expected a share between"):
-        results.promise(share)
+        results.check_slo(share)
     with pytest.raises(ValueError, match="at_most: expected a share between"):
-        results.promise(0.999, at_most=share)
+        results.check_slo(0.999, at_most=share)
 
 
 def test_the_exit_code_distinguishes_yes_no_and_undecided(

@@ -1,0 +1,166 @@
+"""The members that all annual results share: the headline estimates, and a row for each design."""
+
+from __future__ import annotations
+
+from abc import abstractmethod
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
+
+from sengu.experiments.api.answer import Answer
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
+from sengu.experiments.results.named_values import NamedValues
+from sengu.experiments.results.statistics.interval import PROBABILITY, Interval
+from sengu.experiments.study.analysis.sweep import parse_numeric_values, swept_values
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+    from sengu.experiments.results.summary import DesignSummary
+
+_BOUNDED_COLUMNS: Final = {
+    "downtime_min_per_year": DOWNTIME.number,
+    "split_brain_risk": SPLIT_BRAIN_RISK.number,
+    "writes_lost_per_year": WRITES_LOST.number,
+}
+"""The columns that have a confidence interval, with their keys in `DesignSummary.numbers`."""
+
+_OTHER_COLUMNS: Final = {
+    "availability": "uptime",
+    "split_brain_s_per_year": SPLIT_BRAIN.number,
+    "downtime_min_p50": "unserved_minutes_p50",
+    "downtime_min_p95": "unserved_minutes_p95",
+    "failovers_needless_per_year": "failovers_needless_per_year",
+    "pages_per_year": "pages_per_year",
+}
+
+
+class PointNumbers(NamedTuple):
+    """The estimates of one design under one profile, under the keys of `DesignSummary.numbers`."""
+
+    design: str
+    profile: str
+    numbers: Mapping[str, Interval]
+
+
+class Estimates(NamedValues[Any, Interval]):
+    """An `Interval` for each design; under several profiles, for each ``(design, profile)``.
+
+    ``estimate``, ``low`` and ``high`` are pandas series with the same keys.
+    """
+
+    @property
+    def unit(self) -> str:
+        """The unit of the estimates."""
+        return next((value.unit for value in self.values()), "")
+
+    @property
+    def estimate(self) -> pd.Series[float]:
+        """The point estimates."""
+        return self._collect("estimate")
+
+    @property
+    def low(self) -> pd.Series[float]:
+        """The lower bounds of the 95 % confidence intervals."""
+        return self._collect("low")
+
+    @property
+    def high(self) -> pd.Series[float]:
+        """The upper bounds of the 95 % confidence intervals."""
+        return self._collect("high")
+
+    def _collect(self, attribute: str) -> pd.Series[float]:
+        import pandas as pd
+
+        values = {key: getattr(value, attribute) for key, value in self.items()}
+        return pd.Series(values, dtype=float, name=self.unit)
+
+    def __float__(self) -> float:
+        raise TypeError(f"there are several estimates; select one of {', '.join(map(repr, self))}")
+
+    def __repr__(self) -> str:
+        return "\n".join(f"{key}: {value}" for key, value in self.items())
+
+
+class AnnualResults(Answer):
+    """A result with annual figures; they are the ones that it prints.
+
+    Each figure is an `Interval` for a single design, and `Estimates` for several.
+    """
+
+    @abstractmethod
+    def _list_points(self) -> Sequence[PointNumbers | DesignSummary]:
+        """Return the estimates of each design and profile."""
+
+    @property
+    def downtime(self) -> Interval | Estimates:
+        """The mean time in which users are not served, in minutes a year."""
+        return self._select(DOWNTIME.number, "min/year")
+
+    @property
+    def availability(self) -> Interval | Estimates:
+        """The share of the time in which users are served, from 0 to 1."""
+        return self._select("uptime", PROBABILITY)
+
+    @property
+    def split_brain_risk(self) -> Interval | Estimates:
+        """The probability that a year has a split brain longer than ``long_split_brain``."""
+        return self._select(SPLIT_BRAIN_RISK.number, PROBABILITY)
+
+    @property
+    def writes_lost(self) -> Interval | Estimates:
+        """The mean number of acknowledged writes that are lost in a year."""
+        return self._select(WRITES_LOST.number, "writes/year")
+
+    def _select(self, name: str, unit: str) -> Interval | Estimates:
+        points = self._list_points()
+        has_profiles = len({point.profile for point in points}) > 1
+        estimates = Estimates(
+            (
+                (point.design, point.profile) if has_profiles else point.design,
+                replace(value, unit=unit),
+            )
+            for point in points
+            if (value := point.numbers.get(name))
+        )
+        return next(iter(estimates.values())) if len(points) == len(estimates) == 1 else estimates
+
+    def _tabulate(self) -> pd.DataFrame:
+        """Return a row for each design and profile; `sengu.Results.frame` describes it."""
+        import pandas as pd
+
+        points = self._list_points()
+        names = {key: [getattr(point, key) for point in points] for key in ("design", "profile")}
+        numbers = pd.DataFrame([_build_row(point.numbers) for point in points], dtype=float)
+        return pd.DataFrame(names | _list_swept_columns(names["design"])).join(numbers)
+
+
+def _build_row(numbers: Mapping[str, Interval]) -> dict[str, float | None]:
+    def read(name: str, attribute: str = "estimate") -> float | None:
+        return getattr(numbers.get(name), attribute, None)
+
+    row = {}
+    for column, name in _BOUNDED_COLUMNS.items():
+        row |= {
+            column: read(name),
+            **{f"{column}_{end}": read(name, end) for end in ("low", "high")},
+        }
+    row |= {column: read(name) for column, name in _OTHER_COLUMNS.items()}
+    for column, name in _BOUNDED_COLUMNS.items():
+        if (ranged := f"{name}_with_unknown_rates") in numbers:
+            row |= {f"{column}_rates_{end}": read(ranged, end) for end in ("low", "high")}
+    return row
+
+
+def _list_swept_columns(designs: Sequence[str]) -> dict[str, Sequence[Any]]:
+    """Return the values of each swept setting; a duration also gets a column in seconds."""
+    points = [swept_values(design) for design in designs]
+    columns: dict[str, Sequence[Any]] = {}
+    for name in points[0] if len({tuple(point) for point in points}) == 1 else ():
+        texts = [point[name] for point in points]
+        numbers = parse_numeric_values(texts)
+        if numbers and any(text[-1].isalpha() for text in texts):
+            columns |= {name: texts, f"{name}_s": numbers}
+        else:
+            columns[name] = numbers or texts
+    return columns

@@ -1,0 +1,105 @@
+"""Annual results have one shape: a frame, and estimates that are the printed figures."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from datetime import timedelta
+from typing import Any
+
+import pytest
+
+import sengu
+from sengu.experiments.results.formatting import format_minutes
+from tests.support.few_trials import one_trial_each
+
+DESIGN = {
+    "hosts": ["a", "b", "c", "web"],
+    "redis": {"shop": ["a", "b"]},
+    "sentinel": {"shop": ["a", "b", "c"]},
+    "applications": {"web": ["web"]},
+}
+PROFILE = {
+    "faults": {"split": {"fault": "isolate", "on": ["a", "b"], "mtbf": "2y", "mttr": "5min"}}
+}
+TIMEOUT = "sentinel.shop.down-after-milliseconds"
+FAST, SLOW = "down-after-milliseconds=5s", "down-after-milliseconds=60s"
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _few_trials() -> Iterator[None]:
+    with one_trial_each():
+        yield
+
+
+@pytest.fixture(scope="module")
+def sweep() -> Any:
+    """The results of two designs."""
+    timeouts = [timedelta(seconds=5), timedelta(minutes=1)]
+    return sengu.sweep(DESIGN, PROFILE, {TIMEOUT: timeouts}, workers=1)
+
+
+def test_the_frame_has_the_printed_figures(sweep: Any) -> None:
+    """If this fails, a slide made from the frame would contradict the terminal."""
+    frame = sweep.frame.set_index("design")
+    for name, downtime in sweep.downtime.items():
+        row = frame.loc[name]
+        assert format_minutes(row["downtime_min_per_year"]) in str(sweep)
+        assert row["downtime_min_per_year_low"] == downtime.low < float(downtime)
+        assert 1 - row["availability"] == pytest.approx(float(downtime) / 525_960, rel=0.01)
+        assert row["split_brain_risk"] == float(sweep.split_brain_risk[name]) > 0
+    assert sweep.writes_lost.high.to_dict() == frame["writes_lost_per_year_high"].to_dict()
+    assert (sweep.downtime.unit, sweep.writes_lost.unit) == ("min/year", "writes/year")
+    assert not sweep._stored.has_years, "the main path needs no whole years"
+
+
+def test_a_swept_duration_states_its_unit(sweep: Any) -> None:
+    """If this fails, a column that is named after milliseconds would hold seconds."""
+    assert sweep.frame["down-after-milliseconds"].tolist() == ["5s", "60s"]
+    assert sweep.frame["down-after-milliseconds_s"].tolist() == [5.0, 60.0]
+
+
+def test_every_result_gives_the_same_estimates(sweep: Any) -> None:
+    """If this fails, `run`, `compare`, `sweep` and `faults` would disagree about one design."""
+    comparison = sweep.compare()
+    assert comparison.by_design.equals(sweep.frame)
+    assert comparison.frame["difference"].equals(comparison.frame["more_than_best"])
+    assert comparison.conclusion in " ".join(str(comparison).split())
+    design = sengu.design(DESIGN).set(TIMEOUT, "5s")
+    alone: Any = sengu.run(design, PROFILE, workers=1)
+    by_fault: Any = sengu.faults(design, profile=PROFILE, workers=1)
+    for name in ("downtime", "availability", "split_brain_risk", "writes_lost"):
+        assert float(getattr(by_fault, name)) == pytest.approx(float(getattr(alone, name)))
+    assert by_fault.frame["downtime_min_per_year"].sum() == pytest.approx(float(alone.downtime))
+
+
+def test_whole_years_have_the_same_shape_and_keep_their_methods() -> None:
+    """If this fails, `years=` would change the columns, or a released call would raise."""
+    results: Any = sengu.run(DESIGN, [PROFILE, "no-faults"], years=10, workers=1)
+    assert [*results.downtime] == [("design", "profile"), ("design", "no-faults")]
+    runs = results.tables.runs.query("profile == 'profile'")
+    minutes = results.frame["downtime_min_per_year"][0]
+    assert runs["total_downtime_s"].mean() / 60 == pytest.approx(minutes, rel=0.01)
+    assert results.split_brain_risk()["chance"].tolist() == [*results.split_brain_risk.estimate]
+    assert results.split_brain_risk(longer_than="1d")["seen"].tolist() == [0, 0]
+    assert results.promise(0.999) == results.check_slo(0.999)
+    assert not {"promise", "promised", "parts", "ending", "every_number"} & {*dir(results)}
+
+
+@pytest.mark.parametrize(
+    ("call", "valid"),
+    [
+        (lambda sweep: sweep.downtime["typo"], SLOW),
+        (lambda sweep: float(sweep.downtime), SLOW),
+        (lambda sweep: sweep.figure("ccdf", designs="typo"), FAST),
+        (lambda sweep: sweep.figure("curve", metric="typo"), "downtime"),
+        (lambda sweep: sweep.overview().of("typo"), FAST),
+        (lambda sweep: sweep.overview().of(FAST).numbers["typo"], "writes_lost_per_year"),
+        (lambda sweep: sweep.overview().of(FAST).rate_range("typo"), "writes_lost_per_year"),
+    ],
+)
+def test_a_wrong_name_lists_the_valid_ones(
+    call: Callable[[Any], object], valid: str, sweep: Any
+) -> None:
+    """If this fails, a user would have to search the reference for the name, or get None."""
+    with pytest.raises((KeyError, TypeError, ValueError), match=valid):
+        call(sweep)
