@@ -2,7 +2,9 @@
 
 plan          the studies that a page needs, and the command that reproduces it
 review        runs them, and collects findings, scenes and fixes
-verdict       the title, the annual figures and the costs
+verdict       the title, and the sentences below it
+annual_figures  the tiles or the table, and the annual effect of each fix
+charts        the exceedance curve, downtime against risk, and downtime by cause
 assumptions   what a reader must check before trusting the result
 fault_table   the table of single faults, in plain words
 differences   how one design differs from another

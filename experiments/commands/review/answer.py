@@ -36,13 +36,14 @@ class Page(Answer):
     def parts(self) -> Iterable[Table | str]:
         """Yield the SLO and ``--decide`` verdicts, the assumed rates, and the file name."""
         review = self._review
-        verdicts = [*(slo.text for slo in self.results.promised), *self.results.decisions]
+        verdicts = [*(slo.text for slo in self.results.slo_results), *self.results.decisions]
         yield from format_paragraph(verdicts)
         design = review.designs[review.subject].spec
         for name, profile in review.profiles.items():
             causes = review.annual[review.subject, name].downtime_by_cause
             yield from format_paragraph([*describe_rates(design, name, profile, causes)])
-        yield f"{self.path}: {pluralise(len(review.designs), 'design')}, {review.years} years each"
+        years = f", {review.years} years each" * review.stored.has_years
+        yield f"{self.path}: {pluralise(len(review.designs), 'design')}{years}"
 
     def json(self) -> object:
         """Return the file name and the results."""

@@ -11,6 +11,7 @@ from markupsafe import Markup
 
 from sengu.experiments.api.display import render_html
 from sengu.experiments.commands.incidents.listing import IncidentError, find_worst_incidents
+from sengu.experiments.commands.review.question import DefaultIncidents
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.results.formatting import format_minutes
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
@@ -33,12 +34,12 @@ class Image(NamedTuple):
 
 def render_metrics_table(review: Review) -> Markup:
     """Render all metrics, as `sengu run --all` prints them."""
-    return Markup(render_html(render_summary(review.all_summaries)))
+    return Markup(render_html(render_summary(review.summaries)))
 
 
 def list_definitions(review: Review) -> Iterator[tuple[str, str]]:
     """Yield the name and definition of each measured metric that has a definition."""
-    summary = review.all_summaries[0]
+    summary = review.summaries[0]
     for name, metric in METRICS.items():
         if metric.meaning and name in summary.numbers:
             yield (
@@ -57,17 +58,17 @@ def render_comparison_tables(review: Review) -> Markup:
 
 
 def render_downtime_figures(review: Review) -> Iterator[Image]:
-    """Yield figures of downtime by cause, stage and year, and any that compare designs."""
+    """Yield the figures of downtime by cause and by stage."""
     for profile in review.profiles:
         for by in ("cause", "stage"):
             yield from _render_figure(review, "waterfall", profile=profile, by=by)
-        for kind in ("ccdf", "paired", "pareto") if review.recommendations else ("ccdf",):
-            yield from _render_figure(review, kind, profile=profile)
 
 
 def render_incident_figures(review: Review) -> Iterator[Image]:
     """Yield timelines of the incidents with the most downtime, and of the longest split brain."""
     count = review.plan.incidents
+    if isinstance(count, DefaultIncidents) and not review.stored.has_years:
+        return
     for point in review.plan.study.points if count else ():
         incident_ids: dict[str, None] = {}
         for column, limit in ((DOWNTIME.column, count), (SPLIT_BRAIN.column, 1)):
@@ -86,7 +87,7 @@ def list_sensitivity_rows(
     for setting, stored in {"unchanged": review.stored, **review.variations}.items():
         downtimes = {
             summary.design: summary.numbers[DOWNTIME.number]
-            for summary in stored.summaries()
+            for summary in stored.headline_summaries()
             if summary.profile == profile and summary.runs
         }
         lowest = min((value.estimate for value in downtimes.values()), default=0.0)

@@ -68,7 +68,7 @@ def classify_source(source: str) -> str:
 
 def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
     """Yield the caveats that a reader should check before trusting the page, as (label, text)."""
-    if failed := review.stored.failed:
+    if failed := review.stored.has_years and review.stored.failed:
         yield "Failed runs", f"{pluralise(failed, 'run')} failed; no number includes them."
     for name in review.designs:
         suffix = f" ({name})" * (len(review.designs) > 1)
@@ -80,11 +80,8 @@ def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
         yield "Failure rates", f"Profile {name}. {describe_assumed_sites(widest, name, profile)}"
         if cause := main_cause(review.annual[review.subject, name], profile):
             yield "Main cause", cause
-    if any(round(summary.years) < FEW_YEARS for summary in review.summaries(review.subject)):
-        yield (
-            "Small sample",
-            "The split-brain risk and the appendix are based on few simulated years.",
-        )
+    if not review.stored.estimates and any(round(s.years) < FEW_YEARS for s in review.summaries):
+        yield "Small sample", "The appendix and any SLO are based on few simulated years."
 
 
 def _list_provenance_caveats(review: Review, name: str) -> Iterator[tuple[str, str]]:

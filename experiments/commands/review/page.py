@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.evidence import list_systems_used
 from sengu.experiments.api.prices import list_paid_hosts
-from sengu.experiments.commands.review import appendix, assumptions, verdict
+from sengu.experiments.commands.review import annual_figures, appendix, assumptions, charts, verdict
 from sengu.experiments.commands.review.differences import describe_differences
 from sengu.experiments.commands.review.fault_table import build_fault_rows
 from sengu.experiments.figures.drawings.drawing import draw
@@ -22,6 +22,7 @@ from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.wrapping import keep_units_attached
 from sengu.experiments.spec.completion import format_assumptions
 from sengu.experiments.spec.phrases import pluralise
+from sengu.experiments.study.analysis.promise import format_exact_percent
 from sengu.experiments.study.version import program_version, source_digest
 
 if TYPE_CHECKING:
@@ -30,7 +31,10 @@ if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
 
 _HELPERS: Final = {
+    "annual_figures": annual_figures,
     "appendix": appendix,
+    "charts": charts,
+    "format_exact_percent": format_exact_percent,
     "assumptions": assumptions,
     "verdict": verdict,
     "describe_differences": describe_differences,

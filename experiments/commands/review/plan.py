@@ -9,7 +9,13 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
+from sengu.experiments.api.argument_types import (
+    HORIZON,
+    DefaultYears,
+    DesignLike,
+    ProfileLike,
+    Varied,
+)
 from sengu.experiments.api.arguments import (
     ArgumentError,
     as_list,
@@ -66,7 +72,7 @@ def plan_page(
     *,
     years: int | None = None,
     seed: int = 0,
-    horizon: str = "1y",
+    horizon: str = HORIZON,
     settings: Sequence[str] = (),
     varied: Varied = (),
     incidents: int = 2,
@@ -86,7 +92,9 @@ def plan_page(
     read_integer("incidents", incidents, 0, 20)
     long_s = read_long_split_brain(long_split_brain)
     if years is None:
-        years = min(200, max(30, _DEFAULT_RUNS // max(1, len(sources) * len(profile_sources))))
+        years = DefaultYears(
+            min(200, max(30, _DEFAULT_RUNS // max(1, len(sources) * len(profile_sources))))
+        )
     common = partial(build_study, profiles=profile_sources, years=years, seed=seed, horizon=horizon)
     make_study = partial(common, sources, note=Notes().add)
     study = make_study(settings=settings, decide=decide, worth=worth, max_years=max_years)
@@ -95,7 +103,8 @@ def plan_page(
 
     words = ["sengu", "review", *map(_name_source, sources)]
     words += [word for source in profile_sources for word in ("--profile", _name_source(source))]
-    words += ["--years", str(years), "--seed", str(seed)]
+    words += [] if isinstance(years, DefaultYears) else ["--years", str(years)]
+    words += ["--seed", str(seed)]
     words += ["--horizon", horizon] if horizon != "1y" else []
     words += ["--long-split-brain", long_split_brain] if long_s != LONG_SPLIT_BRAIN_S else []
     words += [word for setting in settings for word in ("--set", setting)]

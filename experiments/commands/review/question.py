@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from functools import wraps
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, ParamSpec
+from typing import TYPE_CHECKING, Any, Final, ParamSpec
 
-from sengu.experiments.api.argument_types import Output, Price, Share
+from sengu.experiments.api.argument_types import HORIZON, Output, Price, Share
 from sengu.experiments.api.question import question
 
 if TYPE_CHECKING:
@@ -18,6 +18,13 @@ P = ParamSpec("P")
 
 _OTHER_FORMATS = (".pdf", ".png", ".jpg", ".jpeg", ".svg", ".docx", ".pptx", ".md", ".json", ".csv")
 """Suffixes that indicate a format other than HTML."""
+
+
+class DefaultIncidents(int):
+    """The default of ``incidents``; unlike an explicit number, it simulates no whole years."""
+
+
+_INCIDENTS: Final = DefaultIncidents(2)
 
 
 def _return_page_path(function: Callable[P, Page]) -> Callable[P, Path]:
@@ -32,9 +39,7 @@ def _return_page_path(function: Callable[P, Page]) -> Callable[P, Path]:
 
 @_return_page_path
 @question(
-    examples=(
-        "sengu review deck-redis deck-redis-never-moved --profile cloud-2015 --decide split-brain",
-    ),
+    examples=("sengu review deck-redis deck-redis-never-moved --profile cloud-2015 --slo 99.9%",),
     also=("report", "page", "html"),
     outputs={"out": Output.FILE},
     typed={
@@ -57,13 +62,13 @@ def review(
     decide: str | None = None,
     worth: Share = 0.1,
     max_years: int | None = 10_000,
-    incidents: int = 2,
+    incidents: int = _INCIDENTS,
     out: Path | str = "review.html",
     dask: str | None = None,
     slo: Share | None = None,
     at_most: Share = 0.01,
     max_time: str | None = None,
-    horizon: str = "1y",
+    horizon: str = HORIZON,
     settings: Sequence[str] = (),
     sensitivity: Varied = (),
     study: Path | str | None = None,
@@ -75,13 +80,14 @@ def review(
     """Write a web page for a design review.
 
     The page explains what breaks, why, and how to fix it to readers who do not know sengu. This one
-    HTML file prints on two pages; a collapsed appendix has all metrics and the worst incidents.
+    HTML file prints on two pages; a collapsed appendix has all metrics and assumptions.
 
     Args:
         designs: one or more designs: YAML files, or names from ``sengu list``.
         profile: one or more profiles; by default the one that matches the designs' sites.
-        years: the number of years to simulate for SLOs, risks and the appendix. Default: 30 to 200.
-        incidents: the number of worst incidents to show for each design.
+        years: simulate this many whole years for the SLO and the appendix.
+        incidents: show this many of each design's worst incidents. They come from whole years, so
+            by default they are shown only with ``--years`` or ``--study``.
         out: the HTML file to write.
         sensitivity: also simulate a low and a high value of a setting, as in
             ``profile.people.crew=1,2``. Takes three times as long.

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
-from functools import cached_property
 from itertools import product
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
@@ -71,7 +70,7 @@ class Review:
 
     Attributes:
         plan: the request.
-        stored, results: the study of whole years, for SLOs, risks and the appendix.
+        stored, results: the main study; it simulates whole years only if something needs them.
         years: the number of runs of each design and profile in that study.
         designs: the single-fault results, by design.
         annual: the annual estimate, by (design, profile); the source of all headline means.
@@ -101,16 +100,10 @@ class Review:
         """The profiles by name."""
         return _collect_profiles(self.plan)
 
-    @cached_property
-    def all_summaries(self) -> list[DesignSummary]:
-        """The summary of each design under each profile."""
-        return self.stored.summaries()
-
-    def summaries(self, design: str) -> list[DesignSummary]:
-        """Return a design's summary under each profile in which a run has finished."""
-        return [
-            summary for summary in self.all_summaries if summary.design == design and summary.runs
-        ]
+    @property
+    def summaries(self) -> list[DesignSummary]:
+        """The summary of each design under each profile, for the appendix."""
+        return self.stored.headline_summaries()
 
     def get_title(self, name: str) -> str:
         """Return a design's title, or "" if it only repeats the name."""
@@ -125,7 +118,7 @@ def run_review(
     *,
     force: bool = False,
 ) -> Review:
-    """Run all simulations for a page; the study of whole years is saved in ``directory``."""
+    """Run all simulations for a page; the main study is saved in ``directory``."""
     if directory is not None:
         claim_directory(Path(directory), force=force, study=plan.study)
     # Single faults run first, so that the user has output to read while the years are simulated.
@@ -134,9 +127,10 @@ def run_review(
     stored.long_split_brain_s = plan.long_split_brain_s
     years = stored.stopping.looks[-1].years if stored.stopping else plan.study.replications
     with worker_map(execution.workers, execution.dask) as map_over:
-        annual = _estimate_years(
-            plan, {name: design_review.spec for name, design_review in designs.items()}, map_over
-        )
+        points = ((point.design_name, point.profile_name) for point in plan.study.points)
+        specs = {name: reviewed.spec for name, reviewed in designs.items()}
+        annual = dict(zip(points, stored.estimates, strict=False))
+        annual = annual or _estimate_years(plan, specs, map_over)
         recommendations = _recommend(stored, annual)
         subject = _choose_subject(annual, recommendations)
         design, reviewed = plan.designs[subject], designs[subject]
@@ -219,7 +213,7 @@ def _recommend(
     With ``--decide``, it is based on the whole years of the sequential test instead.
     """
     decided = stored.stopping.decision_metric if stored.stopping else None
-    summaries, recommendations = stored.summaries(), {}
+    summaries, recommendations = stored.headline_summaries(), {}
     for profile in dict.fromkeys(profile for _, profile in annual):
         years = {
             QUOTED.format(name): year

@@ -74,14 +74,14 @@ def extract_main_text(text: str) -> str:
     return " ".join(unescape(re.sub(r"(?s)<svg.*?</svg>|<[^>]+>", " ", front)).split())
 
 
-def write_review(directory: Path, design: str, *options: str) -> str:
+def write_review(directory: Path, design: str, *options: str, codes: tuple[int, ...] = (0,)) -> str:
     """Return the review page of a design or manifest that is given as text."""
     file, out = directory / "mine.yaml", directory / "page.html"
     file.write_text(design)
     words = ["review", str(file), "--incidents", "0", "--workers", "1", "--out", str(out)]
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(appendix, "render_downtime_figures", lambda review: ())
-        assert main([*words, *options]) == 0
+        assert main([*words, *options]) in codes
     return out.read_text(encoding="utf-8")
 
 
@@ -129,20 +129,22 @@ def test_every_picture_has_alt_text(text: str) -> None:
     elements = read(text).elements
     images = [attrs for tag, attrs in elements if tag == "img"]
     drawings = [attrs for tag, attrs in elements if tag == "svg" and attrs.get("role") == "img"]
-    assert len(images) >= 5, "causes, stages, years, paired differences, an incident"
+    assert len(images) >= 3, "causes, stages, an incident"
     assert all(len(attrs["alt"]) > 20 for attrs in images)
     assert len(drawings) == 2 + 3 * text.count("<article>") + 2, (
-        "each design small and in full; three of each finding"
+        "two charts; three drawings of each finding; each design in full"
     )
     assert all(attrs["aria-label"] for attrs in drawings)
 
 
 def test_several_designs_get_a_recommendation(text: str) -> None:
     """If this fails, the top of the page does not say which design to choose."""
-    assert re.match(r"Take “|No design is better|The simulation does not", read(text).words("h1"))
+    title = read(text).words("h1")
+    assert re.match(r"Take “|No design is better|The simulation does not", title)
     front = extract_main_text(text)
-    assert front.count("downtime a year") == 2
-    assert "deck-redis , 5 hosts: Redis with Sentinel and Consul" in front
+    assert front.count("availability downtime a year split-brain risk lost writes a year") == 1
+    assert "deck-redis 5 hosts; Redis with Sentinel and Consul" in front
+    assert "Downtime against split-brain risk" in front and "1 year in 20 has over" in front
     assert "Difference: " in front and "What breaks in “deck-redis" in front
 
 
@@ -210,19 +212,26 @@ redis: {shop: [a, b]}
 sentinel: {shop: [a, b, c]}
 applications: {web: [a, b]}
 """
-    options = ["--years", "2", "--horizon", "30d", "--host-costs", "100 EUR"]
-    text = write_review(tmp_path, design, *options)
+    text = write_review(
+        tmp_path, design, "--slo", "99.99%", "--host-costs", "100 EUR", codes=(0, 1, 3)
+    )
     title, front = read(text).words("h1"), extract_main_text(text)
     title = " ".join(title.split())
-    assert title.startswith("The design survives") and "a lasting split brain" in title
+    assert re.fullmatch(r"Expect .+ of downtime a year, and a split brain .*year.*", title)
+    assert len(title) < 75, "one line"
+    assert re.search(r"split-brain risk \d+ %.* SLO: \d+ months? in \d+ misses 99.99 %", front)
+    assert "99.99 % SLO, as an annual budget" in " ".join(read(text).words("svg").split())
+    assert "whole simulated" not in text
     assert re.search(r"Why: Sentinel.* promote.* Fix: \w.* Then .* Cost: \w", front)
-    assert front.count("two masters accept writes") == 1, "each finding appears once"
+    findings = front.partition("What breaks")[2]
+    assert findings.count("two masters accept writes") == 1, "each finding appears once"
     assert "web, shop in redis" not in front, "a generated title is not shown"
     assert "TWO MASTERS" in read(text).words("svg")
     assert "Cost a year: 300 EUR for hosts." in front
     assert "Per year with this fix: " in front and "--set " in front
-    # It is printed before the years are simulated.
-    assert title in " ".join(capsys.readouterr().err.split())
+    # It is printed before the annual figures are estimated.
+    (redundancy,) = re.findall(r"Redundancy: (The design survives .*?\.)", front)
+    assert redundancy in " ".join(capsys.readouterr().err.split())
 
 
 @pytest.mark.usefixtures("few_trials")

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 import sengu
-from sengu.experiments.api.annual_table import HEADLINE, format_estimate
+from sengu.experiments.api.annual_table import HEADLINE, format_estimate, format_mean
 from sengu.experiments.cli import main
 from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.simulator import Simulator
@@ -56,7 +56,9 @@ def test_every_output_prints_the_same_annual_figures(
     html = sengu.review(design, profile, out=tmp_path / "page.html", **options).read_text()
     page = " ".join(unescape(html).split())
     tiles = re.findall(r"<p>([\w ]+) a year <b>(.*?)</b> <small>(.*?)</small>", page)
-    assert {label: format_with_interval(mean, bounds) for label, mean, bounds in tiles} == expected
+    shown = {label: format_with_interval(mean, bounds) for label, mean, bounds in tiles}
+    assert shown == {label: expected[label] for label in ("downtime", "lost writes")}
+    assert f"two masters: {format_mean(year, 'split_brain_s')} a year" in page
     assert "Under the profile <b>crashes</b>" in page
     availability = re.findall(r"availability <b>([\d.]+) %", page)
     assert 1 - float(*availability) / 100 == pytest.approx(1 - year.availability, rel=0.06)

@@ -1,0 +1,135 @@
+"""The annual figures of the review page, as tiles or as a table, and the effect of each fix."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, NamedTuple
+
+from sengu.experiments.annual.harm import NEGLIGIBLE
+from sengu.experiments.api.annual_table import (
+    HEADLINE,
+    describe_escalation,
+    describe_first_year,
+    describe_method,
+    format_mean,
+    format_rate_range,
+    formatter_for,
+)
+from sengu.experiments.api.prices import list_paid_hosts
+from sengu.experiments.fmea.annual_effect import AnnualEffect
+from sengu.experiments.results.formatting import format_percent
+from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
+from sengu.experiments.spec.phrases import join_words, pluralise
+from sengu.sim.clock import YEAR_S
+
+if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.api.prices import Prices
+    from sengu.experiments.commands.review.review import Review
+    from sengu.experiments.results.formatting import Formatter
+    from sengu.experiments.results.statistics.interval import Interval
+    from sengu.models.base.system import ProposedChange
+
+
+class HeadlineNumber(NamedTuple):
+    """An annual figure with its confidence interval and an optional remark."""
+
+    label: str
+    estimate: str
+    interval: str = ""
+    remark: str = ""
+
+
+class Effect(NamedTuple):
+    """An annual figure before and after a fix."""
+
+    label: str
+    before: str
+    after: str
+
+
+def format_risk(risk: float) -> str:
+    """Format a split-brain risk; one that is too small to matter is ``under 0.1 %``."""
+    return "under 0.1 %" if 0 < risk < 0.001 else format_percent(risk)
+
+
+def list_headline_numbers(review: Review, design: str, profile: str) -> list[HeadlineNumber]:
+    """Return the availability, downtime, split-brain risk and lost writes of a design."""
+    year = review.annual[design, profile]
+    downtime, lost = (_build_mean(year, harm) for harm in ("down_s", "writes_lost"))
+    risk = _build_number("split-brain risk", year.risk(review.plan.long_split_brain_s), format_risk)
+    if year.mean_of("split_brain_s") >= NEGLIGIBLE["split_brain_s"]:
+        risk = risk._replace(remark=f"two masters: {format_mean(year, 'split_brain_s')} a year")
+    return [_build_availability(year), downtime, risk, lost]
+
+
+def _build_mean(year: YearlyTotal, harm: str) -> HeadlineNumber:
+    number = _build_number(f"{HEADLINE[harm]} a year", year.interval_of(harm), formatter_for(harm))
+    rates = format_rate_range(year, harm)
+    return number._replace(remark=rates and f"uncertain rates: {rates}")
+
+
+def _build_number(label: str, value: Interval, formatter: Formatter) -> HeadlineNumber:
+    if not value.estimate:
+        bound = formatter(value.high) if value.high else ""
+        return HeadlineNumber(label, "none seen", "at most " * bound[:1].isdigit() + bound)
+    return HeadlineNumber(label, *value.text_parts(formatter, brief=True))
+
+
+def _build_availability(year: YearlyTotal) -> HeadlineNumber:
+    downtime = year.interval_of("down_s")
+    if not downtime.estimate:
+        return HeadlineNumber("availability", "no downtime seen")
+    at_least, at_most = (
+        format_percent(1 - (bound or 0.0) / YEAR_S) for bound in (downtime.high, downtime.low)
+    )
+    interval = f"{at_least.removesuffix(' %')} to {at_most}" * (at_least != at_most)
+    return HeadlineNumber("availability", format_percent(year.availability), interval)
+
+
+def describe_sample(review: Review) -> str:
+    """Describe how a single estimate was made, and what qualifies it; or else its period."""
+    year, *others = review.annual.values()
+    if others:
+        return f"Means over {SERVICE_LIFE_YEARS} years of service."
+    describers = describe_method, describe_first_year, describe_escalation
+    return " ".join(filter(None, (describe(year) for describe in describers)))
+
+
+def describe_yearly_cost(year: YearlyTotal, hosts: int, prices: Prices) -> str:
+    """Describe the annual cost of downtime and hosts; empty without prices."""
+    parts = [f"{prices.format(hosts * prices.host)} for hosts"] if prices.host else []
+    if prices.minute:
+        cost = year.interval_of("down_s").scaled(prices.minute / 60)
+        estimate, interval = cost.text_parts(prices.format_cell, brief=True)
+        parts.insert(0, f"{estimate} for downtime" + f" ({interval})" * bool(interval))
+    return join_words(parts)
+
+
+def list_effects(effect: AnnualEffect, long_s: float) -> list[Effect]:
+    """Return the annual figures that a fix changes decisively: its gains, then its losses."""
+    harms, years = [*effect.gains, *effect.losses], (effect.before, effect.after)
+    effects = [
+        Effect("split-brain risk", *(format_risk(year.risk(long_s).estimate) for year in years))
+        if harm == "long_split_brains"
+        else Effect(HEADLINE[harm], *(format_mean(year, harm) for year in years))
+        for harm in harms
+        if harm != "split_brain_s" or "long_split_brains" not in harms
+    ]
+    return [figure for figure in effects if figure.before != figure.after]
+
+
+def list_annual_effects(
+    review: Review, change: ProposedChange
+) -> Iterator[tuple[str, list[Effect], str]]:
+    """Yield the effect of a fix under each profile: (profile, changed figures, remarks)."""
+    changed = review.changed[change.settings]
+    hosts = len(list_paid_hosts(changed.spec))
+    extra_hosts = hosts - len(list_paid_hosts(review.designs[review.subject].spec))
+    hosts_note = f"It needs {pluralise(extra_hosts, 'more host')}. " if extra_hosts > 0 else ""
+    for profile, after in changed.annual.items():
+        effect = AnnualEffect(review.annual[review.subject, profile], after)
+        cost = describe_yearly_cost(after, hosts, review.plan.prices)
+        trade_off = "This is a trade-off. " * bool(effect.losses)
+        remarks = trade_off + hosts_note + (cost and f"Cost a year: {cost}.")
+        yield profile, list_effects(effect, review.plan.long_split_brain_s), remarks

@@ -1,0 +1,222 @@
+"""The geometry of the charts at the top of the review page; ``templates/charts.html`` draws them.
+
+Positions are in the units of an SVG of `WIDTH` by `HEIGHT`.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Mapping, Sequence
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+import numpy as np
+
+from sengu.experiments.figures.labels import log_tick_values
+from sengu.experiments.figures.palette import DESIGNS, DOWN
+from sengu.experiments.results.formatting import (
+    format_percent,
+    format_range,
+    format_seconds,
+    short_number,
+)
+from sengu.experiments.results.wording import cause_label
+from sengu.experiments.study.analysis.promise import error_budget_s, format_exact_percent
+
+if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.commands.review.review import Review
+    from sengu.experiments.results.statistics.interval import Interval
+
+WIDTH, HEIGHT = 480, 215
+LEFT, RIGHT, TOP, BOTTOM = 70, 462, 20, 175
+"""The edges of the plotting area."""
+
+_RAREST: Final = 100
+"""The exceedance curve ends at one year in this many; rarer years depend on overlapping faults."""
+
+_MAX_CAUSES: Final = 6
+
+Point = tuple[float, float]
+
+
+class Axis(NamedTuple):
+    """An axis: its title, the position of a value, and the labels of its ticks by position."""
+
+    title: str
+    locate: Callable[[float], float]
+    ticks: Mapping[float, str]
+
+
+class Series(NamedTuple):
+    """The lines of one design, and the point that carries its label."""
+
+    colour: str
+    lines: Sequence[Sequence[Point]]
+    point: Point | None = None
+    label: str = ""
+
+
+class Chart(NamedTuple):
+    """A chart with two axes; ``marks`` are labelled vertical lines, by position."""
+
+    title: str
+    x: Axis
+    y: Axis
+    series: Sequence[Series]
+    marks: Mapping[float, str]
+
+
+class Bar(NamedTuple):
+    """A cause's bar; ``length`` is relative to the longest one."""
+
+    label: str
+    length: float
+    text: str
+    colour: str = DOWN
+
+
+def choose_colour(index: int) -> str:
+    """Return the colour of a row of the table, and of its series."""
+    return DESIGNS[index % len(DESIGNS)]
+
+
+def select_years(review: Review) -> dict[str, YearlyTotal]:
+    """Return the estimates to draw: all designs under the first profile, or else all profiles."""
+    if len(review.designs) == 1:
+        return {profile: year for (_, profile), year in review.annual.items()}
+    return {name: review.annual[name, next(iter(review.profiles))] for name in review.designs}
+
+
+def plot_exceedance(years: Mapping[str, YearlyTotal], slo: float | None) -> Chart | None:
+    """Plot how often a year exceeds each amount of downtime; None without any downtime."""
+    shares = np.geomspace(0.99, 1 / _RAREST, 80)
+    curves = [
+        np.quantile(year.distribution.totals(), 1 - shares) if year.distribution else 0 * shares
+        for year in years.values()
+    ]
+    longest_s = max(float(curve[-1]) for curve in curves)
+    if longest_s < 1:
+        return None
+    shortest_s = max(1.0, min(float(curve[curve >= 1].min(initial=longest_s)) for curve in curves))
+    targets = [slo] if slo else [0.99999, 0.9999, 0.999]
+    budgets = {share: error_budget_s("year", share) for share in targets}
+    ends_s = [shortest_s, longest_s, *([budgets[slo]] if slo else [])]
+    low_s, high_s = min(ends_s) / 1.3, max(ends_s) * 1.6
+    ticks = log_tick_values(low_s, high_s, 1.0, limit=6)
+    x = _make_axis("downtime in a year", low_s, high_s, ticks, format_seconds, is_log=True)
+    odds = {1.0: "every", **{1 / count: f"1 in {count}" for count in (2, 5, 10, 20, _RAREST)}}
+    y = _make_axis("years that are worse", 1 / _RAREST, 1, [*odds], odds.__getitem__, True, True)
+    series = [
+        Series(
+            choose_colour(index), [[*zip(map(x.locate, curve), map(y.locate, shares), strict=True)]]
+        )
+        for index, curve in enumerate(curves)
+    ]
+    marks = {
+        x.locate(budget_s): format_exact_percent(share) + " SLO, as an annual budget" * bool(slo)
+        for share, budget_s in budgets.items()
+        if low_s < budget_s < high_s
+    }
+    return Chart(_describe_bad_year([*years.values()]), x, y, series, marks)
+
+
+def _describe_bad_year(years: Sequence[YearlyTotal]) -> str:
+    bad_s = [year.distribution.quantile(0.95).estimate for year in years if year.distribution]
+    if not min(bad_s, default=0.0):
+        return "Downtime in a bad year"
+    amount = format_range(min(bad_s), max(bad_s), format_seconds)
+    return f"1 year in 20 has over {amount} of downtime"
+
+
+def plot_trade_off(years: Mapping[str, YearlyTotal], long_s: float) -> Chart | None:
+    """Plot downtime against split-brain risk or, if no design has any, against lost writes."""
+    downtimes = [year.interval_of("down_s") for year in years.values()]
+    name, harms = "split-brain risk", [year.risk(long_s) for year in years.values()]
+    title, formatter = name, format_percent
+    if max(map(float, harms)) < 0.001:
+        name, harms = "lost writes", [year.interval_of("writes_lost") for year in years.values()]
+        title, formatter = "lost writes a year", short_number
+    if not (max(map(float, harms)) and max(map(float, downtimes))):
+        return None
+    unit_s = max(unit_s for unit_s in (1e-9, 1, 60, 3600) if 2 * unit_s < _find_top(downtimes))
+    x = _make_linear_axis("downtime a year", downtimes, format_seconds, max(1, unit_s))
+    y = _make_linear_axis(title, harms, formatter, is_vertical=True)
+    series = []
+    for index, (design, across, up) in enumerate(zip(years, downtimes, harms, strict=True)):
+        centre = x.locate(across.estimate), y.locate(up.estimate)
+        bars = (
+            [(x.locate(end or 0.0), centre[1]) for end in (across.low, across.high)],
+            [(centre[0], y.locate(end or 0.0)) for end in (up.low, up.high)],
+        )
+        series.append(Series(choose_colour(index), bars, centre, design))
+    return Chart(f"Downtime against {name}: lower left is better", x, y, series, {})
+
+
+def place_labels(series: Sequence[Series]) -> list[tuple[Series, Point, str]]:
+    """Return each label's position and text anchor; a label that would overlap moves up."""
+    placed: list[tuple[Series, Point, str]] = []
+    boxes: list[tuple[float, float, float]] = []
+    points = ((item.point, item) for item in series if item.point)
+    for (x, y), item in sorted(points, key=lambda pair: -pair[0][1]):
+        width = 7.5 * len(item.label)
+        is_left = x + 8 + width > WIDTH
+        left, baseline = x - 8 - width if is_left else x + 8, y - 7
+        while any(
+            abs(baseline - at) < 14 and left < end and start < left + width
+            for start, end, at in boxes
+        ):
+            baseline -= 14
+        boxes.append((left, left + width, baseline))
+        placed.append((item, (x - 8 if is_left else left, baseline), "end" if is_left else "start"))
+    return placed
+
+
+def list_cause_bars(year: YearlyTotal) -> list[Bar]:
+    """Return a bar for each main cause of downtime, and one for the others."""
+    causes = [(cause_label(cause), down_s) for cause, down_s in year.downtime_by_cause.items()]
+    total_s = sum(down_s for _, down_s in causes)
+    shown = [cause for cause in causes[:_MAX_CAUSES] if cause[1] >= 0.01 * total_s]
+    if (others_s := sum(down_s for _, down_s in causes[len(shown) :])) >= 0.01 * total_s > 0:
+        shown.append(("other causes", others_s))
+    longest_s = max((down_s for _, down_s in shown), default=0.0)
+    return [Bar(label, down_s / longest_s, format_seconds(down_s)) for label, down_s in shown]
+
+
+def _find_top(values: Sequence[Interval]) -> float:
+    """Return the end of a linear axis; a wide interval is clipped, so that points stay apart."""
+    largest = max(map(float, values))
+    return 1.1 * min(1.5 * largest, max(value.high or largest for value in values))
+
+
+def _make_linear_axis(
+    title: str,
+    values: Sequence[Interval],
+    formatter: Callable[[float], str],
+    unit: float = 1.0,
+    *,
+    is_vertical: bool = False,
+) -> Axis:
+    top = _find_top(values)
+    decade = unit * 10 ** math.floor(math.log10(top / unit / 5))
+    step = next(size * decade for size in (1, 2, 5, 10) if 5 * size * decade >= top)
+    ticks = np.arange(0, top, step).tolist()
+    return _make_axis(title, 0, top, ticks, formatter, is_vertical=is_vertical)
+
+
+def _make_axis(
+    title: str,
+    low: float,
+    high: float,
+    ticks: Sequence[float],
+    formatter: Callable[[float], str],
+    is_log: bool = False,
+    is_vertical: bool = False,
+) -> Axis:
+    start, end = (BOTTOM, TOP) if is_vertical else (LEFT, RIGHT)
+    scale: Callable[[float], float] = math.log if is_log else float
+
+    def locate(value: float) -> float:
+        share = (scale(min(max(value, low), high)) - scale(low)) / (scale(high) - scale(low))
+        return round(start + share * (end - start), 1)
+
+    return Axis(title, locate, {locate(tick): formatter(tick) for tick in ticks})
