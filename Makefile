@@ -67,7 +67,7 @@ validate: .venv/.dev ## models against measurements, and the coverage of confide
 	$(BIN)/python -m tests.validation
 	for name in $(INTERVALS); do $(BIN)/python -m tests.validation.coverage.$$name || exit; done
 
-BENCHMARKS := speed scaling size memory reading decisions answers
+BENCHMARKS := annual speed scaling size memory reading decisions answers
 
 bench: .venv/.dev ## speed on this machine (an hour); one benchmark: BENCHMARKS=speed
 	@for name in $(BENCHMARKS); do $(BIN)/python -m tests.benchmarks.$$name || exit; done

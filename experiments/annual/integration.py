@@ -8,7 +8,7 @@ Work is counted in kernel events, so the result does not depend on the machine.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import cache, partial
 from typing import Final, NamedTuple
 
@@ -31,6 +31,8 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_S
 
 _MAX_STATES: Final = 24
+_MAX_MOVING: Final = 5
+"""With more masters that move independently, the states would far exceed `_MAX_STATES`."""
 
 _MAX_UNEXPLORED: Final = 0.5
 """Heuristic: the share of the service life that may follow a visit to an unexplored state."""
@@ -203,11 +205,19 @@ class Integration:
             likeliest = max(frontier, key=frontier.__getitem__)
             if frontier[likeliest] < min_occupancy:
                 return
-            if len(self._cells) == _MAX_STATES:
-                if sum(frontier.values()) > _MAX_UNEXPLORED:
-                    raise NotIntegrable("incidents leave the design in too many different states")
+            is_full = len(self._cells) == _MAX_STATES
+            is_unexplored = sum(frontier.values()) > _MAX_UNEXPLORED
+            if is_unexplored and (is_full or self._count_moving_masters(frontier) > _MAX_MOVING):
+                raise NotIntegrable("incidents leave the design in too many different states")
+            if is_full:
                 return
             self._explore(likeliest)
+
+    def _count_moving_masters(self, states: Iterable[RestState]) -> int:
+        """Count the initial masters that are the only one to have moved in one of the states."""
+        initial = {*next(iter(self._cells)).masters}
+        moved = (initial - {*state.masters} for state in states)
+        return len({masters.pop() for masters in moved if len(masters) == 1})
 
     def _frontier(self) -> dict[RestState, float]:
         """Return the unexplored states, each with its occupancy if it were never left."""

@@ -9,26 +9,23 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 from shlex import quote
-from typing import TYPE_CHECKING, Annotated, Final
+from typing import TYPE_CHECKING, Annotated, Any, Final
 
 import typer
 
-from sengu.experiments.cli.options import Workers
+from sengu.experiments.api.argument_types import HORIZON, YEARS
+from sengu.experiments.cli.options import Workers, is_given
 from sengu.experiments.cli.output import show
 from sengu.experiments.cli.reporting import print_note, stream_output
-from sengu.experiments.results.formatting import format_minutes
 
 if TYPE_CHECKING:
     import pandas as pd
 
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.result import StudyResult
 
 DESIGNS: Final = ("deck-redis", "deck-redis-never-moved")
 PROFILE: Final = "cloud-2015"
-YEARS: Final = 100
-FIRST_YEARS: Final = 5
-"""The number of years in a quick first pass, which gives early output."""
+MIN_YEARS: Final = 5
 
 OUT: Final = Path("demo-output")
 FAULT: Final = "cut east-west at 60s for 45s"
@@ -47,15 +44,18 @@ Is that manual step worth it?
 
 COMPARED_METRICS: Final = ("downtime", "failovers-false", "split-brain")
 
+_ANNUAL: Final = {"years": YEARS, "horizon": HORIZON}
+"""The options that select the annual model."""
+
 
 _Years = Annotated[
     int,
     typer.Option(
         "--years",
         metavar="N",
-        min=FIRST_YEARS,
+        min=MIN_YEARS,
         max=100_000,
-        help="Years to simulate for each design.",
+        help="Simulate this many whole years of each design, instead of single incidents.",
     ),
 ]
 
@@ -66,6 +66,7 @@ def register(app: typer.Typer) -> None:
 
 
 def demo(
+    context: typer.Context,
     years: _Years = YEARS,
     workers: Workers = 0,
     out: Annotated[
@@ -73,7 +74,7 @@ def demo(
         typer.Option("--out", metavar="DIR", help="The directory for the results and two figures."),
     ] = OUT,
 ) -> None:
-    """Compare two Redis designs, in about a minute.
+    """Compare two Redis designs, in about two minutes.
 
     Example: `sengu demo`
     """
@@ -90,16 +91,11 @@ def demo(
     execution = build_execution(workers)
     with stream_output():
         show([_INTRODUCTION])
-        first_pass, _ = simulate_designs(DESIGNS, PROFILE, execution, years=FIRST_YEARS)
-        show(
-            [
-                _summarise_first_years(first_pass),
-                f"Simulating {years} years of each design, for narrower confidence intervals ...\n",
-            ]
-        )
-        result, _ = simulate_designs(DESIGNS, PROFILE, execution, out, force=force, years=years)
+        options: Any = {"years": years} if is_given(context, "years") else _ANNUAL
+        result, _ = simulate_designs(DESIGNS, PROFILE, execution, out, force=force, **options)
     results = Results(result)
-    show([*results.parts(), "", *draw_conclusions(result.tables.runs, result.summaries()), ""])
+    runs = None if result.estimates else result.tables.runs
+    show([*results.parts(), "", *draw_conclusions(runs, result.headline_summaries()), ""])
     downtime = results.figure("ccdf").save(out / "downtime.png")
     incident = inject(DESIGNS[0], FAULT, until="300s").figure().save(out / "incident.png")
     show(
@@ -108,8 +104,8 @@ def demo(
             f"{incident}: what happens when the link fails for 45 s",
             "",
             "Next steps",
-            f"  sengu compare {' '.join(DESIGNS)} --profile {PROFILE} --decide downtime",
-            "      simulate until it is clear which design has less downtime",
+            f"  sengu compare {' '.join(DESIGNS)} --profile {PROFILE}",
+            "      the faults that distinguish the designs, and a recommendation",
             f"  sengu incidents {quote(str(out))}",
             "      list the worst outages and their causes",
             f'  sengu inject {DESIGNS[0]} --fault "kill redis@a01 at 60s"',
@@ -126,18 +122,9 @@ def demo(
     raise typer.Exit(status.exit_code)
 
 
-def _summarise_first_years(result: StudyResult) -> str:
-    """Format each design's downtime as an interval only; there are too few years for a mean."""
-    from sengu.experiments.results.metrics import DOWNTIME
-
-    lines = (
-        f"\n  {summary.design}: {summary.numbers[DOWNTIME.number].ci(format_minutes) + ' a year'}"
-        for summary in result.summaries()
-    )
-    return f"Downtime after {FIRST_YEARS} years, too few to rank the designs:{''.join(lines)}"
-
-
-def draw_conclusions(runs: pd.DataFrame, summaries: Sequence[DesignSummary] = ()) -> list[str]:
+def draw_conclusions(
+    runs: pd.DataFrame | None, summaries: Sequence[DesignSummary] = ()
+) -> list[str]:
     """Return a sentence for each of `COMPARED_METRICS` that says which design is better."""
     from sengu.experiments.results.metrics import parse_metric
     from sengu.experiments.study.analysis.paired_comparison import rank_by_metric

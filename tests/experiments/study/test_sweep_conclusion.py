@@ -16,10 +16,10 @@ from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.analysis.sweep_conclusion import (
-    PAIRED_BY,
     conclude,
     format_conclusion_title,
 )
+from sengu.experiments.study.result import PAIRED_BY
 from sengu.sim.clock import YEAR_S
 
 PINGS = "mysqlfailover.monitor.pings"

@@ -1,8 +1,8 @@
 """Compare the annual estimate, for several seeds, with a long study of whole years.
 
-Prints a Markdown row for each design and profile. *Spread* is the largest deviation of a seed from
-the mean of all. *Covered* counts the seeds whose 95 % interval contains the mean of the others,
-allowing for the error of that mean. *Speed-up* compares the CPU time to a sampling error of 10 %.
+Prints a Markdown row for each design and metric, and then the totals. An interval *covers* the
+reference if it contains it once it is widened by the reference's own error; *strictly* if it
+contains the reference's estimate as it is.
 """
 
 from __future__ import annotations
@@ -10,101 +10,122 @@ from __future__ import annotations
 import argparse
 import time
 import warnings
-from math import sqrt
+from collections import Counter, defaultdict
+from math import hypot
 from pathlib import Path
-from statistics import fmean
+from tempfile import TemporaryDirectory
 from typing import Final
+
+import numpy as np
+import pandas as pd
 
 import sengu
 from sengu.experiments.annual.estimator import estimate_year
+from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 
 HERE: Final = Path(__file__).parent
-DESIGNS: Final = {file.stem: str(file) for file in sorted(HERE.glob("designs/*.yaml"))}
-PROFILES: Final = {"two-regions": "two-regions", "frequent": str(HERE / "frequent-faults.yaml")}
+CASES: Final = {
+    **dict.fromkeys(("readme", "carts", "consul"), "quick-repairs"),
+    "ledger": "slow-repairs",
+    **dict.fromkeys(("sessions", "fenced", "gateway", "two-stores"), "quick-repairs"),
+    **dict.fromkeys(("patroni", "orders", "keepalived-pair", "innodb-cluster"), "quick-repairs"),
+}
+"""The profile of each design. The first eight use the programs of the talk."""
+
+METRICS: Final = ("downtime, s", "split brain, s", "risk, %", "p95, s", "lost writes")
 REFERENCE_SEED: Final = 1000
-PILOT_YEARS: Final = 10
-MIN_YEARS: Final = 100
+STEP_YEARS: Final = 500
+RESAMPLES: Final = 400
 
-HEAD: Final = (
-    "| design | profile | downtime, s a year, by seed | spread | covered | CPU s "
-    "| whole years (95 % CI) | years | speed-up |\n" + "| --- " * 9 + "|"
-)
+Reference = tuple[float, float]
+"""An estimate and its standard error."""
 
 
-def compare(design_name: str, profile_name: str, seeds: int, reference_s: float) -> str:
-    """Return the row of one design under one profile; ``reference_s`` is a budget of CPU time."""
-    design = sengu.design(DESIGNS.get(design_name, design_name))
-    profile = sengu.profile(PROFILES.get(profile_name, profile_name))
-    started_s = time.process_time()
-    results = [estimate_year(design.spec, profile.spec, seed) for seed in range(seeds)]
-    each_s = (time.process_time() - started_s) / seeds
-    intervals = [result.interval_of("down_s") for result in results]
-    means = [interval.estimate for interval in intervals]
-    spread = max(abs(mean - fmean(means)) for mean in means) / (fmean(means) or 1.0)
-    fallback = " (whole years)" * any(result.fallback for result in results)
-    cells = [design_name, profile_name, ", ".join(f"{mean:.0f}" for mean in means) + fallback]
-    cells += [f"{100 * spread:.0f} %", f"{_count_covered(intervals)}/{seeds}", f"{each_s:.1f}"]
-    if reference_s:
-        years = _affordable_years(design, profile, reference_s)
-        reference, error_share, study_s = _simulate_years(design, profile, years)
-        own_share = fmean(_half_width(interval) / 1.96 for interval in intervals) / fmean(means)
-        # Both methods get no credit for an error below 10 %, unless they can do less work.
-        speed_up = study_s * (error_share / 0.1) ** 2 / (each_s * max(1.0, (own_share / 0.1) ** 2))
-        cells += [reference.text(lambda value: f"{value:.0f}", brief=True), str(years)]
-        cells.append(f"{speed_up:.2g}")
-    return f"| {' | '.join(cells)} |"
+def estimate(design: sengu.Design, profile: sengu.Profile, seed: int) -> list[Interval]:
+    """Return the `METRICS` of the annual model."""
+    year = estimate_year(design.spec, profile.spec, seed)
+    assert year.distribution is not None and not year.fallback, year.fallback
+    down, split, lost = map(year.interval_of, ("down_s", "split_brain_s", "writes_lost"))
+    return [down, split, year.risk().scaled(100), year.distribution.quantile(0.95), lost]
 
 
-def _affordable_years(design: sengu.Design, profile: sengu.Profile, budget_s: float) -> int:
-    """Return the years, in hundreds, that can be simulated in some CPU time."""
-    sengu.run(design, profile, years=1, workers=1)  # Imports are not part of the pace.
-    started_s = time.process_time()
-    sengu.run(design, profile, years=PILOT_YEARS, workers=1)
-    years = PILOT_YEARS * budget_s / (time.process_time() - started_s)
-    return MIN_YEARS * max(1, round(years / MIN_YEARS))
+def simulate_reference(
+    design: sengu.Design, profile: sengu.Profile, error_share: float, limit_s: float
+) -> tuple[list[Reference], int]:
+    """Add whole years until the downtime has this relative standard error, or time runs out."""
+    started_s, years = time.process_time(), 0
+    with TemporaryDirectory() as directory:
+        while True:
+            years += max(STEP_YEARS, years // 2 // STEP_YEARS * STEP_YEARS)
+            study = sengu.run(
+                design, profile, years=years, seed=REFERENCE_SEED, workers=1, out=directory
+            )
+            references = _resample(study.tables.runs, study.tables.incidents)
+            down_s, error_s = references[0]
+            if error_s < error_share * down_s or time.process_time() - started_s > limit_s:
+                return references, years
 
 
-def _simulate_years(
-    design: sengu.Design, profile: sengu.Profile, years: int
-) -> tuple[Interval, float, float]:
-    """Return the downtime of whole years in seconds, its relative standard error, and the CPU s."""
-    started_s = time.process_time()
-    results = sengu.run(design, profile, years=years, seed=REFERENCE_SEED, workers=1)
-    study_s = time.process_time() - started_s
-    runs = results.tables.runs
-    lives = runs.groupby(runs["replication"] // 10)["unserved_s"].mean()
-    downtime = results.summary().designs[0].numbers["unserved_minutes_per_year"].scaled(60)
-    return downtime, float(lives.std() / sqrt(len(lives)) / lives.mean()), study_s
+def _resample(runs: pd.DataFrame, incidents: pd.DataFrame) -> list[Reference]:
+    """Return the `METRICS` of whole years, with errors from a bootstrap over the service lives."""
+    long = incidents.loc[incidents["split_brain_s"] > LONG_SPLIT_BRAIN_S, "replication"]
+    years = runs.assign(risk=100.0 * runs["replication"].isin(long))
+    columns = ["unserved_s", "split_brain_s", "risk", "writes_lost"]
+    lives = years[columns].to_numpy(dtype=float).reshape(-1, SERVICE_LIFE_YEARS, len(columns))
+    picks = np.random.default_rng(0).integers(len(lives), size=(RESAMPLES, len(lives)))
+    samples = [
+        [*sample.mean(axis=(0, 1))[:3], np.quantile(sample[..., 0], 0.95), sample[..., 3].mean()]
+        for sample in (lives, *(lives[pick] for pick in picks))
+    ]
+    return [*zip(samples[0], np.std(samples[1:], axis=0).tolist(), strict=True)]
 
 
-def _half_width(interval: Interval) -> float:
-    return ((interval.high or 0.0) - (interval.low or 0.0)) / 2
-
-
-def _count_covered(intervals: list[Interval]) -> int:
-    covered = 0
-    for interval in intervals:
-        others = [other for other in intervals if other is not interval]
-        truth = fmean(other.estimate for other in others)
-        slack = sum(_half_width(other) ** 2 for other in others) / len(others) ** 2
-        covered += abs(interval.estimate - truth) <= sqrt(_half_width(interval) ** 2 + slack)
-    return covered
+def judge(interval: Interval, reference: Reference) -> Counter[str]:
+    """Return the tallies for one seed's estimate of one metric."""
+    (truth, error), value = reference, interval.estimate
+    reach = (interval.high or 0.0) - value if truth > value else value - (interval.low or 0.0)
+    gap = abs(truth - value)
+    return Counter(
+        {
+            "intervals": 1,
+            "cover": int(gap <= hypot(reach, 1.96 * error) + 1e-9),
+            "strictly": int(gap <= reach + 1e-9),
+            "within 10 %": int(gap <= 0.1 * truth),
+        }
+    )
 
 
 def main() -> None:
     """Print the table."""
     parser = argparse.ArgumentParser(prog="python -m tests.validation.annual", description=__doc__)
-    parser.add_argument("designs", nargs="*", default=[*DESIGNS, *sengu.designs()])
-    parser.add_argument("--profile", action="append", help=f"default: {', '.join(PROFILES)}")
+    parser.add_argument("designs", nargs="*", default=[*CASES])
+    parser.add_argument("--profile", help="instead of each design's own")
     parser.add_argument("--seeds", type=int, default=5)
-    parser.add_argument("--reference-s", type=float, default=20, help="its CPU time; 0: none")
+    parser.add_argument("--error", type=float, default=0.035, help="of the reference's downtime")
+    parser.add_argument("--limit-s", type=float, default=120, help="the reference's CPU time")
     options = parser.parse_args()
     warnings.simplefilter("ignore")
-    print(HEAD)
-    for design in options.designs:
-        for profile in options.profile or PROFILES:
-            print(compare(design, profile, options.seeds, options.reference_s), flush=True)
+    totals = defaultdict[str, Counter[str]](Counter)
+    print("| design | metric | by seed | reference (standard error) | cover | strictly |")
+    print("| --- " * 6 + "|")
+    for name in options.designs:
+        file = HERE / "designs" / f"{name}.yaml"
+        design = sengu.design(str(file) if file.exists() else name)
+        profile = sengu.profile(options.profile or str(HERE / f"{CASES[name]}.yaml"))
+        seeds = [estimate(design, profile, seed) for seed in range(options.seeds)]
+        references, years = simulate_reference(design, profile, options.error, options.limit_s)
+        label = f"{name}, {years:,} years"
+        for metric, reference, *intervals in zip(METRICS, references, *seeds, strict=True):
+            tally = sum((judge(interval, reference) for interval in intervals), Counter[str]())
+            totals[metric] += tally
+            values = ", ".join(f"{interval.estimate:.4g}" for interval in intervals)
+            cells = f"{reference[0]:.4g} ({reference[1]:.2g})", tally["cover"], tally["strictly"]
+            print(f"| {label} | {metric} | {values} | {' | '.join(map(str, cells))} |", flush=True)
+            label = ""
+    for metric, tally in totals.items():
+        print(metric, ", ".join(f"{count} {name}" for name, count in tally.items()), sep=": ")
 
 
 if __name__ == "__main__":

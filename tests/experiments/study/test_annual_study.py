@@ -1,0 +1,167 @@
+"""Experiments use the annual model by default, store it, and keep whole years for their tables."""
+
+import gzip
+import json
+import shutil
+
+import pytest
+
+import sengu
+from sengu.experiments.annual import estimator
+from sengu.experiments.api import studies
+from sengu.experiments.api.planning import build_varied_study
+from sengu.experiments.study import annual_study
+from sengu.experiments.study.storage import read_document
+
+SHOP = {
+    "hosts": {"a": "east", "b": "west", "web": "north"},
+    "redis": {"shop": {"master": "a", "replicas": ["b"]}},
+    "sentinel": {"shop": {"processes": ["a", "b", "web"], "down-after-milliseconds": "5s"}},
+    "applications": {"site": {"instances": ["web"], "stores": ["shop"]}},
+}
+LASTS = {"distribution": "exponential", "mean": "10min"}
+CRASHES = {"faults": {"crash": {"fault": "down", "on": ["a", "b"], "mtbf": "5y", "mttr": LASTS}}}
+QUORUM = "sentinel.shop.quorum"
+
+
+@pytest.fixture(autouse=True)
+def small_sample(monkeypatch):
+    monkeypatch.setattr(estimator, "ROUGH", estimator.Effort(0.5, 500, min_occupancy=0.05))
+    monkeypatch.setattr(estimator, "FULL", estimator.Effort(0.1, 2500, min_occupancy=0.05))
+
+
+@pytest.fixture
+def no_whole_years(monkeypatch):
+    def refuse(*arguments, **options):
+        raise AssertionError("whole years were simulated")
+
+    monkeypatch.setattr(studies, "finish_study", refuse)
+
+
+def words(result) -> str:
+    return " ".join(str(result).split())
+
+
+@pytest.mark.usefixtures("no_whole_years")
+def test_a_sweep_finds_the_cost_of_a_quorum_of_all() -> None:
+    """A hundred years would show no significant effect of a setting that prevents failover."""
+    sweep = sengu.sweep(SHOP, CRASHES, {QUORUM: [2, 3]}, workers=1)
+    assert "downtime rises from" in sweep.conclusion
+    assert "incidents for each row" in words(sweep)
+    for kind in ("curve", "ccdf", "nines", "waterfall", "pareto"):
+        assert sweep.figure(kind).figure.axes
+
+
+@pytest.mark.usefixtures("no_whole_years")
+def test_a_small_effect_gets_a_bound() -> None:
+    """A setting that hardly matters would be reported as undecided."""
+    vary = {"sentinel.shop.down-after-milliseconds": ["5s", "5.05s"]}
+    assert "downtime changes by under" in sengu.sweep(SHOP, CRASHES, vary, workers=1).conclusion
+
+
+@pytest.mark.usefixtures("no_whole_years")
+def test_a_setting_that_no_fault_exercises_is_named() -> None:
+    """A flat curve would suggest that the setting never matters."""
+    sweep = sengu.sweep(SHOP, CRASHES, {"hosts.web.boot": ["1min", "5min"]}, workers=1)
+    assert "boot has no effect here: no fault of profile exercises it" in words(sweep)
+
+
+@pytest.mark.usefixtures("no_whole_years")
+def test_comparisons_slos_and_sensitivities_need_no_whole_years() -> None:
+    """The default would take as long as the model and a hundred years together."""
+    base = sengu.Design.of(SHOP)
+    designs = [base.set(QUORUM, quorum, name=f"q{quorum}") for quorum in (2, 3)]
+    assert "q2 has less downtime than q3, by" in words(sengu.compare(designs, CRASHES, workers=1))
+    met, missed = sengu.run(designs, CRASHES, slo=0.9999, at_most=0.005, workers=1).promised
+    assert (met.answer, missed.answer) == ("yes", "no")
+    assert missed.rate.startswith("1 month in")
+    analysis = sengu.sensitivity(SHOP, CRASHES, {QUORUM: [2, 3]}, workers=1)
+    assert analysis.frame["high_less_base_low"].item() > 0
+    assert analysis.figure().figure.axes
+
+
+def test_a_sweep_of_a_rate_shares_its_incidents() -> None:
+    """Each rate would cost a table of its own, and add noise to the curve."""
+    points = [(mtbf, [f"profile.faults.crash.mtbf={mtbf}"]) for mtbf in ("500y", "1000y")]
+    study = build_varied_study(SHOP, CRASHES, points, years=1)
+    assert annual_study.group_points(study) == [[0, 1]]
+    often, rarely = annual_study.estimate_study(study)
+    assert often.mean_of("down_s") == pytest.approx(2 * rarely.mean_of("down_s"), rel=0.01)
+
+
+@pytest.mark.parametrize("option", [{"years": 100}, {"horizon": "1y"}, {"fresh_start": True}])
+def test_an_option_of_whole_years_selects_them(option) -> None:
+    """A released command with `--years 100` would print other figures."""
+    assert "100 simulated years" in words(sengu.run(SHOP, CRASHES, workers=1, **option))
+
+
+def test_tables_and_json_keys_come_from_whole_years() -> None:
+    """Drawn years would be passed off as simulated ones."""
+    default, years = (sengu.run(SHOP, CRASHES, workers=1, **more) for more in ({}, {"years": 100}))
+    assert default.tables.runs.equals(years.tables.runs)
+    assert default.json()["summaries"] == years.json()["summaries"]
+    assert default.json().keys() - years.json().keys() == {"annual"}
+
+
+def test_a_saved_study_shows_its_estimates_again(tmp_path, monkeypatch) -> None:
+    """Opening a study would simulate again, with the models of another version."""
+    saved = sengu.run(SHOP, CRASHES, workers=1, out=tmp_path)
+    (file,) = (tmp_path / "annual").iterdir()
+    content = file.read_bytes()
+    file.write_bytes(content[:-20])
+    assert str(sengu.open_study(tmp_path)) == str(saved)
+    assert file.read_bytes() == content
+    monkeypatch.delattr(estimator.AnnualEstimator, "tabulate")
+    assert sengu.open_study(tmp_path).json() == saved.json()
+    assert json.loads(gzip.decompress(content))["cells"]
+
+
+def test_more_years_replace_the_estimates_of_a_saved_study(tmp_path) -> None:
+    """The figures of a long reference would keep showing the model."""
+    sengu.run(SHOP, CRASHES, workers=1, out=tmp_path)
+    sengu.run(SHOP, CRASHES, years=110, workers=1, out=tmp_path)
+    assert "110 simulated years" in words(sengu.open_study(tmp_path))
+
+
+def test_a_study_of_format_5_keeps_its_whole_years(tmp_path, request) -> None:
+    """An old study would show figures that it never had."""
+    releases = request.config.rootpath / "tests/compatibility/releases"
+    specs = sorted(path.with_name("spec.json") for path in releases.rglob("complete.json"))
+    spec = next(path for path in specs if json.loads(path.read_text()).get("format") == 5)
+    directory = shutil.copytree(spec.parent, tmp_path / "old")
+    assert read_document(directory)["estimator"] == "years"
+    assert "annual" not in sengu.open_study(directory).json()
+    assert not (directory / "annual").exists()
+
+
+def test_whole_years_are_used_and_named_where_the_model_fails() -> None:
+    """A profile whose faults always overlap would get the figures of isolated incidents."""
+    rates = {"faults": {"hang": {"fault": "hang", "on": ["web"], "mtbf": "1y", "mttr": "100d"}}}
+    results = sengu.run(SHOP, rates, workers=1)
+    assert "come from whole years, because faults overlap often" in words(results)
+    downtime = results.summary().designs[0].numbers["unserved_minutes_per_year"]
+    year = sengu.faults(SHOP, profile=rates, workers=1).year
+    assert year.sample_size == estimator.FULL.years
+    assert downtime.low < year.mean_of("down_s") / 60 < downtime.high
+
+
+def test_a_contradiction_is_reported() -> None:
+    """Tables without the rare fault that decides the mean would silently disagree with it."""
+    flood = {"fault": "down", "on": ["web"], "mtbf": "1000y", "mttr": "30d"}
+    results = sengu.run(SHOP, {"faults": {**CRASHES["faults"], "flood": flood}}, workers=1)
+    (estimated,), (simulated,) = results._stored.annual_summaries(), results.summary().designs
+    assert not [
+        *estimated.describe_contradictions(simulated)
+    ]  # It says that its years are too few.
+    without = sengu.run(SHOP, CRASHES, years=100, workers=1).summary().designs[0]
+    (sentence,) = estimated.describe_contradictions(without)
+    assert "contradict the estimate of downtime" in sentence
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("execution", [{"workers": 2}, {"dask": "local", "workers": 2}])
+def test_the_estimates_do_not_depend_on_the_executor(execution, monkeypatch) -> None:
+    """A cluster would give other figures than a laptop."""
+    monkeypatch.undo()
+    alone = sengu.sweep(SHOP, CRASHES, {QUORUM: [2, 3]}, workers=1)
+    assert str(sengu.sweep(SHOP, CRASHES, {QUORUM: [2, 3]}, **execution)) == str(alone)
