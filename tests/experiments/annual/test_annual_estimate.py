@@ -267,7 +267,7 @@ def test_released_names_keep_their_units() -> None:
 
 def test_the_risk_matches_the_exact_chain() -> None:
     """The split-brain risk would ignore that it ends once the master has moved."""
-    year = estimate(ONE_WAY, profile(cut=fault("isolate", ["a"], "2y", "10min")))
+    year = estimate(ONE_WAY, profile(cut=fault("isolate", ["a"], "2y", "10min")), rough=True)
     # Only the first partition of a life finds the master on a, so a life has at most one.
     exact = (1 - np.exp(-10 / 2)) / 10
     risk = year.risk()
@@ -298,7 +298,7 @@ def test_a_tiny_probability_is_not_lost_among_the_drawn_years() -> None:
 def test_weibull_arrivals_change_the_mean(shape) -> None:
     """Wear-out would be treated as exponential, or cost a fallback to few whole years."""
     every = {"law": "weibull", "mean": "10y", "shape": shape}
-    year = estimate(ONE_WAY, profile(cut=fault("isolate", ["a"], every, "10min")))
+    year = estimate(ONE_WAY, profile(cut=fault("isolate", ["a"], every, "10min")), rough=True)
     lifetime = weibull_min(shape, scale=10 / weibull_min(shape).mean())
     # Only the first fault splits the brain; it comes after a residual life.
     exact = quad(lifetime.sf, 0, 10)[0] / 10 / 10

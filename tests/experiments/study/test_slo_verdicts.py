@@ -63,7 +63,7 @@ def test_months_years_and_causes_match_the_incidents() -> None:
     [
         (0.02, 1000, 0.01, "yes", "a missed month once in 59 years (95 % CI 37 to 100 years)"),
         (0.06, 400, 0.001, "no", " has more than 21 min 55 s of downtime, "),
-        (0.12, 50, 0.01, "not sure yet", "years would settle it. About 1 month in"),
+        (0.12, 50, 0.01, "not sure yet", "from single incidents. About 1 month in"),
         (3.0, 100, 0.01, "no", "times a year (95 % CI"),
         (0.0, 100, 0.01, "yes", "None of 1,200 months has more than 21 min 55 s of downtime: "
          "expect a missed month at most once in 27 years. "
@@ -127,7 +127,7 @@ def test_without_faults_any_slo_is_met() -> None:
 def test_a_share_lies_between_0_and_1(share: float) -> None:
     """If this fails, 99.95 without a percent sign would be accepted as a share."""
     results = sengu.run("sentinel-2-hosts", "no-faults", years=1)
-    with pytest.raises(ValueError, match="promise: expected a share between"):
+    with pytest.raises(ValueError, match="slo: expected a share between"):
         results.check_slo(share)
     with pytest.raises(ValueError, match="at_most: expected a share between"):
         results.check_slo(0.999, at_most=share)
