@@ -33,8 +33,9 @@ CONSUL: Final = System(
     evidence=Evidence(
         "Consul",
         Level.PREDICTED,
-        "Failovers, partitions and time-compressed years of faults were simulated first, then "
-        "measured on Consul 1.7.3. Versions before 0.7, such as the talk's, were not measured.",
+        "Failovers, partitions, check thresholds, DNS TTLs and time-compressed years of faults "
+        "were simulated first, then measured on Consul 1.7.3. Versions before 0.7, such as the "
+        "talk's, were not measured.",
     ),
     omits="Multiple datacenters, ACLs, and TCP and TTL checks are left out.",
     process="consul",
