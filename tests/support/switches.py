@@ -114,9 +114,10 @@ def find_lasting_harm(design: DesignSpec, seed: int, episodes: int) -> str | Non
         return sum(map(recorder.class_seconds, ("down", "split-brain", "degraded")))
 
     run_until(60)
-    writes_per_day = recorder.acked.total() * DAY_S / 60
+    pools = [pool for instance in world.instances for pool in instance.pools]
+    writes_per_day = DAY_S * sum(pool.spec.write_rate for pool in pools)
     # The initial connections can hide a design whose clients never find the master.
-    for pool in (pool for instance in world.instances for pool in instance.pools):
+    for pool in pools:
         pool.disconnect("operator")
     if run_until(300) < run_until(600):
         return None

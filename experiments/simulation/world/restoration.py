@@ -28,8 +28,7 @@ def restore_service(world: World, team: Escalation) -> None:
     start_dead_programs(team, world.processes, world.runbooks.values())
     for name, runbook in sorted(world.runbooks.items()):
         runbook.restore_from_authoritative()
-        if len(runbook.store.writable_masters) == 1:
-            (master,) = runbook.store.writable_masters
+        if (master := runbook.authoritative_server()) is not None:
             team.record("restores-service", server=master.address)
             world.directory.static_addresses[name].write_all(master)
     _assign_addresses(world)
@@ -62,8 +61,8 @@ def _address_targets(world: World) -> Iterator[tuple[VirtualAddress, set[str]]]:
             if use.haproxy is not None:
                 processes = [section.process for section in directory.proxies.sections[use.haproxy]]
             elif name in world.stores:
-                store = world.stores[name]
-                writers = (peer for one in store.writable_masters for peer in store.co_writers(one))
+                master = world.runbooks[name].authoritative_server()
+                writers = world.stores[name].co_writers(master) if master is not None else ()
                 processes = [writer.process for writer in writers]
             else:
                 processes = [instance.process for instance in world.applications[name]]

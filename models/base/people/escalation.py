@@ -10,16 +10,17 @@ from typing import Final, Literal
 
 from sengu.models.base.people.on_call import OnCall
 from sengu.models.base.people.operator import Operator
-from sengu.sim.clock import to_seconds
+from sengu.sim.clock import from_seconds, to_seconds
 from sengu.sim.distributions import Distribution, Fixed
 from sengu.sim.state import hidden, state
+from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
 ESCALATION_TIMEOUT_S: Final = 1800.0
 """Heuristic: how long the on-call operator has after the page, before the incident escalates."""
 
 SETTLING_TIME_S: Final = 120.0
-"""Heuristic: how long operators wait for their first restoration to take effect."""
+"""Heuristic: how long operators wait to see whether a remedy has worked."""
 
 Phase = Literal["idle", "waiting", "escalated", "restoring"]
 
@@ -33,6 +34,9 @@ class Escalation(Operator):
 
     ``initial_harm`` is the harm that the design has without any fault, such as an overload. No
     restoration can end it, so it does not escalate.
+
+    If operators end the harm but it returns within `SETTLING_TIME_S`, the incident stays open and
+    ``has_relapsed``. ``fixes_before`` is the number of jobs that the crew had done when it began.
     """
 
     on_call: Final[OnCall]
@@ -42,6 +46,9 @@ class Escalation(Operator):
     phase: Phase = state("idle")
     attempts: int = hidden(0)
     initial_harm: str = hidden("")
+    fixes_before: int = hidden(0)
+    has_relapsed: bool = hidden(False)
+    closing: Final[Timer]
 
     def __init__(
         self,
@@ -53,6 +60,7 @@ class Escalation(Operator):
         super().__init__(on_call.crew.kernel, "escalation", on_call.trace)
         self.on_call, self.repair_time = on_call, repair_time
         self.find_harm, self.restore = find_harm, restore
+        self.closing = Timer(self.kernel, f"{self.path}/closing")
         Watch(self.kernel, f"{self.path}/harm", self._observe, self._on_change, ("", False))
 
     @property
@@ -67,20 +75,41 @@ class Escalation(Operator):
 
     def _on_change(self, observed: tuple[str, bool]) -> None:
         harm, is_repaired = observed
-        if is_repaired and not (self.kernel.now or self.on_call.board.numbered):
+        if not harm or not (self.kernel.now or self.on_call.board.numbered):
             self.initial_harm = harm
-        if harm in ("", self.initial_harm):
-            self.cancel()
-            self.phase, self.attempts = "idle", 0
-        elif is_repaired and self.phase == "idle":
-            self.phase = "waiting"
+        if harm == self.initial_harm:
+            self._on_recovery()
+            return
+        if self.closing.is_pending:
+            self.closing.clear()
+            self.has_relapsed = True
+        if is_repaired and self.phase == "idle":
+            self.phase, self.fixes_before = "waiting", self.on_call.crew.fixes
             timeout_s = to_seconds(self.on_call.spec.alert_after) + ESCALATION_TIMEOUT_S
             self.do_after(Fixed(timeout_s), self._escalate)
-        elif is_repaired and self.phase == "restoring" and self.pending_action is None:
+        elif is_repaired and self.pending_action is None:
             self.do_after(Fixed(SETTLING_TIME_S), self._attempt)
 
+    def _on_recovery(self) -> None:
+        """Close the incident: at once if it ended by itself, and otherwise after a while."""
+        has_helped = self.attempts or self.on_call.crew.fixes > self.fixes_before
+        if self.phase != "idle" and has_helped:
+            self.closing.set(self.kernel.now + from_seconds(SETTLING_TIME_S), self._close)
+        else:
+            self._close()
+
+    def _close(self) -> None:
+        self.cancel()
+        self.phase, self.attempts = "idle", 0
+        self.has_relapsed = False
+
+    @property
+    def _must_wait(self) -> bool:
+        """Whether a new fault is active, or the harm has ended for now."""
+        return bool(self.on_call.board.active) or self.closing.is_pending
+
     def _escalate(self) -> bool:
-        if self.on_call.is_responding or self.on_call.board.active:
+        if self._must_wait or (self.on_call.is_responding and not self.has_relapsed):
             self.do_after(Fixed(ESCALATION_TIMEOUT_S), self._escalate)
         else:
             self.phase = "escalated"
@@ -89,10 +118,10 @@ class Escalation(Operator):
         return False
 
     def _attempt(self) -> bool:
-        """Restore the service, unless a new fault is active. Only the first attempt is counted."""
+        """Restore the service, or leave that to `_on_change`. Only the first attempt is counted."""
         self.phase = "restoring"
         self.cancel()
-        if self.on_call.board.active:
+        if self._must_wait:
             return False
         self.restore(self)
         self.do_after(Fixed(SETTLING_TIME_S * 2**self.attempts), self._attempt)

@@ -70,9 +70,10 @@ def test_an_unattended_system_never_escalates() -> None:
 
 def test_both_engines_escalate_alike() -> None:
     """If this fails, escalation reads state that the fast engine does not observe."""
+    sets = "address={vip: {hosts: [a, b]}}", "applications.web.stores={pg: {resolver: address}}"
     stories = []
     for engine in ("fast", "naive"):
-        world = OperatorWorld(VIP, faults=LOST_ADDRESS, engine=engine)
+        world = OperatorWorld(POSTGRESQL, *sets, faults=LOST_ADDRESS, engine=engine)
         world.run_until(2 * HOUR_S)
         stories.append(world.story())
     assert stories[0] == stories[1] and world.log("restores-service")
@@ -164,3 +165,25 @@ def test_a_design_that_fails_without_faults_does_not_escalate() -> None:
     """If this fails, operators keep restarting a design that can never work."""
     world = run("deck-names", "applications.foo-app.capacity=1/s", faults=(), until_s=HOUR_S)
     assert world.world.service.availability_class == "down" and not world.log("escalated")
+
+
+def test_harm_that_returns_after_each_remedy_escalates() -> None:
+    """If this fails, operators demote the same second master every few minutes, all year."""
+    first_host = "applications.web.stores.orders.resolver=first-host"
+    faults = "down mysql@db1 at 60s for 5min", "cut app2-db2 at 5h for 1min"
+    world = run(ORDERS, first_host, faults=faults, until_s=4 * HOUR_S)
+    store = world.world.stores["orders"]
+    world.world.directory.static_addresses["orders"].write_all(store.first_master)
+    world.run_until(DAY_S)
+    assert len(world.log("puts-right")) > 3
+    assert len(world.log("escalated")) == 1
+    assert store.writable_masters == (store.servers["mysql@db2"],)
+
+
+@pytest.mark.filterwarnings("ignore:nothing moves the address")
+def test_clients_are_routed_to_a_master_that_awaits_its_first_write() -> None:
+    """If this fails, the address waits for a writable master, and semi-sync waits for a client."""
+    semi_sync = "mysql.shop.rpl-semi-sync-master-enabled=yes"
+    faults = ("down lab at 60s for 3min",)
+    world = run(str(DESIGNS / "vip.yaml"), semi_sync, faults=faults, until_s=DAY_S)
+    assert world.world.service.availability_class == "good"
