@@ -139,7 +139,7 @@ def _build_row(numbers: Mapping[str, Interval]) -> dict[str, float | None]:
     def read(name: str, attribute: str = "estimate") -> float | None:
         return getattr(numbers.get(name), attribute, None)
 
-    row = {}
+    row: dict[str, float | None] = {}
     for column, name in _BOUNDED_COLUMNS.items():
         row |= {
             column: read(name),

@@ -132,7 +132,8 @@ def plot_trade_off(years: Mapping[str, YearlyTotal], long_s: float) -> Chart | N
     """Plot downtime against split-brain risk or, if no design has any, against lost writes."""
     downtimes = [year.interval_of("down_s") for year in years.values()]
     name, harms = "split-brain risk", [year.risk(long_s) for year in years.values()]
-    title, formatter = name, format_percent
+    title = name
+    formatter: Callable[[float], str] = format_percent
     if max(map(float, harms)) < 0.001:
         name, harms = "lost writes", [year.interval_of("writes_lost") for year in years.values()]
         title, formatter = "lost writes a year", short_number
