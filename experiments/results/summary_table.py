@@ -97,7 +97,7 @@ def incident_mode_note(summaries: Sequence[DesignSummary]) -> str:
         METRICS[name].label: value.n
         for summary in summaries
         for name, value in summary.numbers.items()
-        if value.period == INCIDENT
+        if value.period == INCIDENT and summary.observation != INCIDENT
     }
     if not incident_counts:
         return ""
@@ -161,6 +161,8 @@ def _describe_sample(summary: DesignSummary) -> str:
     failed = f", {summary.failed} failed" if summary.failed else ""
     if not summary.runs:
         return f"no run finished{failed}"
+    if summary.observation == INCIDENT:
+        return f"{summary.runs:,} simulated incidents"
     per_year = short_number(summary.outages / summary.years)
     return f"{summary.runs} {summary.period}s{failed}, {per_year} outages a year (of any length)"
 
