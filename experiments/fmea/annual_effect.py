@@ -10,7 +10,7 @@ from sengu.experiments.api.annual_table import HEADLINE, format_mean
 from sengu.experiments.fmea.changes import MANY_WRITES
 from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.recommendation import MIN_SHARE, recommend_by_year
+from sengu.experiments.study.analysis.recommendation import recommend_by_year
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
@@ -34,9 +34,9 @@ class AnnualEffect(NamedTuple):
 
     @property
     def may_lose(self) -> bool:
-        """Whether any harm rises by enough to matter, significantly or not."""
-        return any(
-            self.after.mean_of(harm) > (1 + MIN_SHARE) * self.before.mean_of(harm) + least
+        """Whether any harm rises significantly, or seems far worse."""
+        return bool(self.losses) or any(
+            self.after.mean_of(harm) > FAR_WORSE * self.before.mean_of(harm) + least
             for harm, least in NEGLIGIBLE.items()
         )
 
@@ -62,10 +62,10 @@ class AnnualEffect(NamedTuple):
 
     @property
     def text(self) -> str:
-        """The gains and losses as a sentence: with both figures, or in percent if rough."""
+        """Any gains and losses as a sentence: with both figures, or in percent if rough."""
         gains, losses = self._describe(self.gains, "falls"), self._describe(self.losses, "rises")
         if not losses:
-            return f"Per year, {gains or 'no figure changes significantly'}."
+            return gains and f"Per year, {gains}."
         return f"A trade-off: per year, {', but '.join(filter(None, (gains, losses)))}."
 
     def to_json(self) -> dict[str, object]:

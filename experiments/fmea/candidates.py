@@ -45,9 +45,8 @@ def candidate_fixes(design: DesignSpec, harms: Sequence[Harm]) -> list[ProposedC
     options = [
         *(change for block in blocks for change in block.propose(block.list_defaults())),
         *(change for block in blocks for change in block.propose(block.spec.safeguards)),
+        *(change for block in blocks for change in block.propose(block.list_timers())),
     ]
-    if not harms or "down_s" in harms:
-        options += (change for block in blocks for change in block.propose(block.list_timers()))
     changes += (change for change in options if not change.price)
     changes.sort(key=changes_topology)
     # A proposal describes its change better than the same option does.

@@ -158,7 +158,7 @@ class FixEvaluator:
     def annual_effect(self, change: ProposedChange) -> AnnualEffect:
         """Return the annual effect of a change; it is rough only if no harm seems to rise."""
         before, after = self.estimate_years((), change.settings, rough=True)
-        if (effect := AnnualEffect(before, after, is_rough=True)).may_lose or effect.losses:
+        if (effect := AnnualEffect(before, after, is_rough=True)).may_lose:
             before, after = self.estimate_years((), change.settings)
             return AnnualEffect(before, after)
         return effect

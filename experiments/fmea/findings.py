@@ -388,8 +388,14 @@ def generalise_cause(cause: str, design: DesignSpec) -> str:
 def _merge(
     group: _Group, table: PlacedTable, members: Sequence[FaultOutcome], rates: FaultRates
 ) -> Finding:
-    """Return the finding of a group, named after its costliest fault."""
-    first, *others = sorted(members, key=lambda member: -rates.annual_harm_s(member, group.harm))
+    """Return the finding of a group, named after its costliest fault that has a rate."""
+    first, *others = sorted(
+        members,
+        key=lambda member: (
+            not rates.frequency(member.fault).per_year,
+            -rates.annual_harm_s(member, group.harm),
+        ),
+    )
     finding = build_finding(first, table.design, group.harm)
     assert finding is not None
     if table.placement != INITIAL:

@@ -74,17 +74,21 @@ class OptionBlock(NamedTuple):
                 low_ns, usual_ns = 0, default if isinstance(default, int) else SHORT_TIMER_NS
             else:
                 continue
-            if value_ns and not low_ns <= value_ns < 2 * usual_ns:
+            if 0 < value_ns < low_ns:
+                yield {file_key(name): format_duration(2 * low_ns)}
+            elif value_ns and value_ns >= 2 * usual_ns:
                 yield {file_key(name): format_duration(usual_ns)}
 
     def describe(self, key: str, *, overridden: bool) -> str:
         """Return an option with its value, such as ``quorum: 3``; "" if it cannot be a cause.
 
-        A switch at its default is never a cause. With ``overridden``, no default is.
+        A switch at its default, or without one, is never a cause. With ``overridden``, no default
+        is.
         """
         for name in (name for name in type(self.spec).model_fields if file_key(name) == key):
             value = getattr(self.spec, name)
-            is_default = value == type(self.spec).model_fields[name].default
+            field = type(self.spec).model_fields[name]
+            is_default = value == field.default or (field.is_required() and isinstance(value, str))
             if is_default and (overridden or isinstance(value, bool | str)):
                 return ""
             if value is None:

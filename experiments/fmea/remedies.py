@@ -75,12 +75,16 @@ class _Demerits(NamedTuple):
     has_serious_cost: bool
     outage_still_lasts: bool
     has_price: bool
-    is_outdone: bool
     is_partial: bool
     misses_faults: bool
     opens_split_brain: bool
     serious_costs: int
     size: tuple[int, bool, int]
+
+    @property
+    def essentials(self) -> tuple[bool, ...]:
+        """The drawbacks that annual figures can miss, since some faults have no rate."""
+        return self.has_serious_cost, self.outage_still_lasts, self.has_price
 
 
 def survey_placements(evaluator: FixEvaluator) -> list[PlacedTable]:
@@ -210,37 +214,37 @@ class _Contest:
     def enter(self, changes: Iterable[ProposedChange]) -> Remedy | None:
         """Evaluate the most promising of some changes, and return the best remedy so far."""
         helpful = select_helpful(self._finding, self._evaluator, changes)
-        contenders = sorted(islice(helpful, MAX_CONTENDERS), key=measure_change)
-        outdone = self._find_outdone([*(remedy.change for remedy in self.demerits), *contenders])
-        contenders.sort(key=lambda change: (bool(change.price), change in outdone))
+        contenders = sorted(
+            islice(helpful, MAX_CONTENDERS),
+            key=lambda change: (bool(change.price), measure_change(change)),
+        )
         for change in contenders[:MAX_EVALUATED]:
             remedy = self._evaluate(change)
             if remedy and self.is_flawless(remedy):
                 break
-        for remedy, demerits in self.demerits.items():
-            self.demerits[remedy] = demerits._replace(is_outdone=remedy.change in outdone)
         return next(iter(self.rank()), None)
 
     def rank(self) -> list[Remedy]:
-        """Return the remedies, the best first."""
-        return sorted(self.demerits, key=self.demerits.__getitem__)
+        """Return the remedies, the best first.
+
+        Of those that tie for first place, one with clearly more annual harm falls behind.
+        """
+        ranked = sorted(self.demerits, key=self.demerits.__getitem__)
+        classes = [self.demerits[remedy].essentials for remedy in ranked]
+        tied = ranked[: classes.count(classes[0])] if ranked else []
+        if len(tied) < 2:
+            return ranked
+        changes = (remedy.change.settings for remedy in tied)
+        before_s, *after_s = map(
+            total_harm_s, self._evaluator.estimate_years((), *changes, rough=True)
+        )
+        limit_s = min(after_s) + MIN_EFFECT * before_s
+        outdone = {remedy for remedy, harm_s in zip(tied, after_s, strict=True) if harm_s > limit_s}
+        return [*sorted(tied, key=outdone.__contains__), *ranked[len(tied) :]]
 
     def is_flawless(self, remedy: Remedy) -> bool:
         """Return whether a remedy helps against all faults of the finding, at no serious cost."""
         return not (self.demerits[remedy].has_serious_cost or remedy.remains)
-
-    def _find_outdone(self, changes: Sequence[ProposedChange]) -> set[ProposedChange]:
-        """Return the changes that leave clearly more annual harm than another one.
-
-        Those with a price do not compete, because the annual figures do not include it.
-        """
-        changes = [*dict.fromkeys(change for change in changes if not change.price)]
-        if len(changes) < 2:
-            return set()
-        years = self._evaluator.estimate_years((), *(each.settings for each in changes), rough=True)
-        before_s, *after_s = map(total_harm_s, years)
-        limit_s = min(after_s) + MIN_EFFECT * before_s
-        return {change for change, harm_s in zip(changes, after_s, strict=True) if harm_s > limit_s}
 
     def _evaluate(self, change: ProposedChange) -> Remedy | None:
         """Record a remedy, unless it has a serious cost and the harm is minor or still lasts."""
@@ -259,7 +263,6 @@ class _Contest:
             has_serious_cost=is_worse or not all(cost.is_rare for cost in costs),
             outage_still_lasts=still_lasts,
             has_price=bool(change.price),
-            is_outdone=False,
             is_partial=is_partial,
             misses_faults=bool(remedy.remains),
             opens_split_brain=bool(_new_splits(remedy)),

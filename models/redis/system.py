@@ -33,6 +33,14 @@ def propose_append_only(design: DesignSpec, system: System) -> Iterator[Proposed
             yield ProposedChange(text, (path,), "writes_lost", note=note)
 
 
+def propose_promotable_replicas(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose the default priority for each server that Sentinel may never promote."""
+    for name, group in design.redis.items():
+        for host in (host for host, priority in group.replica_priorities.items() if not priority):
+            text = f"Set replica-priority to 100 in Redis {name} on {host}"
+            yield ProposedChange(text, (f"redis.{name}.replica-priorities.{host}=100",))
+
+
 def propose_shard_spread(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose another site for a replica, if all servers of a cluster's shard are at one site."""
     for cluster in design.redis_cluster.values():
@@ -87,6 +95,7 @@ REDIS: Final = System(
         propose_fewer_replicas,
         propose_min_replicas,
         propose_append_only,
+        propose_promotable_replicas,
         propose_supervisor,
         propose_shard_spread,
     ),

@@ -16,13 +16,10 @@ from sengu.experiments.fmea.remedies import add_remedies, survey_placements, ver
 from sengu.experiments.fmea.survey import survey_faults
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.base.system import ProposedChange
+from tests.support.single_faults import HOST_CRASHES, survey
 from tests.support.site_designs import TWO_ROOMS
 
 pytestmark = pytest.mark.usefixtures("few_trials")
-
-_CRASH = {"fault": "down", "on": "hosts", "every": "10y", "lasts": "5min", "source": "assumed"}
-HOST_CRASHES = sengu.profile({"title": "Host crashes", "faults": {"crash": _CRASH}}).spec
-"""A profile whose annual estimate is quick."""
 
 REDIS = parse_design("""
 hosts: {a: east, b: west, c: west}
@@ -119,12 +116,6 @@ consul: {servers: [api1], services: {api: {}}}
 names: {hosts: [web], consul-template: {order: by-name}}
 applications: {web: {instances: [web], calls: {api: system}}, api: [api1, api2]}
 """)
-
-
-def survey(design, *faults):
-    modes = [mode for mode in possible_faults(design.spec, REPAIRED_NS) if mode.name in faults]
-    assert len(modes) == len(faults)
-    return survey_faults(design.spec, modes, trials=1, seed=0, workers=1)
 
 
 def ranked(design, outcomes, profile="two-regions"):

@@ -76,7 +76,7 @@ def test_writes_of_a_dead_server_are_lost_when_it_returns(tmp_path: Path) -> Non
     assert count > 10_000
     assert describe_lost_writes(stranded) == (
         f"{count} acknowledged writes lost: {count:,} are only on redis@b, "
-        "which is down and will discard them when it returns"
+        "which is down and has been replaced; they are lost unless someone recovers them"
     )
     assert describe_lost_writes(lost) == f"{count} acknowledged writes lost"
 

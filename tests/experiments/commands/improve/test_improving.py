@@ -6,8 +6,9 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.annual.estimate import YearlyFault, random_signs
+from sengu.experiments.annual.estimate import YearlyFault
 from sengu.experiments.annual.harm import coefficients_of
+from sengu.experiments.annual.model import random_signs
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.prices import read_prices
