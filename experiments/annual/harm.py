@@ -16,7 +16,10 @@ from sengu.sim.clock import to_seconds
 Floats = NDArray[np.float64]
 Ints = NDArray[np.int64]
 
-COUNTS: Final = ("failovers_true", "failovers_false", "failovers_missed", "pages", "interventions")
+COUNTS: Final = (
+    *("failovers_true", "failovers_false", "failovers_missed"),
+    *("pages", "interventions", "false_removals"),
+)
 """The counters that have the same name as a harm and as a column of ``runs``."""
 
 MEASURED: Final = (

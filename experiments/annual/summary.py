@@ -11,7 +11,7 @@ import numpy as np
 from sengu.experiments.annual.bounds import Figure
 from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.estimate import YearlyTotal
-from sengu.experiments.annual.harm import MEASURED
+from sengu.experiments.annual.harm import COUNTS, MEASURED
 from sengu.experiments.results.estimates import PERCENTILES, StoreHarm, uptime_numbers
 from sengu.experiments.results.metrics import (
     CLASS_DOWN,
@@ -33,13 +33,7 @@ HARMS: Final = {
     "split_brain_unserved_s": "split_unserved_s",
     "split_brain_written_s": "split_written_s",
     "failovers_needless": "needless_failovers",
-} | {
-    name: name
-    for name in (
-        *("split_brain_s", "writes_lost", "escalated_s", "pages", "interventions"),
-        *("failovers_true", "failovers_false", "failovers_missed"),
-    )
-}
+} | {name: name for name in ("split_brain_s", "writes_lost", "escalated_s", *COUNTS)}
 """The harm behind each column of ``runs`` that the model estimates."""
 
 _DETECTING: Final = [MEASURED.index(f"stage:{stage}") for stage in ("detect", "agree")]

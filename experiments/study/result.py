@@ -73,11 +73,13 @@ class StudyResult:
         scratch: the temporary directory of an unsaved study, removed with this object.
         long_split_brain_s: the threshold of the split-brain risk in the summaries; may be changed.
         fallback: why `estimates` is empty although the study asks for them.
+        short_runs: a small study of the same points, which measures the load without whole years.
         effects: the table of a sensitivity analysis that was just run.
     """
 
     long_split_brain_s = LONG_SPLIT_BRAIN_S
     fallback = ""
+    short_runs: StudyResult | None = None
     effects: pd.DataFrame | None = None
 
     def __init__(self, directory: Path, failed: int, scratch: Scratch | None = None) -> None:
@@ -89,6 +91,11 @@ class StudyResult:
     def has_years(self) -> bool:
         """Whether the whole years have been simulated."""
         return True
+
+    @property
+    def load_runs(self) -> StudyResult | None:
+        """The runs that have measured the load on each instance, if any."""
+        return self if self.has_years else self.short_runs
 
     @cached_property
     def document(self) -> Document:

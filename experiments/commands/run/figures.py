@@ -167,7 +167,7 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     metric_names = dict.fromkeys(
         metric_name.strip() for metric_name in (study.choice.metric or "downtime").split(",")
     )
-    if not study.result.has_years and {*metric_names} & {metric.word for metric in LOAD_METRICS}:
+    if not study.result.load_runs and {*metric_names} & {metric.word for metric in LOAD_METRICS}:
         study.whole_years()
     selected = {(point.design, point.profile) for point in study.selected_summaries}
     summaries = [p for p in read_sweep_points(study.result) if (p.design, p.profile) in selected]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -35,6 +36,7 @@ from sengu.experiments.study.analysis.sweep_conclusion import (
 )
 from sengu.experiments.study.analysis.sweep_metrics import add_sweep_metrics, read_sweep_points
 from sengu.experiments.study.execution import Execution
+from sengu.sim.clock import YEAR_NS
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -73,7 +75,8 @@ def run_sweep(
     result = simulate_study(study, execution, out, force=force)
     result.long_split_brain_s = long_split_brain_s
     if not result.has_years and has_uneven_loads(study.points, study.seed):
-        _ = result.directory  # Only whole years measure the load.
+        month = replace(study, horizon_ns=YEAR_NS // 12, life_runs=1, estimator="years")
+        result.short_runs = simulate_study(month, execution)
     for warning in describe_missing_operators(study, result):
         notes.add(warning)
     sweep = Sweep(result, notes)
@@ -120,7 +123,8 @@ class Sweep(Results):
         sample = "up to " * bool(stored.estimates) + pluralise(runs, summaries[0].observation)
         title = f"{self.base} under {summaries[0].profile}, {sample} for each row"
         yield render_sweep(summaries, title, complete=complete)
-        balances = read_balances(stored.directory, stored.summaries()) if stored.has_years else []
+        loads = stored.load_runs
+        balances = [] if loads is None else read_balances(loads.directory, loads.summaries())
         ineffective = describe_ineffective(summaries, self.paths, points[0]) if points else []
         if is_load_notable(balances):
             yield from render_balances(balances, points)

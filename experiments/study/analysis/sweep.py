@@ -23,6 +23,7 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.analysis.metric_table import render_metrics
+from sengu.experiments.study.analysis.sweep_metrics import FALSE_REMOVALS
 from sengu.sim.clock import NS_PER_S, parse_duration
 
 if TYPE_CHECKING:
@@ -149,6 +150,8 @@ def render_sweep(
     highs = (time.high for time in times if time.high is not None)
     has_detection = max((time.low or 0.0 for time in times), default=0) > min(highs, default=inf)
     metrics = [DOWNTIME, *[DETECTION_TIME] * has_detection, FAILOVERS_FALSE]
+    removals = (point.estimate(FALSE_REMOVALS.number) for point in summaries)
+    metrics += [FALSE_REMOVALS] * any(mean and mean.estimate for mean in removals)
     metrics += [SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST]
     values = [swept_values(point.design) for point in summaries]
     names = ["", *(point.design for point in summaries)]

@@ -38,6 +38,7 @@ from sengu.experiments.study.analysis.recommendation import is_material
 from sengu.experiments.study.analysis.sweep import group_into_lines, swept_values
 from sengu.experiments.study.analysis.sweep_metrics import (
     BUSIEST_SHARE,
+    FALSE_REMOVALS,
     OVERLOAD,
     PEAK_LOAD,
     display_value,
@@ -51,7 +52,7 @@ if TYPE_CHECKING:
 
 CONCLUSION_METRICS: Final = (
     *(DOWNTIME, DETECTION_TIME, FAILOVERS_FALSE, SPLIT_BRAIN, WRITES_LOST, FAILOVERS_TRUE),
-    *(BUSIEST_SHARE, PEAK_LOAD, OVERLOAD),
+    *(FALSE_REMOVALS, BUSIEST_SHARE, PEAK_LOAD, OVERLOAD),
 )
 """The metrics of a conclusion, in the order in which they are mentioned."""
 

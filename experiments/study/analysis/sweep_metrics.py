@@ -23,6 +23,10 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.result import StudyResult
 
+FALSE_REMOVALS: Final = Metric(
+    *("false_removals", "false removals/year", 1.0, "false_removals_per_year"),
+    *("false-removals", "false removals"),
+)
 BUSIEST_SHARE: Final = Metric(
     *("", "share of the busiest instance, %", 1.0, "busiest_instance_percent"),
     *("busiest-share", "the busiest instance's share", " %"),
@@ -50,7 +54,7 @@ _AXIS_NAMES: Final = {
 
 SWEPT: Final = (
     *ESTIMATED,
-    *(SPLIT_BRAIN_RISK, WORST_YEAR, DETECTION_TIME, *LOAD_METRICS),
+    *(SPLIT_BRAIN_RISK, WORST_YEAR, DETECTION_TIME, FALSE_REMOVALS, *LOAD_METRICS),
 )
 """The metrics that ``--metric`` accepts by name."""
 
@@ -104,11 +108,11 @@ def display_label(summary: DesignSummary, metric: Metric) -> str:
 def read_sweep_points(result: StudyResult) -> list[DesignSummary]:
     """Return the headline summaries with the metrics of a sweep.
 
-    Only whole years measure the load, so an annual estimate has it only if they were simulated.
+    Only whole runs measure the load, so an annual estimate has it only if there are some.
     """
-    if not result.has_years:
+    if (runs := result.load_runs) is None:
         return result.headline_summaries()
-    simulated = add_sweep_metrics(result.directory, result.summaries())
+    simulated = add_sweep_metrics(runs.directory, runs.summaries())
     if not (estimated := result.annual_summaries()):
         return simulated
     names = [metric.number for metric in LOAD_METRICS]
