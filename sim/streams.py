@@ -26,6 +26,8 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 if TYPE_CHECKING:
     from numpy.random import Generator, Philox
 
+    ArrayGenerator = Generator
+
 T = TypeVar("T")
 
 KEY_BYTES: Final = 16
@@ -167,6 +169,12 @@ class Stream:
             other = self.between(0, last + 1)
             order[last], order[other] = order[other], order[last]
         return tuple(order)
+
+    def generator(self) -> "ArrayGenerator":
+        """Return a NumPy generator with this stream's key, for draws of whole arrays."""
+        from numpy.random import default_rng
+
+        return default_rng(int.from_bytes(self.key))
 
     def branch(self, number: int) -> None:
         """Switch to another sequence. Indexed draws are unaffected.

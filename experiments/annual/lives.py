@@ -6,8 +6,7 @@ outcome of a simulated incident of its source, in the state that the earlier one
 
 from __future__ import annotations
 
-from hashlib import shake_128
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
@@ -16,6 +15,10 @@ from sengu.experiments.annual.model import AnnualModel
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.sim.clock import YEAR_S
+from sengu.sim.streams import Streams
+
+if TYPE_CHECKING:
+    from sengu.sim.streams import ArrayGenerator
 
 _MAX_LIVES: Final = 8192
 _MAX_FAULTS: Final = 1_000_000
@@ -108,13 +111,12 @@ def draw_lives(model: AnnualModel, seed: int) -> Lives:
     return Lives(years, times, rows, shares)
 
 
-def _make_generator(seed: int, name: str) -> np.random.Generator:
-    digest = shake_128(repr((seed, "drawn years", name)).encode()).digest(16)
-    return np.random.default_rng(int.from_bytes(digest))
+def _make_generator(seed: int, name: str) -> ArrayGenerator:
+    return Streams(seed, 0).stream("annual", "lives", name).generator()
 
 
 def _draw_arrivals(
-    source: IncidentSource, share: float, lives: int, generator: np.random.Generator
+    source: IncidentSource, share: float, lives: int, generator: ArrayGenerator
 ) -> Floats:
     """Return the times of a ``share`` of a source's faults, and a uniform number for each."""
     shift, years = generator.random(), lives * SERVICE_LIFE_YEARS
@@ -128,7 +130,7 @@ def _draw_arrivals(
     return np.array([times, generator.permutation(uniforms) if source.has_memory else uniforms])
 
 
-def _draw_renewals(source: IncidentSource, lives: int, generator: np.random.Generator) -> Floats:
+def _draw_renewals(source: IncidentSource, lives: int, generator: ArrayGenerator) -> Floats:
     """Return the times of a stationary renewal process in each life."""
     assert source.every is not None
     quantiles = (np.arange(_UPTIME_QUANTILES) + 0.5) / _UPTIME_QUANTILES
@@ -176,7 +178,7 @@ def _measure_shares(
 
 
 def _draw_overlaps(
-    model: AnnualModel, years: int, generator: np.random.Generator
+    model: AnnualModel, years: int, generator: ArrayGenerator
 ) -> tuple[Floats, Ints]:
     """Return the times and rows of overlapping faults; their excess harm counts as an incident."""
     rows = np.arange(model.frequencies.size - model.table.overlaps.weights.size, len(model.harms))

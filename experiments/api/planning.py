@@ -113,15 +113,11 @@ def build_study(
     if max_years is None:
         max_years = MAX_YEARS_FOR_PRECISION if decide is None else MAX_YEARS_TO_DECIDE
     replications, options = read_integer("years", years, 1, MAX_YEARS), ADVANCED_OPTIONS.get()
-    goal: Goal | None = None
-    if precision is not None:
-        goal = _read_precision(precision, metrics, years)
+    goal: Goal | None = None if precision is None else _read_precision(precision, metrics, years)
     if decide is not None:
         if precision is not None:
             raise make_conflict_error("precision", "decide")
-        goal = _read_decision(decide, worth, years)
-        if len(as_list(designs)) < 2:
-            raise ArgumentError("decide", "needs at least two designs to compare")
+        goal = _read_decision(decide, worth, years, len(as_list(designs)))
     if goal is not None:
         replications = read_integer("max_years", max_years, years, MAX_YEARS)
     root_seed, horizon_ns = read_integer("seed", seed), read_duration("horizon", horizon)
@@ -229,14 +225,17 @@ def _read_precision(error_share: float, metrics: Sequence[str], years: int) -> P
         raise ArgumentError("precision", str(error)) from None
 
 
-def _read_decision(metric: str, worth: float, years: int) -> Decision:
+def _read_decision(metric: str, worth: float, years: int, designs: int) -> Decision:
     if metric not in DECIDABLE:
         choices = ", ".join(DECIDABLE)
         raise ArgumentError("decide", f"expected one of {choices}; got '{str(metric)[:60]}'")
     try:
-        return Decision(metric, worth, max(years, MIN_YEARS))
+        decision = Decision(metric, worth, max(years, MIN_YEARS))
     except ValueError as error:
         raise ArgumentError("worth", str(error)) from None
+    if designs < 2:
+        raise ArgumentError("decide", "needs at least two designs to compare")
+    return decision
 
 
 def _load_profile(source: ProfileLike, settings: Sequence[str]) -> Profile:

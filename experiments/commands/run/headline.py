@@ -69,8 +69,7 @@ def headline(
         for summary in summaries
     )
     notes = _MISTAKES_HINT * omits_mistakes
-    if summaries[0].observation != INCIDENT:
-        notes += small_sample_note(summaries) + incident_mode_note(summaries)
+    notes += small_sample_note(summaries) + incident_mode_note(summaries)
     means = (
         summary.estimate(metric.number) for summary in summaries for metric in (DOWNTIME, *ROWS)
     )

@@ -51,13 +51,11 @@ def run(
     """Estimate a year: downtime, split-brain risk, lost writes.
 
     Single incidents are simulated, and years are drawn from them. With ``--years``, whole years
-    are simulated instead. All designs meet the same faults (common random numbers). The same seed
-    gives the same results with any number of workers. Saved studies can be inspected and resumed.
+    are simulated instead. All designs meet the same faults, with any number of workers.
 
     Args:
         designs, profile: one or more names, paths or objects.
-        years: simulate this many whole years, or runs of length ``horizon``, instead of single
-            incidents; with ``precision`` or ``decide``, the minimum.
+        years: whole years to simulate per design; with ``precision`` or ``decide``, the minimum.
         seed, workers, horizon, settings: random seed; processes; the length of a run; overrides.
         precision, metrics: run until each metric's mean has this relative error (0.05 is 5 %).
         max_years, max_time: limits for ``precision`` and ``decide``.

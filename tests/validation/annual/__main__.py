@@ -24,6 +24,7 @@ from sengu.experiments.annual.estimator import estimate_year
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
+from sengu.sim.streams import Streams
 
 HERE: Final = Path(__file__).parent
 CASES: Final = {
@@ -74,7 +75,8 @@ def _resample(runs: pd.DataFrame, incidents: pd.DataFrame) -> list[Reference]:
     years = runs.assign(risk=100.0 * runs["replication"].isin(long))
     columns = ["unserved_s", "split_brain_s", "risk", "writes_lost"]
     lives = years[columns].to_numpy(dtype=float).reshape(-1, SERVICE_LIFE_YEARS, len(columns))
-    picks = np.random.default_rng(0).integers(len(lives), size=(RESAMPLES, len(lives)))
+    generator = Streams(0, 0).stream("resample").generator()
+    picks = generator.integers(len(lives), size=(RESAMPLES, len(lives)))
     samples = [
         [*sample.mean(axis=(0, 1))[:3], np.quantile(sample[..., 0], 0.95), sample[..., 3].mean()]
         for sample in (lives, *(lives[pick] for pick in picks))
