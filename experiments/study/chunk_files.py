@@ -30,13 +30,16 @@ class PackedChunk(NamedTuple):
     """A worker's result: the streams of `pack_tables`, the CPU time, and the first failure.
 
     ``failure`` names the run and ends with the last line of its traceback; it is empty if no run
-    failed. ``lasted_s`` is wall-clock time, which is longer on a shared processor.
+    failed. ``lasted_s`` is wall-clock time, which is longer on a shared processor. If there is
+    an ``interruption``, the streams lack the chunk's last ``missing_runs`` runs.
     """
 
     streams: tuple[bytes, ...]
     cpu_s: float
     failure: str = ""
     lasted_s: float = 0.0
+    missing_runs: int = 0
+    interruption: BaseException | None = None
 
 
 class DamagedChunk(Exception):

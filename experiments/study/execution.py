@@ -250,7 +250,7 @@ def execute(
             raise StudyError(message) from None
         except (KeyboardInterrupt, RunFailed, StudyRefused) as error:
             if isinstance(error, KeyboardInterrupt) and isinstance(executor, LocalFirstExecutor):
-                executor.stop_soon([future for future in scheduler.running if not future.cancel()])
+                executor.stop_work()
             scheduler.save_running()
             raise
 
@@ -356,7 +356,9 @@ class _ChunkScheduler:
             self.save_result(call_interruptibly(self.finished.get))
 
     def save_result(self, future: Future[PackedChunk]) -> None:
+        """Save the finished runs of a chunk, and then raise whatever interrupted it."""
         chunk, packed_tables = self.running[future], future.result()
+        chunk = replace(chunk, last=chunk.last - packed_tables.missing_runs)
         if packed_tables.failure and self.execution.on_error == "raise":
             del self.running[future]
             raise RunFailed(f"run {packed_tables.failure}")
@@ -368,6 +370,8 @@ class _ChunkScheduler:
         self.cpu_s = _DECAY * self.cpu_s + packed_tables.cpu_s
         self.lasted_s = _DECAY * self.lasted_s + packed_tables.lasted_s
         self.execution.finished(chunk.runs)
+        if packed_tables.interruption is not None:
+            raise packed_tables.interruption
         self.report_remaining()
 
     def report_remaining(self) -> None:
@@ -383,7 +387,7 @@ class _ChunkScheduler:
         return cpu_left_s / self.parallelism * (self.lasted_s / self.cpu_s if self.cpu_s else 1.0)
 
     def save_running(self) -> None:
-        """Wait for the running chunks, and save those that succeed."""
+        """Wait for the running chunks, and save their finished runs."""
         # Save finished chunks first, in case a second Ctrl-C ends the wait.
         for future in sorted(self.running, key=lambda future: not future.done()):
             if not future.cancel():

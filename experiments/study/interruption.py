@@ -139,7 +139,10 @@ def defer_interruptions() -> Iterator[None]:
 
 
 def call_interruptibly(call: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
-    """Call a function that is safe to interrupt, with signal handling enabled."""
+    """Call a function that is safe to interrupt, with signal handling enabled.
+
+    Signals are deferred again afterwards, even within an outer call.
+    """
     deferral = _current_deferral() if _is_main_thread() else None
     if deferral is None:
         return call(*args, **kwargs)

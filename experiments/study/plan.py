@@ -1,6 +1,6 @@
 """The plan of a study: its points, and their division into chunks.
 
-A chunk is the unit of work for a worker, and the unit that survives an interruption. Each point's
+A chunk is the unit of work for a worker, and the most that a killed one loses. Each point's
 first chunk is one service life; later ones are sized to about a second of CPU time. Chunking does
 not affect the results.
 """
@@ -30,7 +30,7 @@ as later ones.
 CHUNK_CPU_S: Final = 1.0
 """The target CPU time of a chunk.
 
-It is short enough for a progress bar and for Ctrl-C, and long compared with the cost of sending a
+It is short enough for a progress bar, and long compared with the cost of sending a
 chunk (1 ms, or 15 ms with Dask).
 """
 

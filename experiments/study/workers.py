@@ -18,7 +18,7 @@ import time
 from _thread import interrupt_main
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Set
-from concurrent.futures import BrokenExecutor, Executor, Future, ProcessPoolExecutor, wait
+from concurrent.futures import BrokenExecutor, Executor, Future, ProcessPoolExecutor
 from contextlib import contextmanager, nullcontext
 from math import ceil, floor
 from multiprocessing import resource_tracker
@@ -48,9 +48,6 @@ _WORKER_BYTES: Final = 100e6
 
 _SCRIPT_LOCK: Final = threading.Lock()
 """Serialises `_hide_main_script`; two overlapping calls would hide the script permanently."""
-
-_GRACE_S: Final = 0.5
-"""The time that running work gets to finish after an interruption."""
 
 _SCRIPT_ATTRIBUTES: Final = ("__file__", "__spec__")
 """The attributes by which ``multiprocessing.spawn.get_preparation_data`` finds the script."""
@@ -148,9 +145,8 @@ class LocalFirstExecutor(Executor):
         self._spent_s += time.monotonic() - began_s
         return done
 
-    def stop_soon(self, running: Iterable[Future[T]]) -> None:
-        """Abort the running work after a short grace period."""
-        wait(running, timeout=_GRACE_S)
+    def stop_work(self) -> None:
+        """Abort the work in the pool with `WorkStopped`."""
         self._pool.stop_work()
 
 

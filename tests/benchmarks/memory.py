@@ -20,8 +20,9 @@ from typing import Any, Final
 
 from sengu.experiments.results.parquet import to_arrow
 from sengu.experiments.results.schema import TABLES
+from sengu.experiments.simulation.recording.simulation import simulate_all
 from sengu.experiments.study.chunk_files import PackedChunk, to_arrow_stream
-from sengu.experiments.study.chunk_work import chunk_tables, run_chunk
+from sengu.experiments.study.chunk_work import chunk_tables
 from sengu.experiments.study.execution import Execution, resume_study
 from sengu.experiments.study.plan import Chunk, Study, StudyPoint
 from sengu.experiments.study.storage import begin_study
@@ -71,7 +72,7 @@ def build_study(directory: Path, runs: int) -> None:
     study = Study((point,), runs)
     files = begin_study(directory, study)
     orders = tuple(study.order(0, number) for number in range(TEMPLATE_RUNS))
-    tables = chunk_tables(run_chunk(orders))
+    tables = chunk_tables([*simulate_all(orders)])
     template = {name: to_arrow(name, getattr(tables, name)) for name in TABLES}
     first_incidents = tables.incidents[tables.incidents["incident"] < INCIDENTS_PER_RUN]
     template["incidents"] = to_arrow("incidents", first_incidents)

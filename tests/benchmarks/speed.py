@@ -29,10 +29,11 @@ from sengu.experiments.simulation.recording.garbage import (
     freeze_modules,
 )
 from sengu.experiments.simulation.recording.recorder import Recorder
+from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.study.chunk_files import pack_tables
-from sengu.experiments.study.chunk_work import chunk_tables, run_chunk
+from sengu.experiments.study.chunk_work import chunk_tables
 from sengu.sim.clock import YEAR_NS, from_seconds
 from sengu.sim.engine import Kernel
 from sengu.sim.fault_sources import FaultSource, source_path
@@ -272,7 +273,7 @@ def measure_memory(runs: int) -> list[Figure]:
 
 def _run_and_retain(replication: int, chunks: list[tuple[bytes, ...]]) -> int:
     """Simulate a year, retain its tables as a study does, and return the number of rows."""
-    tables = chunk_tables(run_chunk((_make_order(replication),)))
+    tables = chunk_tables([simulate(_make_order(replication))])
     chunks.append(pack_tables(tables))
     return sum(map(len, tables))
 
