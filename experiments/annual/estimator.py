@@ -16,6 +16,7 @@ from sengu.experiments.annual.model import AnnualModel
 from sengu.experiments.annual.sources import IncidentSource, list_sources
 from sengu.experiments.annual.table import IncidentTable
 from sengu.experiments.annual.whole_years import simulate_years
+from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.profile import ProfileSpec
@@ -29,7 +30,7 @@ ROUGH: Final = Effort(0.15, max_events=12_000, min_occupancy=0.05)
 """Heuristic: the effort with which candidate designs are screened."""
 
 OnProgress = Callable[[float], object]
-"""Called with a lower bound on the share of the work that is done."""
+"""Called with the share of the planned work that is done; it falls if the plan grows."""
 
 
 def estimate_year(
@@ -90,14 +91,15 @@ class AnnualEstimator:
         try:
             if integration is None:
                 integration = Integration(self._design, self._profile, self._sources, self._seed)
-                integration.run(ROUGH, on_progress if rough else lambda share: None)
+                integration.planned_cost = (ROUGH if rough else FULL).max_events
+                integration.run(ROUGH, on_progress)
             if rough:
                 self._integration = integration
                 return integration.table()
             integration.run(FULL, on_progress)
             for integration.sources in other_rates:
                 more = integration.cost + FULL.max_events // len(other_rates)
-                integration.run(FULL._replace(max_events=more, overtime=1), lambda share: None)
+                integration.run(FULL._replace(max_events=more, overtime=1), on_progress)
             return integration.table()
         finally:
             integration = None  # The collection must be able to free its worlds.
@@ -122,10 +124,16 @@ def require_integrable(
 
 
 def summarise_table(
-    table: IncidentTable, sources: Sequence[IncidentSource], seed: int
+    table: IncidentTable,
+    sources: Sequence[IncidentSource],
+    seed: int,
+    life_years: int = SERVICE_LIFE_YEARS,
 ) -> YearlyTotal:
-    """Return the annual harm that a table of incidents implies at the rates of ``sources``."""
-    distribution = DrawnYears(AnnualModel(table, sources), seed)
+    """Return the annual harm that a table of incidents implies at the rates of ``sources``.
+
+    ``life_years`` applies only to the means, and only if the sources have no memory.
+    """
+    distribution = DrawnYears(AnnualModel(table, sources, life_years), seed)
     model = distribution.model
     first_year = AnnualModel(table, sources, years=1)
     return YearlyTotal(

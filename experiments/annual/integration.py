@@ -82,7 +82,8 @@ class _Candidate(NamedTuple):
 class Integration:
     """The growing table of incidents of one design under one profile.
 
-    ``sources`` may be replaced by the same sources at other rates between two runs.
+    ``sources`` may be replaced by the same sources at other rates between two runs. ``incidents``
+    is the number of single faults so far, and ``planned_cost`` the expected total of `cost`.
     """
 
     def __init__(
@@ -101,7 +102,7 @@ class Integration:
         self._histories = defaultdict[RestState, list[History]](list)
         self._origins: set[tuple[RestState, RestState, int]] = set()
         self._overlaps: Overlaps | None = None
-        self._incidents = 0
+        self.incidents = self.planned_cost = 0
 
     @property
     def cost(self) -> int:
@@ -113,6 +114,8 @@ class Integration:
 
         Raises NotIntegrable if the model does not apply.
         """
+        self._on_progress = on_progress
+        self.planned_cost = max(self.planned_cost, effort.max_events)
         if not self._cells:
             initial = self._runner.initial_state()
             self._histories[initial] = [History(number) for number in range(_FRESH_WORLDS)]
@@ -126,7 +129,6 @@ class Integration:
             self._require_sparse_faults()
             if self._overlaps is None:
                 self._overlaps = self._sample_overlaps()
-            on_progress(min(1.0, self.cost / effort.max_events))
             if not self._refine(effort):
                 return
 
@@ -148,7 +150,7 @@ class Integration:
             self._representatives,
             tuple(self._samples[cell] for cell in self._all_cells()),
             self._overlaps.to_sample() if self._overlaps else OverlapSample(*no_pairs),
-            self._incidents,
+            self.incidents,
         )
 
     def _all_cells(self) -> Iterator[Cell]:
@@ -193,7 +195,8 @@ class Integration:
     def _simulate(self, state: RestState, history: History, injection: Injection) -> Outcome:
         """Simulate an incident, and remember it as a way to reach the state that it leaves."""
         outcome = self._runner.run(history, injection)
-        self._incidents += 1
+        self.incidents += 1
+        self._on_progress(min(1.0, self.cost / self.planned_cost))
         origin, known = (outcome.state, state, history.replication), self._histories[outcome.state]
         if outcome.state != state and origin not in self._origins and len(known) < _MAX_HISTORIES:
             self._origins.add(origin)
@@ -211,6 +214,9 @@ class Integration:
                 raise NotIntegrable("incidents leave the design in too many different states")
             if is_full:
                 return
+            likely = sum(share >= min_occupancy for share in frontier.values())
+            states = min(len(self._cells) + likely, _MAX_STATES)
+            self.planned_cost = max(self.planned_cost, self.cost * states // len(self._cells))
             self._explore(likeliest)
 
     def _count_moving_masters(self, states: Iterable[RestState]) -> int:
@@ -245,6 +251,7 @@ class Integration:
         budget = effort.max_events
         if start >= budget and variances[DOWN] > 2 * goals[DOWN]:
             budget, goals[DOWN + 1 :] = budget * effort.overtime, np.inf
+        self.planned_cost = max(self.planned_cost, budget)
         # Every harm that is not precise enough has the same priority.
         priorities = (variances > goals) / np.maximum(variances, goals)
         candidates.sort(key=lambda candidate: -(candidate.variances @ priorities) / candidate.cost)

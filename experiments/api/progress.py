@@ -13,7 +13,7 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
 from sengu.experiments.results.formatting import format_seconds
-from sengu.experiments.study.pace import Pace
+from sengu.experiments.study.pace import Pace, TaskProgress
 
 if TYPE_CHECKING:
     from rich.console import RenderableType
@@ -32,6 +32,9 @@ _CHANGE_FACTOR: Final = 1.5
 
 _REFRESH_S: Final = 0.25
 """The period at which rich redraws a terminal."""
+
+_RUNS: Final = "runs"
+"""The label of progress that is counted in runs. Any other phase is shown in percent."""
 
 
 class Progress:
@@ -64,6 +67,26 @@ class Progress:
                 self.set_time_left(left_s)
 
         return finished
+
+    def make_gauge(self) -> Callable[[float], None]:
+        """Return a callback that shows the share that is done, and estimates the time remaining.
+
+        The share falls if the work turns out to be larger; the pace is then measured anew.
+        """
+        pace, start, last = Pace(), 0.0, 0.0
+
+        def set_share(share: float) -> None:
+            nonlocal pace, start, last
+            if share < last:
+                pace, start = Pace(), share
+            elif int(100 * share) == int(100 * last):
+                return
+            last = share
+            self._update(completed=int(100 * share))
+            if (left_s := pace.estimate_seconds(share - start, 1.0 - share)) is not None:
+                self.set_time_left(left_s)
+
+        return set_share
 
     def set_total(self, runs: int) -> None:
         """Update the total number of runs."""
@@ -178,7 +201,7 @@ class Notes(list[str]):
 
 
 @contextmanager
-def show_progress(total: int, *, silent: bool = False) -> Iterator[Progress]:
+def show_progress(total: int, *, silent: bool = False, label: str = _RUNS) -> Iterator[Progress]:
     """Show the number of finished runs and the remaining time while the ``with`` block runs.
 
     Progress appears below the cell in Jupyter, and otherwise on stderr. In a pipe or in CI, a
@@ -187,16 +210,23 @@ def show_progress(total: int, *, silent: bool = False) -> Iterator[Progress]:
     if silent or _LISTENER.get() is None:
         yield Progress()
     elif _is_jupyter():
-        line = _NotebookProgressBar(total)
+        line = _NotebookProgressBar(total, label)
         try:
             yield Progress(line.update)
         finally:
             line.clear()
     elif sys.stderr.isatty():
-        with _show_in_terminal(total) as progress:
+        with _show_in_terminal(total, label) as progress:
             yield progress
     else:
-        yield Progress(_EstimatePrinter(total).update)
+        yield Progress(_EstimatePrinter(total, label).update)
+
+
+@contextmanager
+def show_annual_progress(estimates: int = 1, *, silent: bool = False) -> Iterator[TaskProgress]:
+    """Like `show_progress`, for some estimates of the annual model."""
+    with show_progress(100, silent=silent, label="annual estimate") as progress:
+        yield TaskProgress(estimates, progress.make_gauge())
 
 
 def _is_jupyter() -> bool:
@@ -206,21 +236,21 @@ def _is_jupyter() -> bool:
 
 
 @contextmanager
-def _show_in_terminal(total: int) -> Iterator[Progress]:
+def _show_in_terminal(total: int, label: str) -> Iterator[Progress]:
     from rich.console import Console, Group
     from rich.live import Live
-    from rich.progress import BarColumn, MofNCompleteColumn, TextColumn
+    from rich.progress import BarColumn, MofNCompleteColumn, TaskProgressColumn, TextColumn
     from rich.progress import Progress as RichProgress
 
     columns = (
-        TextColumn("runs"),
+        TextColumn(label),
         BarColumn(),
-        MofNCompleteColumn(),
+        MofNCompleteColumn() if label == _RUNS else TaskProgressColumn(),
         TextColumn("{task.fields[left]}"),
     )
     console = Console(stderr=True)
     line = RichProgress(*columns, console=console)
-    task = line.add_task("runs", total=total, left="estimating", below=None)
+    task = line.add_task(label, total=total, left="estimating", below=None)
     rendered_s = 0.0
 
     def update(**fields: Any) -> None:
@@ -239,8 +269,8 @@ def _show_in_terminal(total: int) -> Iterator[Progress]:
 class _EstimatePrinter:
     """A progress reporter for pipes that prints the estimate whenever it changes substantially."""
 
-    def __init__(self, total: int) -> None:
-        self.total = total
+    def __init__(self, total: int, label: str = _RUNS) -> None:
+        self.total, self._label = total, label
         self._end_s: float | None = None
         self._started_s = self._announced_s = time.monotonic()
 
@@ -251,7 +281,8 @@ class _EstimatePrinter:
         if left_s < _MIN_ANNOUNCED_S or not self._should_announce(now_s, left_s):
             return
         estimate = f"about {format_seconds(left_s)}"
-        message = f"{self.total:,} runs, {estimate}" if self._end_s is None else f"{estimate} left"
+        work = f"{self.total:,} runs" if self._label == _RUNS else self._label
+        message = f"{work}, {estimate}" if self._end_s is None else f"{estimate} left"
         self._end_s, self._announced_s = now_s + left_s, now_s
         print(f"sengu: {message}", file=sys.stderr)
 
@@ -269,7 +300,8 @@ class _EstimatePrinter:
 class _NotebookProgressBar:
     """A progress bar below a notebook cell; rich would need ipywidgets."""
 
-    def __init__(self, total: int) -> None:
+    def __init__(self, total: int, label: str = _RUNS) -> None:
+        self._label = label
         display: Any = import_module("IPython.display")
         self._fields: dict[str, Any] = {"completed": 0, "total": total, "left": "estimating"}
         self._handle: Any = display.DisplayHandle()
@@ -279,6 +311,8 @@ class _NotebookProgressBar:
         done, total = self._fields["completed"], self._fields["total"]
         # The total may not be known yet.
         counted = f"{done:,} of {total:,} runs, " if total else ""
+        if self._label != _RUNS:
+            counted = f"{self._label}: {done} %, "
         text = f"{counted}{self._fields['left']}"
         bar = f'<progress value="{done}" max="{total or 1}"></progress>'
         return {"text/plain": text, "text/html": f"{bar} {text}"}

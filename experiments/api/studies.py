@@ -16,7 +16,13 @@ from sengu.experiments.api.argument_types import DesignLike, ProfileLike
 from sengu.experiments.api.arguments import expose_to_python, read_duration, read_workers
 from sengu.experiments.api.missing_operators import describe_missing_operators
 from sengu.experiments.api.planning import ADVANCED_OPTIONS, build_study
-from sengu.experiments.api.progress import Notes, is_command_line, print_status_once, show_progress
+from sengu.experiments.api.progress import (
+    Notes,
+    is_command_line,
+    print_status_once,
+    show_annual_progress,
+    show_progress,
+)
 from sengu.experiments.study.claiming import claim_directory, contains_unfinished
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.errors import StudyError
@@ -107,9 +113,8 @@ def add_estimates(result: StudyResult, execution: Execution, directory: Path | N
 
     tables = len(group_points(study))
     workers = min(execution.workers, tables)
-    with show_progress(tables) as progress, worker_map(workers, execution.dask) as map_over:
-        on_table = partial(progress.make_counter(tables), 1)
-        result.estimates = result.estimate(study, directory, map_over, on_table)
+    with show_annual_progress(tables) as progress, worker_map(workers, execution.dask) as map_over:
+        result.estimates = result.estimate(study, directory, map_over, progress)
 
 
 def _simulate_years(

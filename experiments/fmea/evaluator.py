@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.annual.estimator import estimate_year
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design
+from sengu.experiments.api.progress import show_annual_progress
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.candidates import affects, combine, proposed_changes
 from sengu.experiments.fmea.changes import MANY_WRITES
@@ -121,7 +122,8 @@ class FixEvaluator:
 
     ``outcomes`` is the design's table of single faults, if the caller has it; its seeds then
     replace those from ``seed`` on. ``lasts_ns`` is the time to repair each fault. Annual
-    effects are estimated under ``profile``, by default the design's default profile.
+    effects are estimated under ``profile``, by default the design's default profile. Unless
+    ``silent``, these estimates show their progress.
     """
 
     def __init__(
@@ -133,7 +135,9 @@ class FixEvaluator:
         seed: int = 0,
         lasts_ns: int = REPAIRED_NS,
         profile: ProfileSpec | None = None,
+        silent: bool = True,
     ) -> None:
+        self._silent = silent
         self._profile, self._years = profile, dict[tuple[Settings, bool], "YearlyTotal"]()
         self.design, self._map_over, self._lasts_ns = design, map_over, lasts_ns
         self.seeds = outcomes[0].seeds if outcomes else range(seed, seed + TRIALS)
@@ -151,8 +155,10 @@ class FixEvaluator:
         new = [*dict.fromkeys(each for each in changes if (each, rough) not in self._years)]
         designs = [design for settings in new if (design := self.build(Scenario(settings)))]
         estimate = partial(estimate_year, profile=self.profile, seed=self.seeds.start, rough=rough)
-        for settings, year in zip(new, self._map_over(estimate, designs), strict=True):
-            self._years[settings, rough] = year
+        with show_annual_progress(len(new), silent=self._silent or not new) as progress:
+            years = self._map_over(partial(estimate, on_progress=progress), designs)
+            for settings, year in zip(new, progress.track(years), strict=True):
+                self._years[settings, rough] = year
         return [self._years[settings, rough] for settings in changes]
 
     def annual_effect(self, change: ProposedChange) -> AnnualEffect:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import gzip
 import json
 import zlib
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import asdict
 from functools import partial
 from pathlib import Path
@@ -18,12 +18,18 @@ from typing import Any, Final, NamedTuple
 import numpy as np
 
 from sengu.experiments.annual.estimate import YearlyTotal
-from sengu.experiments.annual.estimator import AnnualEstimator, require_integrable, summarise_table
+from sengu.experiments.annual.estimator import (
+    AnnualEstimator,
+    OnProgress,
+    require_integrable,
+    summarise_table,
+)
 from sengu.experiments.annual.harm import harm_names
 from sengu.experiments.annual.incidents import NotIntegrable
 from sengu.experiments.annual.sources import IncidentSource, list_sources
 from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample
 from sengu.experiments.results.atomic_write import atomic_write
+from sengu.experiments.study.pace import TaskProgress
 from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.storage import ANNUAL, translate_disk_errors
 from sengu.experiments.study.workers import MapInOrder
@@ -67,7 +73,7 @@ def estimate_study(
     study: Study,
     directory: Path | None = None,
     map_over: MapInOrder = map,
-    on_table: Callable[[], object] = lambda: None,
+    progress: TaskProgress | None = None,
 ) -> list[YearlyTotal]:
     """Return the estimate of each point; tables are read from and saved in ``directory``.
 
@@ -79,20 +85,21 @@ def estimate_study(
     missing = [first for first, tabulation in done.items() if tabulation is None]
     for point in (point for first in missing for point in groups[first]):
         require_integrable(point.design, point.profile, list_sources(point.design, point.profile))
-    new = iter(map_over(partial(tabulate, study.seed), [groups[first] for first in missing]))
+    progress = progress or TaskProgress()
+    work = partial(tabulate, study.seed, on_progress=progress)
+    new = iter(map_over(work, [groups[first] for first in missing]))
     estimates: dict[int, YearlyTotal] = {}
-    for group in group_points(study):
+    for group in progress.track(group_points(study)):
         if (tabulation := done[group[0]]) is None:
             _save(directory, group[0], tabulation := next(new))
         if tabulation.table is None:
             raise NotIntegrable(tabulation.fallback)
         for index, sources in zip(group, tabulation.sources, strict=True):
             estimates[index] = summarise_table(tabulation.table, sources, study.seed)
-        on_table()
     return [estimates[index] for index in range(len(study.points))]
 
 
-def tabulate(seed: int, points: Sequence[StudyPoint]) -> Tabulation:
+def tabulate(seed: int, points: Sequence[StudyPoint], on_progress: OnProgress) -> Tabulation:
     """Simulate the incidents that serve some points; this is the task of a worker."""
     sources = [list_sources(point.design, point.profile) for point in points]
     by_rate = sorted(sources, key=lambda listed: sum(source.per_year for source in listed))
@@ -100,7 +107,7 @@ def tabulate(seed: int, points: Sequence[StudyPoint]) -> Tabulation:
     first, *others = extremes.values()
     estimator = AnnualEstimator(points[0].design, points[0].profile, seed, first)
     try:
-        return Tabulation(estimator.tabulate(other_rates=others[-1:]), sources)
+        return Tabulation(estimator.tabulate(on_progress, other_rates=others[-1:]), sources)
     except NotIntegrable as error:
         return Tabulation(None, fallback=str(error))
     except Exception as error:

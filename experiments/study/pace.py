@@ -8,6 +8,10 @@ from __future__ import annotations
 
 import time
 from collections import deque
+from collections.abc import Callable, Iterable, Iterator
+from typing import TypeVar
+
+T = TypeVar("T")
 
 
 class Pace:
@@ -32,3 +36,29 @@ class Pace:
             self._marks.popleft()
         since_s, done_before = self._marks[0]
         return (now_s - since_s) / (done - done_before) * left if done > done_before else None
+
+
+class TaskProgress:
+    """The progress of equal tasks; the running one calls it with the share that it has done.
+
+    ``on_progress`` is called with the share of all the work. A copy that is sent to a worker
+    reports nothing, so tasks in other processes count only when they have finished.
+    """
+
+    def __init__(
+        self, tasks: int = 1, on_progress: Callable[[float], object] = lambda share: None
+    ) -> None:
+        self._tasks, self._on_progress, self._finished = tasks, on_progress, 0
+
+    def __call__(self, share: float) -> None:
+        self._on_progress((self._finished + share) / self._tasks)
+
+    def __reduce__(self) -> tuple[type[TaskProgress], tuple[()]]:
+        return TaskProgress, ()
+
+    def track(self, items: Iterable[T]) -> Iterator[T]:
+        """Yield an item for each task, and count the task as finished when the loop continues."""
+        for item in items:
+            yield item
+            self._finished += 1
+            self(0.0)

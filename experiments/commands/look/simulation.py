@@ -57,7 +57,10 @@ class FirstLook:
 
     def run(self, everything: bool) -> None:
         """Print each part as soon as it is simulated; with ``everything``, include the tables."""
-        emit("")
+        from sengu.experiments.api.planning import build_study, describe_frequent_faults
+
+        (point,) = build_study(self._design, self._profile, years=1).points
+        emit(*format_notes([*describe_frequent_faults(point)]), "")
         faults = analyse_design(self._design, workers=self._workers, called=self._called)
         year = self._print_findings(faults, everything)
         if everything:
@@ -82,7 +85,9 @@ class FirstLook:
             emit(*format_finding(len(printed) + 1, finding))
 
         with worker_map(self._workers, None, short=True) as map_over:
-            evaluator = FixEvaluator(self._design, map_over, faults.found, profile=profile)
+            evaluator = FixEvaluator(
+                self._design, map_over, faults.found, profile=profile, silent=False
+            )
             findings = find_weaknesses(evaluator, faults.found)
             emit(design_verdict(spec, faults.found, findings).text, *[""] * bool(findings))
             for finding in complete_findings(findings[:SHOWN], evaluator, print_finding):

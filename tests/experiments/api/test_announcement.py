@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
+import pickle
 import sys
 import time
+from pathlib import Path
 
 import pytest
 
+import sengu
 from sengu.experiments.api import progress
 from sengu.experiments.cli import main
+from sengu.experiments.study.pace import TaskProgress
+from tests.support.lone_design import LONE
 
 START_S, EACH_S = 5.0, 0.1
 
@@ -78,3 +83,63 @@ def test_terminal_shows_progress_of_trials(
     kill = ("--fault", "kill redis@a at 60s", "--repeat", "9")
     assert main(["inject", "sentinel-3-hosts", *kill]) == 0
     assert "9/9" in capsys.readouterr().err
+
+
+def test_pipe_gets_an_estimate_of_the_annual_phase(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """If this fails, the annual model would work in silence, or keep a promise that is void."""
+    now_s = 0.0
+    monkeypatch.setattr(time, "monotonic", lambda: now_s)
+    with progress.show_annual_progress() as report:
+        for second in range(1, 200):
+            now_s = second
+            # After 40 s the plan grows from 50 s to 200 s.
+            report(second / (50 if second < 40 else 200))
+    assert capsys.readouterr().err.splitlines() == [
+        "sengu: annual estimate, about 42 s",
+        "sengu: about 2.6 min left",
+    ]
+
+
+def test_tasks_report_only_in_this_process() -> None:
+    """If this fails, several designs would each count as the whole, or not reach a worker."""
+    shares: list[float] = []
+    report = TaskProgress(2, shares.append)
+    pickle.loads(pickle.dumps(report))(0.9)
+    for _ in report.track("ab"):
+        report(0.5)
+    assert shares == [0.25, 0.5, 0.75, 1.0]
+
+
+@pytest.mark.parametrize("command", [["run"], ["faults"], []])
+def test_terminal_shows_the_annual_phase(
+    command: list[str],
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    """If this fails, the annual estimate would have no progress bar, or be counted as runs."""
+    (design := tmp_path / "lone.yaml").write_text(LONE, "utf-8")
+    monkeypatch.setenv("TERM", "xterm")
+    monkeypatch.setattr(sys.stderr, "isatty", lambda: True)
+    main([*command, str(design), "--profile", "clean-lab", "--workers", "1"])
+    assert "annual estimate" in capsys.readouterr().err
+
+
+def test_a_mistyped_rate_is_reported_before_any_simulation(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """If this fails, an MTBF of a minute would keep a user waiting for hours without a word."""
+    text = "faults: {crash: {fault: down, on: hosts, mtbf: 1min, mttr: 10s}}"
+    (profile := tmp_path / "typo.yaml").write_text(text, "utf-8")
+
+    def interrupt(*args: object, **kwargs: object) -> None:
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr("sengu.experiments.commands.look.simulation.analyse_design", interrupt)
+    main(["sentinel-3-hosts", "--profile", str(profile)])
+    assert "faults a year in sentinel-3-hosts" in " ".join(capsys.readouterr().out.split())
+    design, rates = sengu.parse_design(LONE), sengu.parse_profile(text)
+    notes = sengu.run(design, rates, years=1, horizon="1min").notes
+    assert any("about 450,000 faults a year" in note and "'crash'" in note for note in notes)
