@@ -61,7 +61,7 @@ coverage: .venv/.dev ## branch coverage, written to htmlcov/; for a subset: TEST
 	$(BIN)/coverage html
 	$(BIN)/coverage report
 
-INTERVALS := downtime stopping differences decisions estimators unknown_rates
+INTERVALS := downtime stopping differences decisions unknown_rates
 
 validate: .venv/.dev ## models against measurements, and the coverage of confidence intervals (hours)
 	$(BIN)/python -m tests.validation

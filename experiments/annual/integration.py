@@ -82,8 +82,8 @@ class _Candidate(NamedTuple):
 class Integration:
     """The growing table of incidents of one design under one profile.
 
-    ``sources`` may be replaced by the same sources at other rates between two runs. ``incidents``
-    is the number of single faults so far, and ``planned_cost`` the expected total of `cost`.
+    ``sources`` may be replaced by the same sources at other rates between two runs.
+    ``planned_cost`` is the expected total of `cost`.
     """
 
     def __init__(
@@ -102,12 +102,17 @@ class Integration:
         self._histories = defaultdict[RestState, list[History]](list)
         self._origins: set[tuple[RestState, RestState, int]] = set()
         self._overlaps: Overlaps | None = None
-        self.incidents = self.planned_cost = 0
+        self._incidents = self.planned_cost = 0
 
     @property
     def cost(self) -> int:
         """The work so far, in kernel events."""
         return self._runner.cost
+
+    @property
+    def size(self) -> int:
+        """The incidents in the table, including pairs of faults."""
+        return self._incidents + (self._overlaps.size if self._overlaps else 0)
 
     def run(self, effort: Effort, on_progress: Callable[[float], object]) -> None:
         """Sample until the effort is spent; a later call with more effort extends the sample.
@@ -150,7 +155,7 @@ class Integration:
             self._representatives,
             tuple(self._samples[cell] for cell in self._all_cells()),
             self._overlaps.to_sample() if self._overlaps else OverlapSample(*no_pairs),
-            self.incidents,
+            self._incidents,
         )
 
     def _all_cells(self) -> Iterator[Cell]:
@@ -195,7 +200,7 @@ class Integration:
     def _simulate(self, state: RestState, history: History, injection: Injection) -> Outcome:
         """Simulate an incident, and remember it as a way to reach the state that it leaves."""
         outcome = self._runner.run(history, injection)
-        self.incidents += 1
+        self._incidents += 1
         self._on_progress(min(1.0, self.cost / self.planned_cost))
         origin, known = (outcome.state, state, history.replication), self._histories[outcome.state]
         if outcome.state != state and origin not in self._origins and len(known) < _MAX_HISTORIES:

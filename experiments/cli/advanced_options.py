@@ -31,8 +31,8 @@ _ESTIMATORS: Final = {
         "years",
         "--estimator",
         "NAME",
-        "How to estimate means: years (plain simulation) or, for rare events, incident "
-        "(importance sampling) or splitting",
+        "Instead of the annual model: years (simulate whole years), incident (one mean of the "
+        "model, from more incidents) or splitting (the first year, for three faults at once)",
     ),
     "incidents": (
         INCIDENTS,

@@ -43,8 +43,8 @@ NAMES: Final = {
     "stages": "the stages of outages add up to the downtime.",
     "adjusted": "compares means adjusted by control variates with the means of independent years, "
     "and reports the variance reduction.",
-    "incident-mode": "compares the means from incident mode and from plain simulation, and reports "
-    "the speed-up. Takes two hours on two CPUs.",
+    "incident-mode": "compares the means from incident mode and from plain simulation. Takes about "
+    "an hour.",
     "splitting": "compares the means from splitting and from plain simulation, and reports the "
     "speed-up. Takes half an hour on two CPUs.",
     "improvements": "for ten small designs, whether the best single change is among the first "

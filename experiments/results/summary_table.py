@@ -93,15 +93,15 @@ def small_sample_note(summaries: Sequence[DesignSummary]) -> str:
 
 def incident_mode_note(summaries: Sequence[DesignSummary]) -> str:
     """Return a caption line that lists the means from incident mode, or "" if there are none."""
-    incident_counts = {
-        METRICS[name].label: value.n
+    means = [
+        (METRICS[name].label, value.n)
         for summary in summaries
         for name, value in summary.numbers.items()
         if value.period == INCIDENT and summary.observation != INCIDENT
-    }
-    if not incident_counts:
+    ]
+    if not means:
         return ""
-    count, labels = max(incident_counts.values()), ", ".join(incident_counts)
+    count, labels = min(size for _, size in means), ", ".join(dict(means))
     return f"\nEstimated from {count:,} individual incidents per design: {labels}."
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import numpy as np
 from numpy.typing import NDArray
@@ -13,6 +13,7 @@ from numpy.typing import NDArray
 from sengu.experiments.results.metrics import HARM, Metric
 from sengu.experiments.results.sample import Sample
 from sengu.experiments.results.statistics.decision import decision_distance, distance_of_means
+from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.stopping import interim_sample_sizes
 from sengu.experiments.study.precision import (
     PRECISION_ESTIMATORS,
@@ -20,9 +21,6 @@ from sengu.experiments.study.precision import (
     PointMetric,
     Precision,
 )
-
-if TYPE_CHECKING:
-    from sengu.experiments.study.estimators.importance_sampling.yearly_mean import Estimate
 
 DECIDABLE: Final[Mapping[str, Metric]] = {metric.word: metric for metric in HARM}
 """The metrics by which a study can rank designs."""
@@ -129,7 +127,7 @@ class Decision:
         ]
 
     def measure_with_incident_means(
-        self, reaches: Sequence[GoalDistance], means: Mapping[PointMetric, Estimate]
+        self, reaches: Sequence[GoalDistance], means: Mapping[PointMetric, Interval]
     ) -> Iterator[GoalDistance]:
         """Like `measure`, but using ``means`` from incident mode where available."""
         for profile in dict.fromkeys(reach.profile for reach in reaches):
@@ -139,15 +137,10 @@ class Decision:
             if not estimates:
                 yield from (reach for reach in reaches if reach.profile == profile)
                 continue
-            best = min(estimates, key=lambda name: (estimates[name].interval.estimate, name))
-            best_estimate = estimates.pop(best)
-            for design, estimate in estimates.items():
-                share = math.inf
-                if estimate.states_known and best_estimate.states_known:
-                    share = distance_of_means(
-                        estimate.interval, best_estimate.interval, self.margin_share
-                    )
-                yield GoalDistance(design, profile, self.metric, share, estimate.interval.events)
+            best = estimates.pop(min(estimates, key=lambda name: (estimates[name].estimate, name)))
+            for design, mean in estimates.items():
+                share = distance_of_means(mean, best, self.margin_share)
+                yield GoalDistance(design, profile, self.metric, share, mean.events)
 
     def _annual_values(self, sample: Sample) -> dict[int, float]:
         """Return the annual value of each successful replication, in the metric's unit."""

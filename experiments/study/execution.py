@@ -316,7 +316,11 @@ class _ChunkScheduler:
         """Return the incident-mode checks, which run on this executor."""
         from sengu.experiments.study.incident_looks import IncidentChecks
 
-        return IncidentChecks(self.study, partial(map_in_order, executor), self.execution.left)
+        return IncidentChecks(self.study, partial(map_in_order, executor), self.announce_work)
+
+    def announce_work(self, times: float) -> None:
+        """Report that ``times`` the work done so far remains."""
+        self.execution.left(times * (time.monotonic() - self.started_s))
 
     def would_exceed_time_limit(self, years: int) -> bool:
         """Return whether reaching this check would exceed the time limit, at the current pace."""

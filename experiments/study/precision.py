@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from sengu.experiments.results.estimates import (
     recovery_debt_s,
@@ -22,9 +22,6 @@ from sengu.experiments.results.statistics.stopping import (
     interim_sample_sizes,
     relative_half_width,
 )
-
-if TYPE_CHECKING:
-    from sengu.experiments.study.estimators.importance_sampling.yearly_mean import Estimate
 
 PRECISION_ESTIMATORS: Final[Mapping[str, Callable[[Sample], Interval]]] = {
     "downtime": unserved_minutes,
@@ -70,7 +67,7 @@ class PointMetric(NamedTuple):
 
 
 INCIDENT_CHECK_SIZES: Final = tuple(1024 << doubled for doubled in range(6))
-"""The number of incidents per design at each interim check.
+"""The minimum number of incidents per design at each interim check.
 
 Heuristic: 512 incidents are often too few to judge, and 32,768 take ten minutes.
 """
@@ -140,14 +137,13 @@ class Precision:
         ]
 
     def measure_with_incident_means(
-        self, reaches: Sequence[GoalDistance], means: Mapping[PointMetric, Estimate]
+        self, reaches: Sequence[GoalDistance], means: Mapping[PointMetric, Interval]
     ) -> Iterator[GoalDistance]:
         """Like `measure`, but using ``means`` from incident mode where available."""
         for reach in reaches:
-            estimate = means.get(PointMetric(reach.design, reach.profile, reach.metric))
-            if estimate is not None:
-                share = relative_half_width(estimate.interval)
-                yield reach._replace(share=share, events=estimate.interval.events)
+            mean = means.get(PointMetric(reach.design, reach.profile, reach.metric))
+            if mean is not None:
+                yield reach._replace(share=relative_half_width(mean), events=mean.events)
             else:
                 yield reach
 

@@ -30,13 +30,16 @@ DOWNTIME_METRICS: Final = ("downtime", "availability")
 
 COST_COLUMNS: Final = ("kernel_events", "faults")
 
+_YEAR_OVERHEAD, _INCIDENT_OVERHEAD = 640, 20
+"""Heuristic: the work besides simulating, such as building and recording, in events."""
+
 
 @dataclass(frozen=True)
 class Look:
     """An interim check after ``years`` replications of each point.
 
     ``reaches`` holds the distance of each point's metrics from the goal. ``incidents`` is the
-    number of incidents per design if the check used incident mode, and otherwise 0.
+    least number of incidents of a design if the check used incident mode, and otherwise 0.
     """
 
     years: int
@@ -159,18 +162,12 @@ class Costs(NamedTuple):
     @classmethod
     def of(cls, samples: Sequence[Sample]) -> Costs:
         """Estimate the costs from the `COST_COLUMNS` columns of the years so far."""
-        from sengu.experiments.study.estimators.importance_sampling.cycles import (
-            FIXED_COST,
-            STREAM_SIZE,
-        )
-
         finished = [sample.columns for sample in samples if sample.runs]
         events, faults = (
             sum(float(columns[name].mean()) for columns in finished) for name in COST_COLUMNS
         )
-        # Each year builds a world, whereas a stream of incidents shares one.
-        worlds = STREAM_SIZE * FIXED_COST * len(finished)
-        return cls(events + worlds, events / max(faults, 1.0) + FIXED_COST)
+        per_year = events + _YEAR_OVERHEAD * len(finished)
+        return cls(per_year, events / max(faults, 1.0) + _INCIDENT_OVERHEAD)
 
 
 class InterimChecks:

@@ -34,13 +34,14 @@ _MIN_REMAINING_S: Final = 2.0
 
 @contextmanager
 def worker_map(
-    workers: int, dask: str | None = None, *, short: bool = False
+    workers: int, dask: str | None = None, *, short: bool = False, long: bool = False
 ) -> Iterator[MapInOrder]:
     """Yield a map function that uses ``workers`` processes, including this one, or Dask.
 
     ``short`` means that each item takes well under a second and results may come in any order.
-    ``dask`` is as in `Execution`. Raises StudyError if a worker was killed or the cluster is lost,
-    and StudyRefused if Dask is unavailable.
+    ``long`` means that each takes longer than starting a process. ``dask`` is as in `Execution`.
+    Raises StudyError if a worker was killed or the cluster is lost, and StudyRefused if Dask is
+    unavailable.
     """
     if dask is not None:
         with dask_executor(dask, workers) as (cluster, _):
@@ -55,7 +56,7 @@ def worker_map(
             yield partial(map_local_first, pool)
     else:
         with process_pool(workers) as pool:
-            yield partial(map_in_order, LocalFirstExecutor(pool))
+            yield partial(map_in_order, pool if long else LocalFirstExecutor(pool))
 
 
 def map_local_first(pool: Executor, work: Callable[[T], R], items: Iterable[T]) -> Iterator[R]:

@@ -8,7 +8,6 @@ from typing import ClassVar, Final
 from sengu.models.base.fencing.actions import Fencing
 from sengu.models.base.fencing.names import MAKE_WRITABLE
 from sengu.models.base.hosts.infrastructure import Infrastructure
-from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.failover import ManagerOf
 from sengu.models.base.stores.stages import Stage
@@ -23,7 +22,6 @@ from sengu.models.mysqlfailover.hooks import ActionScript, Hooks, MasterQuery
 from sengu.models.mysqlfailover.spec import MonitorSpec
 from sengu.models.mysqlfailover.tool import MysqlFailover
 from sengu.sim.network import Network
-from sengu.sim.ticker import Ticker
 
 
 class FailoverMonitors(ManagerOf[MySqlStore]):
@@ -119,11 +117,6 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         minutes, which counts as a missed failure.
         """
         return max(tool.spec.detection_ns for tool in self.programs)
-
-    @property
-    def loops(self) -> Mapping[Process, Ticker]:
-        """The main loop of each monitor, whose phase decides how it reacts to a fault."""
-        return {tool.process: tool.ticker for tool in self.programs}
 
     @property
     def lanes(self) -> tuple[Lane, ...]:

@@ -6,7 +6,6 @@ from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, ClassVar, Final
 
 from sengu.models.base.hosts.infrastructure import Infrastructure
-from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.connection import Port
 from sengu.models.base.network.server import Server
 from sengu.models.base.spec.commands import Command
@@ -20,7 +19,6 @@ from sengu.models.patroni.patroni import Patroni
 from sengu.models.patroni.spec import PatroniSpec, TagsSpec
 from sengu.models.patroni.system import PATRONICTL
 from sengu.models.postgresql.store import PostgresqlStore
-from sengu.sim.ticker import Ticker
 
 if TYPE_CHECKING:
     from sengu.models.haproxy.spec import CheckOption
@@ -121,11 +119,6 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
     def detection_ns(self) -> int:
         """The ttl of the leader key."""
         return self.spec.timers.ttl_ns
-
-    @property
-    def loops(self) -> Mapping[Process, Ticker]:
-        """The HA loop of each process."""
-        return {patroni.process: patroni.ticker for patroni in self.patronis.values()}
 
     @property
     def retained_state(self) -> Mapping[str, object]:

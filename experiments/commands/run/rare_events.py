@@ -2,9 +2,15 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING, Any, ClassVar, Generic, TypeVar
 
+from sengu.experiments.annual.estimator import FULL
+from sengu.experiments.annual.incidents import NotIntegrable
+from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.api.answer import Rows
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike
 from sengu.experiments.api.arguments import (
@@ -14,14 +20,15 @@ from sengu.experiments.api.arguments import (
     read_workers,
 )
 from sengu.experiments.api.display import format_notes
-from sengu.experiments.api.planning import build_study
-from sengu.experiments.api.progress import Notes, show_progress
+from sengu.experiments.api.planning import MAX_YEARS, build_study
+from sengu.experiments.api.progress import Notes, show_annual_progress, show_progress
+from sengu.experiments.api.studies import build_execution, simulate_study
 from sengu.experiments.results.metrics import Metric, parse_metric
-from sengu.experiments.study.estimators.importance_sampling.cycles import IncidentModeError
-from sengu.experiments.study.estimators.importance_sampling.study import (
+from sengu.experiments.study.estimators.incident_mode import (
     IncidentConfig,
     IncidentStudy,
     run_incident_study,
+    summarise_whole_years,
 )
 from sengu.experiments.study.estimators.splitting.study import (
     HARMS,
@@ -39,6 +46,8 @@ from sengu.experiments.study.estimators.tables import (
     splitting_row,
     splitting_table,
 )
+from sengu.experiments.study.execution import Execution
+from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.worker_map import worker_map
 
 if TYPE_CHECKING:
@@ -81,11 +90,12 @@ class _RareMeans(Rows, Generic[S]):
 
 
 class IncidentMeans(_RareMeans[IncidentStudy]):
-    """Annual means of one metric, estimated by importance sampling of incidents.
+    """Annual means of one metric, from the annual model with a given number of incidents.
 
     The columns of ``frame``: design, profile, metric (with its unit), estimate, low, high,
-    standard_error (all in that unit), method, incidents, seen, effective, gathered_share, states,
-    thin.
+    standard_error (all in that unit), method, incidents, seen (those that contribute), effective
+    (their effective sample size), gathered_share (the share of faults that are undersampled),
+    states, thin. Where whole years replace the model, seen and effective count years.
     """
 
     way = "incident"
@@ -101,7 +111,7 @@ class IncidentMeans(_RareMeans[IncidentStudy]):
 
 
 class SplitMeans(_RareMeans[SplittingStudy]):
-    """Mean seconds of harm per run, estimated by multilevel splitting.
+    """Mean harm in the first year of service, or in a shorter run, by multilevel splitting.
 
     The columns of ``frame``: design, profile, metric (with its unit), estimate, low, high,
     standard_error (all in that unit), method, splits, roots, branches, reached (how often each
@@ -132,7 +142,9 @@ def incident_mode(
     dask: str | None = None,
     settings: Sequence[str] = (),
 ) -> IncidentMeans:
-    """Estimate an annual mean by importance sampling of individual incidents.
+    """Estimate one annual mean more precisely than `run` does, from more incidents.
+
+    Where the annual model does not apply, whole years with about as many faults are simulated.
 
     Args:
         designs: one or more names, paths or objects.
@@ -144,12 +156,12 @@ def incident_mode(
 
     Raises:
         SpecError: if a design or profile is missing or invalid.
-        ValueError: if an argument is invalid, or incident mode does not apply to a design.
+        ValueError: if an argument is invalid, or no fault affects a design.
     """
     notes = Notes()
     study = build_study(designs, profile, years=1, seed=seed, settings=settings, note=notes.add)
     size = read_integer("incidents", incidents, 1, _MAX_INCIDENTS)
-    estimated, processes = _read_metric(metric), read_workers(workers)
+    estimated, execution = _read_metric(metric), build_execution(workers, dask)
     configs = [
         IncidentConfig(
             point.design_name,
@@ -163,16 +175,40 @@ def incident_mode(
         )
         for point in study.points
     ]
-    studies = []
-    with show_progress(0) as progress, worker_map(processes, dask) as map_over:
-        progress.set_total(sum(config.simulated for config in configs))
-        for config in configs:
-            try:
-                studies.append(run_incident_study(config, map_over, progress.finished))
-            except IncidentModeError as error:
-                message = f"{config.design_name} under {config.profile_name}: {error}"
-                raise ArgumentError("", message) from None
+    years = [_count_equivalent_years(config) for config in configs]
+    with (
+        show_annual_progress(len(configs)) as progress,
+        worker_map(min(execution.workers, len(configs)), dask, long=True) as map_over,
+    ):
+        work = partial(run_incident_study, on_progress=progress)
+        samples = [*progress.track(map_over(work, configs))]
+    studies = [
+        _fall_back(config, count, execution, sample, notes)
+        if isinstance(sample, NotIntegrable)
+        else sample
+        for config, count, sample in zip(configs, years, samples, strict=True)
+    ]
     return IncidentMeans(studies, notes)
+
+
+def _count_equivalent_years(config: IncidentConfig) -> int:
+    """Return the whole years that have as many faults; raises ArgumentError if there are none."""
+    per_year = sum(source.per_year for source in list_sources(config.design, config.profile))
+    if not per_year:
+        point = f"{config.design_name} under {config.profile_name}"
+        raise ArgumentError("", f"{point}: no fault of the profile affects anything in the design")
+    return min(max(FULL.years, math.ceil(config.incidents / per_year)), MAX_YEARS)
+
+
+def _fall_back(
+    config: IncidentConfig, years: int, execution: Execution, reason: NotIntegrable, notes: Notes
+) -> IncidentStudy:
+    """Estimate the mean from whole years, and say why."""
+    notes.add(f"{config.design_name} is simulated in {years:,} whole years, because {reason}")
+    point = StudyPoint(config.design_name, config.design, config.profile_name, config.profile)
+    study = Study((point,), years, config.seed, life_runs=config.life_years)
+    result = simulate_study(study, replace(execution, on_error="raise"))
+    return summarise_whole_years(config, result)
 
 
 @expose_to_python
@@ -189,13 +225,13 @@ def splitting(
     dask: str | None = None,
     settings: Sequence[str] = (),
 ) -> SplitMeans:
-    """Estimate a mean by multilevel splitting of the years in which faults overlap.
+    """Estimate the mean of the first year by splitting the runs in which faults overlap.
 
     Args:
         designs: one or more names, paths or objects.
         profile: the failure profile.
         metric: downtime or split-brain.
-        years: the number of root runs per design; they are the same years as in :func:`run`.
+        years: the number of root runs per design; each is a first year of service.
         splits: positive integers: the number of branches when one, two, ... faults are active.
         horizon, seed, workers, dask, settings: as for :func:`run`.
 

@@ -1,6 +1,6 @@
 """Rare-event estimators.
 
-importance_sampling/  importance sampling of incidents: `sengu run --estimator incident`
-splitting/            multilevel splitting of years: `sengu run --estimator splitting`
-tables.py             the tables that both print
+incident_mode.py  the annual model with a given sample size: `sengu run --estimator incident`
+splitting/        multilevel splitting of years: `sengu run --estimator splitting`
+tables.py         the tables that both print
 """

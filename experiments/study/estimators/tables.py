@@ -9,21 +9,20 @@ from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.metrics import Metric
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.statistics.interval import Interval
+from sengu.sim.clock import YEAR_NS
 
 if TYPE_CHECKING:
     from rich.table import Table
 
-    from sengu.experiments.study.estimators.importance_sampling.study import IncidentStudy
+    from sengu.experiments.study.estimators.incident_mode import IncidentStudy
     from sengu.experiments.study.estimators.splitting.study import SplittingStudy
 
 INCIDENT_CAPTION: Final = (
-    "Annual mean with its 95 % CI (Fay-Feuer, jackknife over batches of incidents).\n"
-    "Non-zero: the number of incidents that contribute to the mean. ESS: effective sample size.\n"
-    "Undersampled: the share of annual incidents whose initial conditions were rarely sampled.\n"
-    "The mean is unreliable if the ESS is below 30 or that share exceeds 50 %; if so, increase\n"
-    "--incidents."
+    "Annual mean with its 95 % CI. Non-zero: the number of incidents that contribute to it.\n"
+    "ESS: their effective sample size. If it is below 30, increase --incidents."
 )
 SPLITTING_CAPTION: Final = (
+    "Each run starts from the design as written; `sengu run` averages over ten years of service.\n"
     "Mean with its 95 % CI (Fay-Feuer; a run and its branches count as one observation).\n"
     "Runs alone: the mean of the same runs without branches. z: the difference between the two\n"
     "means, in standard errors. ESS: effective sample size; the mean is unreliable below 30.\n"
@@ -36,7 +35,7 @@ def incident_table(studies: Sequence[IncidentStudy]) -> Table:
     config = studies[0].order
     table = number_table(
         f"{config.metric.label}, under {config.profile_name}, one incident at a time",
-        ("mean", "non-zero", "ESS", "undersampled", "incidents"),
+        ("mean", "non-zero", "ESS", "incidents"),
     )
     for study in studies:
         estimate = study.estimate
@@ -45,7 +44,6 @@ def incident_table(studies: Sequence[IncidentStudy]) -> Table:
             _format_mean(estimate.interval, config.metric),
             f"{estimate.interval.events:,}",
             f"{estimate.effective:,.0f}",
-            f"{100 * estimate.gathered_share:.0f} %",
             f"{study.incidents:,}",
         )
     return table
@@ -72,8 +70,9 @@ def splitting_table(studies: Sequence[SplittingStudy]) -> Table:
     """Return a table with one row per design, for one metric and profile."""
     config = studies[0].order
     splits = " x ".join(map(str, config.splits))
+    period = " in the first year" * (config.horizon_ns == YEAR_NS)
     table = number_table(
-        f"{config.label}, under {config.profile_name}, split {splits}",
+        f"{config.label}{period}, under {config.profile_name}, split {splits}",
         ("mean", "runs\nalone", "z", "ESS", "reached", "branches"),
     )
     for study in studies:

@@ -19,7 +19,6 @@ from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters, Store
 from sengu.models.base.system import Lane
 from sengu.sim.state import Entity, computed, state
-from sengu.sim.ticker import Ticker
 
 if TYPE_CHECKING:
     from sengu.models.base.fencing.actions import Fencing
@@ -137,14 +136,6 @@ class ManagerOf(Entity, Generic[D_co]):
     def is_superseded(self, server: Server) -> bool:
         """Return whether a master has been replaced, so that writes to it will be lost."""
         return self.store.is_superseded(server)
-
-    @property
-    def loops(self) -> Mapping[Process, Ticker]:
-        """The periodic loop of each process in which a fault's timing strongly affects the outcome.
-
-        Importance sampling places faults in every step of these loops, however short.
-        """
-        return {}
 
     @property
     def retained_state(self) -> Mapping[str, object]:

@@ -3,43 +3,16 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Iterator
 
 import pytest
 
 from sengu.experiments.cli import main
 from sengu.experiments.cli.advanced_options import INCIDENTS
-from sengu.experiments.commands.run import rare_events
 from sengu.experiments.results.formatting import format_range
-from sengu.experiments.study.estimators.importance_sampling import study
-from sengu.experiments.study.estimators.importance_sampling.study import (
-    IncidentConfig,
-    IncidentStudy,
-    Map,
-)
+from sengu.experiments.study.estimators.incident_mode import IncidentConfig
 
 COMMAND = ("run", "deck-redis", "--profile", "clean-lab", "--estimator", "incident")
-SMALL = ("--incidents", "1", "--workers", "1")
-
-
-@pytest.fixture(scope="module", autouse=True)
-def each_study_once() -> Iterator[None]:
-    """Cache studies, so that tests of different output formats share one simulation."""
-    run_uncached, cache = rare_events.run_incident_study, dict[str, IncidentStudy]()
-
-    def run_cached(
-        order: IncidentConfig, map_over: Map, progress: Callable[[int], object]
-    ) -> IncidentStudy:
-        key = repr(order)
-        if key not in cache:
-            cache[key] = run_uncached(order, map_over, progress)
-        return cache[key]
-
-    with pytest.MonkeyPatch.context() as patch:
-        # Half the real minimum, since only the output is tested here.
-        patch.setattr(study, "_MIN_STREAMS", 16)
-        patch.setattr(rare_events, "run_incident_study", run_cached)
-        yield
+SMALL = ("--incidents", "200", "--workers", "1")
 
 
 @pytest.mark.slow
@@ -50,14 +23,14 @@ def test_the_table_and_json_agree(capsys: pytest.CaptureFixture[str]) -> None:
     assert main([*COMMAND, *SMALL]) == 0
     printed = capsys.readouterr().out
     assert "downtime, min/year, under clean-lab, one incident at a time" in printed
-    assert "512" in printed and "95 % CI" in printed
+    assert "95 % CI" in printed
     assert max(map(len, printed.splitlines())) <= 100
 
     assert main([*COMMAND, *SMALL, "--json"]) == 0
     document = json.loads(capsys.readouterr().out)
     (row,) = document["rows"]
     assert (document["seed"], document["estimator"]) == (0, "incident")
-    assert row["metric"] == "downtime, min/year" and row["incidents"] == 512
+    assert row["metric"] == "downtime, min/year" and row["incidents"] >= 200
     assert 0.1 < row["estimate"] < 50 and row["low"] < row["estimate"] < row["high"]
     assert format_range(row["low"], row["high"]) in printed
     assert row["seen"] >= row["effective"] > 1 and row["states"] >= 1

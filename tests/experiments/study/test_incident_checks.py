@@ -17,7 +17,6 @@ from sengu.experiments.results.summary import summarise_stored
 from sengu.experiments.results.summary_table import _caption
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.study.decision import Decision
-from sengu.experiments.study.estimators.importance_sampling.yearly_mean import Estimate
 from sengu.experiments.study.execution import run_study
 from sengu.experiments.study.incident_looks import IncidentChecks
 from sengu.experiments.study.plan import Study, StudyPoint
@@ -26,7 +25,6 @@ from sengu.experiments.study.stopping import Costs, Look, Stopping
 from sengu.models.assembly.design.design import DesignSpec
 from tests.support.lone_design import LONE
 from tests.support.shipped_specs import design_of, profile_of
-from tests.validation.coverage.estimators import POINT, ToyIncidents
 
 LAB = "clean-lab"
 A, B = PointMetric("a", LAB, "downtime"), PointMetric("b", LAB, "downtime")
@@ -36,9 +34,8 @@ def mean(estimate: float, low: float, high: float | None) -> Interval:
     return Interval(estimate, low, high, "known", 1024, 100)
 
 
-def estimate(value: float, error: float, gathered: float = 0.0) -> Estimate:
-    interval = mean(value, value - 2 * error, value + 2 * error)
-    return Estimate(interval, error, 100.0, gathered, 1.0, 1.0)
+def estimate(value: float, error: float) -> Interval:
+    return mean(value, value - 2 * error, value + 2 * error)
 
 
 def test_the_difference_of_two_means_keeps_their_asymmetry() -> None:
@@ -79,8 +76,6 @@ def test_incidents_decide_between_the_designs_of_an_undecided_profile() -> None:
     )
     assert [reach.design for reach in reaches] == ["a", "b"] and reaches[0].share < 1
     assert reaches[1] == closed
-    undersampled_means = {A: estimate(9, 0.1, gathered=0.7), B: estimate(3, 0.1)}
-    assert next(goal.measure_with_incident_means([open_], undersampled_means)).share == math.inf
 
 
 def test_a_higher_confidence_widens_the_interval() -> None:
@@ -96,31 +91,30 @@ def test_years_continue_if_they_are_cheaper() -> None:
     """If this fails, a thousand incidents would be simulated where ten more years suffice."""
     point = StudyPoint("a", design_of("deck-redis"), LAB, profile_of(LAB))
     goal = Precision(0.05, incidents=True)
-    looks = IncidentChecks(Study((point,), 1000, precision=goal), map, lambda incidents: None)
+    looks = IncidentChecks(Study((point,), 1000, precision=goal), map, lambda times: None)
     near = Look(100, (GoalDistance("a", LAB, "downtime", 1.05 * goal.bound, 50),))
     assert (
         looks.run_check(near, Costs(1000.0, 100.0), lambda times: True) is None
-        and not looks.studies
+        and not looks.samples
     )
     unsupported = Look(100, (GoalDistance("a", LAB, "recovery-debt", 9.0, 50),))
     assert (
         looks.run_check(unsupported, Costs(1000.0, 100.0), lambda times: True) is None
-        and not looks.studies
+        and not looks.samples
     )
 
 
-def test_incident_mode_pauses_when_over_budget() -> None:
-    """Incident mode pauses when long double faults make it slower than simulating years."""
-    goal = Precision(0.3, incidents=True)
-    study = Study((POINT,), 10_000, precision=goal)
-    open_ = (GoalDistance("toy", "toy", "downtime", math.inf, 0),)
-    at_once, halted = (ToyIncidents(study, 0, {"toy": 1.0}) for _ in range(2))
-    direct = at_once.run_check(Look(100, open_), Costs(1e6, 1.0), lambda times: True)
-    assert halted.run_check(Look(100, open_), Costs(100.0, 1.0), lambda times: True) is None
-    (work,) = halted.works.values()
-    assert 10_000 < work.events < 12_000 and 0 < work.incidents < 1024
-    later = halted.run_check(Look(1000, open_), Costs(100.0, 1.0), lambda times: True)
-    assert direct is not None and later is not None and later.reaches == direct.reaches
+def test_incidents_wait_until_the_years_have_cost_as_much() -> None:
+    """If this fails, incidents of unknown use could cost far more than the years so far."""
+    point = StudyPoint("a", parse_spec(LONE, "lone", DesignSpec), LAB, profile_of("no-faults"))
+    started: list[float] = []
+    study = Study((point,), 10_000, precision=Precision(0.3, incidents=True))
+    checks = IncidentChecks(study, map, started.append)
+    unknown = (GoalDistance("a", LAB, "downtime", math.inf, 0),)
+    for years, starts in ((100, 0), (1024, 1), (2048, 1)):
+        # The model does not apply here, so it is tried only once.
+        assert checks.run_check(Look(years, unknown), Costs(100.0, 100.0), lambda _: True) is None
+        assert len(started) == starts
 
 
 def test_a_study_can_end_in_incident_mode_and_stores_its_means(tmp_path: Path) -> None:
@@ -133,12 +127,15 @@ def test_a_study_can_end_in_incident_mode_and_stores_its_means(tmp_path: Path) -
     document = json.loads((tmp_path / "complete.json").read_text("utf-8"))["stopping"]
     stopping = Stopping.from_json(document)
     assert stopping.to_json() == document and stopping.is_goal_reached
-    assert [(look.years, look.incidents) for look in stopping.looks] == [(100, 0), (100, 1024)]
+    first, last = stopping.looks
+    assert (first.years, first.incidents, last.years) == (100, 0, 100) and last.incidents >= 1024
     [summary] = result.summaries()
     number = summary.numbers["unserved_minutes_per_year"]
     by_years = summarise_stored(tmp_path)[0].numbers["unserved_minutes_per_year"]
     assert number.period == INCIDENT and by_years.low < number.estimate < by_years.high
-    assert "Estimated from 1,024 individual incidents per design" in _caption([summary])
+    assert f"Estimated from {last.incidents:,} individual incidents per design" in _caption(
+        [summary]
+    )
 
 
 @pytest.mark.slow
@@ -147,7 +144,6 @@ def test_incidents_can_rank_designs() -> None:
     designs = ["deck-redis", "deck-redis-never-moved"]
     comparison = sengu.run(designs, "cloud-2015", years=20, decide="downtime").compare()
     assert comparison.decisions[0].startswith("deck-redis has less downtime")
-    # The number of incidents needed is random: 1,024 to 4,096.
     match = re.match(
         r"Decided after (\d+) years and [\d,]+ single incidents", comparison.decisions[-1]
     )

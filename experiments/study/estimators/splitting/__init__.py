@@ -3,8 +3,7 @@
 The method suits events that need several simultaneous faults. A year that reaches a higher level
 (more active faults) is continued several times with different random numbers, and each continuation
 gets a correspondingly lower weight. It is exact for every design, including non-exponential
-distributions and scheduled switchovers. If two faults suffice and all distributions are
-exponential, incident mode is faster.
+distributions and scheduled switchovers. If two faults suffice, the annual model is faster.
 
 The method is RESTART: M. Villén-Altamirano and J. Villén-Altamirano, "The rare event simulation
 method RESTART: efficiency analysis and guidelines for its application", LNCS 5233 (2011) 509-547.

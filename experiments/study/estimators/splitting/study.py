@@ -1,9 +1,9 @@
 """A splitting study: the mean over independent roots and their branches.
 
-The roots are the same years that ``sengu run`` simulates, which gives every study a built-in check:
-the mean over the trees has the same expected value as the mean over the roots alone. The interval
-is that of a mean over years (``experiments/results/statistics/compound_poisson.py``), with one tree
-per year.
+The roots are the years of ``sengu run --fresh-start``, so the result is that of the first year of
+service. They give every study a built-in check: the mean over the trees has the same expected value
+as the mean over the roots alone. The interval is that of a mean over years
+(``experiments/results/statistics/compound_poisson.py``), with one tree per year.
 """
 
 from __future__ import annotations
