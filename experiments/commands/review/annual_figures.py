@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import compress
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.annual.harm import NEGLIGIBLE
@@ -50,14 +51,16 @@ class Effect(NamedTuple):
 
 def format_risk(risk: float) -> str:
     """Format a split-brain risk; one that is too small to matter is ``under 0.1 %``."""
-    return "under 0.1 %" if 0 < risk < 0.001 else format_percent(risk)
+    return format_percent(risk) if risk >= 0.001 else "under 0.1 %" if risk else "none seen"
 
 
 def list_headline_numbers(review: Review, design: str, profile: str) -> list[HeadlineNumber]:
     """Return the availability, downtime, split-brain risk and lost writes of a design."""
     year = review.annual[design, profile]
     downtime, lost = (_build_mean(year, harm) for harm in ("down_s", "writes_lost"))
-    risk = _build_number("split-brain risk", year.risk(review.plan.long_split_brain_s), format_risk)
+    risks = year.risk(review.plan.long_split_brain_s)
+    risk = _build_number("split-brain risk", risks, format_percent)
+    risk = risk._replace(estimate=format_risk(risks.estimate))
     if year.mean_of("split_brain_s") >= NEGLIGIBLE["split_brain_s"]:
         risk = risk._replace(remark=f"two masters: {format_mean(year, 'split_brain_s')} a year")
     return [_build_availability(year), downtime, risk, lost]
@@ -71,8 +74,8 @@ def _build_mean(year: YearlyTotal, harm: str) -> HeadlineNumber:
 
 def _build_number(label: str, value: Interval, formatter: Formatter) -> HeadlineNumber:
     if not value.estimate:
-        bound = formatter(value.high) if value.high else ""
-        return HeadlineNumber(label, "none seen", "at most " * bound[:1].isdigit() + bound)
+        bound = f"at most {formatter(value.high)}" if value.high else ""
+        return HeadlineNumber(label, "none seen", bound)
     return HeadlineNumber(label, *value.text_parts(formatter, brief=True))
 
 
@@ -94,6 +97,17 @@ def describe_sample(review: Review) -> str:
         return f"Means over {SERVICE_LIFE_YEARS} years of service."
     describers = describe_method, describe_first_year, describe_escalation
     return " ".join(filter(None, (describe(year) for describe in describers)))
+
+
+def describe_rate_ranges(review: Review) -> str:
+    """List each row's downtime under uncertain failure rates; empty if the rates are exact."""
+    has_several = len(review.designs) > 1, len(review.profiles) > 1
+    ranges = [
+        f"{text} ({', '.join(compress(names, has_several))})"
+        for names, year in review.annual.items()
+        if (text := format_rate_range(year, "down_s"))
+    ]
+    return f"With uncertain failure rates, the downtime is {join_words(ranges)}." * bool(ranges)
 
 
 def describe_yearly_cost(year: YearlyTotal, hosts: int, prices: Prices) -> str:

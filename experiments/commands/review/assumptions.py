@@ -10,7 +10,7 @@ from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.formatting import format_percent, format_rate, format_seconds
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.world.faults import resolve_targets
-from sengu.experiments.spec.phrases import join_words, pluralise
+from sengu.experiments.spec.phrases import capitalise_first, join_words, pluralise
 from sengu.experiments.study.analysis.assumed_rates import TARGET_LABELS, describe_assumed_sites
 from sengu.sim.clock import YEAR_S
 
@@ -79,7 +79,7 @@ def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
     for name, profile in review.profiles.items():
         yield "Failure rates", f"Profile {name}. {describe_assumed_sites(widest, name, profile)}"
         if cause := main_cause(review.annual[review.subject, name], profile):
-            yield "Main cause", cause
+            yield "Main cause", capitalise_first(cause)
     if not review.stored.estimates and any(round(s.years) < FEW_YEARS for s in review.summaries):
         yield "Small sample", "The appendix and any SLO are based on few simulated years."
 

@@ -125,6 +125,8 @@ def _describe_bad_year(years: Sequence[YearlyTotal]) -> str:
     if not min(bad_s, default=0.0):
         return "Downtime in a bad year"
     amount = format_range(min(bad_s), max(bad_s), format_seconds)
+    if len(bad_s) > 1:
+        return f"Downtime that 1 year in 20 exceeds: {amount}"
     return f"1 year in 20 has over {amount} of downtime"
 
 
@@ -150,7 +152,7 @@ def plot_trade_off(years: Mapping[str, YearlyTotal], long_s: float) -> Chart | N
             [(centre[0], y.locate(end or 0.0)) for end in (up.low, up.high)],
         )
         series.append(Series(choose_colour(index), bars, centre, design))
-    return Chart(f"Downtime against {name}: lower left is better", x, y, series, {})
+    return Chart(f"Downtime against {name} (lower left is better)", x, y, series, {})
 
 
 def place_labels(series: Sequence[Series]) -> list[tuple[Series, Point, str]]:
@@ -174,7 +176,10 @@ def place_labels(series: Sequence[Series]) -> list[tuple[Series, Point, str]]:
 
 def list_cause_bars(year: YearlyTotal) -> list[Bar]:
     """Return a bar for each main cause of downtime, and one for the others."""
-    causes = [(cause_label(cause), down_s) for cause, down_s in year.downtime_by_cause.items()]
+    causes = [
+        (cause_label(cause).replace("-", " "), down_s)
+        for cause, down_s in year.downtime_by_cause.items()
+    ]
     total_s = sum(down_s for _, down_s in causes)
     shown = [cause for cause in causes[:_MAX_CAUSES] if cause[1] >= 0.01 * total_s]
     if (others_s := sum(down_s for _, down_s in causes[len(shown) :])) >= 0.01 * total_s > 0:

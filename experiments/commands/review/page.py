@@ -18,7 +18,7 @@ from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.fmea.table import finding_command
-from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.results.formatting import format_odds, format_seconds
 from sengu.experiments.results.wrapping import keep_units_attached
 from sengu.experiments.spec.completion import format_assumptions
 from sengu.experiments.spec.phrases import pluralise
@@ -40,6 +40,7 @@ _HELPERS: Final = {
     "describe_differences": describe_differences,
     "draw": draw,
     "build_fault_rows": build_fault_rows,
+    "format_odds": format_odds,
     "format_seconds": format_seconds,
     "format_assumptions": format_assumptions,
     "finding_command": finding_command,

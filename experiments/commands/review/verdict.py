@@ -6,15 +6,17 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import format_mean
-from sengu.experiments.commands.review.annual_figures import list_effects
+from sengu.experiments.commands.review.annual_figures import format_risk, list_effects
 from sengu.experiments.fmea.annual_effect import AnnualEffect, total_harm_s
 from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
 from sengu.experiments.results.formatting import (
     format_elapsed,
     format_odds,
+    format_percent,
     format_range,
     format_seconds,
 )
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.spec.phrases import capitalise_first, join_words
 from sengu.experiments.study.analysis.promise import error_budget_s, format_exact_percent
@@ -48,17 +50,14 @@ def build_verdict(review: Review) -> Verdict:
 def describe_slo(slo: Promise) -> str:
     """Describe how often an SLO is missed, and whether that is acceptable."""
     budget = format_elapsed(error_budget_s("month", slo.share))
-    target = f"{format_exact_percent(slo.share)} ({budget} of downtime)"
-    return f"{capitalise_first(slo.rate)} misses {target}: {judge_slo(slo)}."
-
-
-def judge_slo(slo: Promise) -> str:
-    """Compare the missed months with the accepted share: ``too often (limit: 1 month in 100)``."""
+    target = f"the monthly SLO of {format_exact_percent(slo.share)} ({budget} of downtime)"
+    limit = f"the limit of {format_odds(slo.at_most, 'month')}"
     doubt = (
-        f"depends on the rate of {cause_label(slo.to_count)}" if slo.to_count else "inconclusive"
+        f"depends on the rate of {cause_label(slo.to_count)}" if slo.to_count else "is uncertain"
     )
-    verdict = {"yes": "acceptable", "no": "too often"}.get(slo.answer, doubt)
-    return f"{verdict} (limit: {format_odds(slo.at_most, 'month')})"
+    verdicts = {"yes": f"That is within {limit}", "no": f"That exceeds {limit}"}
+    verdict = verdicts.get(slo.answer, f"Whether it stays within {limit} {doubt}")
+    return f"{capitalise_first(slo.rate)} misses {target}. {verdict}."
 
 
 def describe_contrast(review: Review) -> str:
@@ -101,7 +100,7 @@ def _find_fix(review: Review) -> Iterator[tuple[str, str]]:
         effect = AnnualEffect(before, years[instruction])
         if effect.gains and total_harm_s(effect.after) < total_harm_s(before):
             effects = list_effects(effect, review.plan.long_split_brain_s)
-            figures = "; ".join(f"{label} {old} → {new}" for label, old, new in effects)
+            figures = "; ".join(f"{label} {old}\xa0→\xa0{new}" for label, old, new in effects)
             yield "Best fix", f"{instruction}. Per year: {figures}."
 
 
@@ -118,7 +117,7 @@ def _compare_designs(review: Review) -> Verdict:
     if len(recommended) > 1:
         title = "The better design depends on the failure profile"
     elif any(recommended):
-        title = f"Take {recommended.pop()}"
+        title = f"Take {(name := recommended.pop())}{_describe_lead(review, name)}"
     elif 0 < len(beaten) < len(names):
         rest = "the others are a trade-off" if is_trade_off else "no other design is clearly best"
         title = f"Rule out {join_words(beaten)}; {rest}"
@@ -133,6 +132,25 @@ def _compare_designs(review: Review) -> Verdict:
         for profile, advice in recommendations.items()
     ]
     return Verdict(title, lines)
+
+
+def _describe_lead(review: Review, name: str) -> str:
+    """Quantify the recommended design's lead over all others, if it has one under one profile."""
+    advice, *other_profiles = review.recommendations.values()
+    years = {QUOTED.format(design): year for (design, _), year in review.annual.items()}
+    own, long_s = years.pop(name), review.plan.long_split_brain_s
+    leads = set.intersection(*({*advice.decisive.get((name, other), ())} for other in years))
+    if SPLIT_BRAIN_RISK in leads and not other_profiles:
+        risks = [year.risk(long_s).estimate for year in years.values()]
+        others = format_range(min(risks), max(risks), format_percent)
+        risk = own.risk(long_s).estimate
+        own_text = f"a split-brain risk of {format_risk(risk)}" if risk else "no split brain seen"
+        return f": {own_text}, against {others}"
+    if DOWNTIME in leads and not other_profiles:
+        means_s = [year.mean_of("down_s") for year in years.values()]
+        others = format_range(min(means_s), max(means_s), format_seconds)
+        return f": {format_mean(own, 'down_s')} of downtime a year, against {others}"
+    return ""
 
 
 def _is_beaten(name: str, advice: Recommendation) -> bool:

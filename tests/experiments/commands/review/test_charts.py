@@ -1,0 +1,68 @@
+"""The title and the charts of the review page show what the annual estimates say."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+from typing import Any
+
+import numpy as np
+import pytest
+
+from sengu.experiments.commands.review import charts, verdict
+from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
+from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.study.analysis.recommendation import Recommendation
+
+
+def make_year(down_s: float, risk: float = 0.0, lost: float = 0.0) -> Any:
+    """Return an estimate whose annual downtime is exponential with this mean."""
+
+    def estimate(value: float) -> Interval:
+        return Interval(value, 0.9 * value, 1.1 * value, "given", 1, 1)
+
+    totals = -down_s * np.log(np.linspace(0.00005, 1, 10_000))
+    return SimpleNamespace(
+        interval_of=lambda harm: estimate({"down_s": down_s, "writes_lost": lost}[harm]),
+        risk=lambda long_s: estimate(risk),
+        distribution=SimpleNamespace(
+            totals=lambda: totals, quantile=lambda p: estimate(float(np.quantile(totals, p)))
+        ),
+    )
+
+
+def test_the_curve_and_the_slo_are_where_their_axes_say() -> None:
+    """If this fails, a reader would take a wrong probability or error budget from the chart."""
+    chart = charts.plot_exceedance({"a": make_year(600)}, 0.9999)
+    assert chart is not None and chart.title == "1 year in 20 has over 30 min of downtime"
+    xs, ys = zip(*chart.series[0].lines[0], strict=True)
+    assert np.interp(chart.x.locate(600), xs, ys) == pytest.approx(chart.y.locate(1 / np.e), abs=1)
+    assert [*chart.marks] == [pytest.approx(chart.x.locate(52.6 * 60), abs=0.2)]
+
+
+def test_designs_without_harm_have_no_charts() -> None:
+    """If this fails, a profile without faults would end in a division by zero."""
+    years = {"a": make_year(0), "b": make_year(0)}
+    assert charts.plot_exceedance(years, 0.999) is charts.plot_trade_off(years, 60) is None
+
+
+@pytest.mark.parametrize(("risk", "axis"), [(0.2, "split-brain risk"), (0, "lost writes a year")])
+def test_the_trade_off_shows_the_harm_that_occurs(risk: float, axis: str) -> None:
+    """If this fails, designs without split brain would all lie on one axis, with one label."""
+    years = {name: make_year(120, risk, lost=5) for name in ("same", "alike")}
+    chart = charts.plot_trade_off(years, 60)
+    assert chart is not None and chart.y.title == axis
+    first, second = (position for _, position, _ in charts.place_labels(chart.series))
+    assert abs(first[1] - second[1]) >= 14
+
+
+def test_the_title_rules_out_a_design_that_another_beats() -> None:
+    """If this fails, a trade-off between two designs would hide that the third is worse."""
+    a, b, c = "“a”", "“b”", "“c”"
+    decisive = {(x, y): () for x in (a, b, c) for y in (a, b, c) if x != y}
+    decisive |= {(a, b): (DOWNTIME,), (b, a): (WRITES_LOST,), (a, c): (DOWNTIME,)}
+    review: Any = SimpleNamespace(
+        designs=dict.fromkeys("abc"),
+        recommendations={"any": Recommendation("", "trade-off", "why.", {}, (), decisive)},
+        results=SimpleNamespace(slo_results=[], decisions=()),
+    )
+    assert verdict.build_verdict(review).title == "Rule out “c”; the others are a trade-off"
