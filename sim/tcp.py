@@ -57,21 +57,30 @@ SYNS_LINEAR_NS: Final = tuple(
 )
 
 
+@lru_cache
+def _syn_timers_ns(retries: int, schedule_ns: tuple[int, ...]) -> tuple[int, ...]:
+    """Return the SYN times of one connection attempt, followed by the time of its failure.
+
+    The attempt fails at the first timer after the time that ``retries`` doubling waits would take,
+    even with linear timeouts (``tcp_write_timeout`` in ``net/ipv4/tcp_timer.c``).
+    """
+    linear, limit_s = len(schedule_ns) - len(SYNS_DOUBLING_NS), 2 ** (retries + 1) - 1
+    timers_s = (*range(linear), *(linear + 2**attempt - 1 for attempt in range(retries + 2)))
+    count = sum(at_s < limit_s for at_s in timers_s)
+    return tuple(from_seconds(float(at_s)) for at_s in timers_s[: count + 1])
+
+
 def syn_tries_ns(retries: int, schedule_ns: tuple[int, ...]) -> tuple[int, ...]:
     """Return the SYN times of one connection attempt, in ns after the first.
 
     ``retries`` is tcp_syn_retries. ``schedule_ns`` is SYNS_DOUBLING_NS or SYNS_LINEAR_NS.
     """
-    linear = len(schedule_ns) - len(SYNS_DOUBLING_NS)
-    early = tuple(from_seconds(float(attempt)) for attempt in range(linear))
-    late = (from_seconds(linear + 2.0**attempt - 1.0) for attempt in range(retries + 1))
-    return (*early, *late)
+    return _syn_timers_ns(retries, schedule_ns)[:-1]
 
 
 def syn_timeout_ns(retries: int, schedule_ns: tuple[int, ...]) -> int:
     """Return the connect timeout in ns. For 6 retries it is 127 s, or 131 s since Linux 6.5."""
-    linear = len(schedule_ns) - len(SYNS_DOUBLING_NS)
-    return from_seconds(linear + 2.0 ** (retries + 1) - 1.0)
+    return _syn_timers_ns(retries, schedule_ns)[-1]
 
 
 def compute_resume_time(

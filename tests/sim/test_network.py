@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import pytest
+
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Kernel
 from sengu.sim.network import Network
+from sengu.sim.tcp import SYNS_LINEAR_NS, syn_timeout_ns
 from tests.benchmarks.size import measured
 
 HOSTS = ("a", "b", "c", "d", "e", "users")
@@ -56,3 +59,9 @@ def test_idle_hosts_add_no_events() -> None:
     """If this fails, the cost of a design would grow with its hosts instead of its faults."""
     few, many = measured("idle", 5), measured("idle", 300)
     assert few[2] == many[2] > 0
+
+
+@pytest.mark.parametrize(("retries", "measured_s"), [(1, 3.1), (2, 7.1), (3, 19.5), (4, 35.5)])
+def test_a_connect_times_out_as_on_linux(retries: int, measured_s: float) -> None:
+    """If this fails, a low tcp_syn_retries would not shorten a connect as it does on Linux 7.3."""
+    assert syn_timeout_ns(retries, SYNS_LINEAR_NS) / 1e9 == pytest.approx(measured_s, abs=0.6)
