@@ -139,6 +139,11 @@ class PostgresqlServer(ReplicatedData):
         )
 
     @property
+    def blocks_writes(self) -> bool:
+        """Whether commits wait for a synchronous standby, so that clients get no reply."""
+        return self.phase == "open" and not (self.read_only or self._has_enough_sync_standbys)
+
+    @property
     def refusal(self) -> tuple[str, str]:
         """The reason why a running primary acknowledges no writes, and the option responsible."""
         if not self._has_enough_sync_standbys:
