@@ -482,6 +482,12 @@ TYPICAL: Final[Rules] = {
         ),
     },
     MonitorSpec: {"version": Rule(_monitor_version)},
+    NetworkSpec: {
+        "unreachable-hosts": Rule(
+            lambda context: "reported-in-site" if context.block_at("mysqlfailover") else None,
+            "so mysqlfailover needs 1 to 2 min for a dead host at its site, and 16 min elsewhere",
+        )
+    },
     PostgresqlSpec: {
         "restart": Rule(
             lambda context: None if _has_own_manager(context) else RESTART_DELAY, "as systemd does"

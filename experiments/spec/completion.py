@@ -31,6 +31,7 @@ _QUANTITY: Final = re.compile(r"[0-9.]+([a-z]+|/s)")
 _SAFEGUARDS: Final = {
     "track-script": "a track-script for HAProxy",
     "on-marked-down": "on-marked-down shutdown-sessions",
+    "unreachable-hosts": "unreachable-hosts reported-in-site",
 }
 """Descriptions of safeguards by key. Assuming one hides a weakness if the real system lacks it."""
 

@@ -127,9 +127,9 @@ MYSQL: Final = System(
     name="mysql",
     evidence=Evidence(
         "MySQL",
-        Level.FITTED,
-        "The model follows the manual. Replica timeouts and semi-synchronous waits were compared "
-        "with 8.4.2.",
+        Level.PREDICTED,
+        "Lost writes and semi-synchronous waits in failovers of 5.7.20 were predicted and then "
+        "measured. Replication lag and crash recovery times are assumed.",
     ),
     omits=(
         "Purged binary logs, filters, multi-threaded replicas, conflicts that stop the SQL thread, "

@@ -136,7 +136,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
                 or tool.is_blocked
                 or any(tool.link(slave).is_abandoned and slave.listening for slave in tool.slaves)
                 or tool.mode == "fail" != tool.spec.failover_mode
-                or (tool.phase == "calm" and tool.master.address != master.address)
+                or (tool.phase in ("calm", "starting") and tool.master.address != master.address)
             )
         )
 

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.hosts.thread import ProgramExit, Work
+from sengu.models.base.hosts.thread import ProgramExit, Wait, Work
 from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:
@@ -59,6 +59,11 @@ _NOTICE_NS: Final = 10 * NS_PER_S
 def start_up(tool: MysqlFailover) -> Work[None]:
     """Run the steps before the loop. Raises ProgramExit if a required server is unreachable."""
     connections = tool.connections
+    if tool.exit_reason == "master-unreachable" and tool.process.supervisor is not None:
+        # Each further start would fail alike, too slowly for systemd's start limit, so the whole
+        # restart loop is simulated as one wait.
+        yield Wait(None, lambda: connections.connect_outcome(tool.master) != "silent")
+    tool.exit_reason = ""
     if not (yield from connections.connect(tool.master_link)):
         raise ProgramExit("master-unreachable")
     for slave in tool.slaves:

@@ -92,8 +92,9 @@ MYSQLFAILOVER: Final = System(
     name="mysqlfailover",
     evidence=Evidence(
         "mysqlfailover",
-        Level.FITTED,
-        "Timers follow the source code. Detection times were compared with real 1.6.5 failovers.",
+        Level.PREDICTED,
+        "Whole failovers of 1.6.5, with and without fencing, were predicted and then measured. "
+        "Start-up and shutdown are less accurate.",
     ),
     unit="mysqlfailover",
     package="mysql-utilities",

@@ -80,6 +80,7 @@ class MysqlFailover(Entity):
     began_ns: int = hidden(0)
     alarm_ns: int = hidden(0)
     is_exiting: bool = hidden(False)
+    exit_reason: str = hidden("")
     command_line: CommandLine = hidden(CommandLine("", (), (), force=False))
 
     def __init__(
@@ -420,6 +421,6 @@ class MysqlFailover(Entity):
 
     def _on_exit(self, reason: str) -> None:
         """Exit after an uncaught exception. A daemon does so silently."""
-        self.is_exiting = True
+        self.is_exiting, self.exit_reason = True, reason
         self.record("exit", reason=reason)
         self.process.kill()

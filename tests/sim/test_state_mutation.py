@@ -25,11 +25,13 @@ import sengu
 from sengu import experiments, models, sim
 from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.experiments.simulation.timeline.collector import Collector
+from sengu.experiments.simulation.trials.causes import CauseRecorder
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.sim import state as observable
 from sengu.sim.clock import from_seconds
 from sengu.sim.state import Entity, StateError
 from tests.support.parameters import one_in
+from tests.support.prompt_operator import AT_ONCE
 from tests.support.shipped_specs import design_of
 from tests.support.short_trials import PROXIED_REDIS, run_faults
 from tests.validation.consistency.engines import make_stressed_run
@@ -46,6 +48,14 @@ SEMI_SYNC = (
     "mysql.foo-db.rpl-semi-sync-master-enabled=yes",
     "mysql.foo-db.rpl-semi-sync-slave-enabled=yes",
     "mysqlfailover.monitor.pedantic=yes",
+)
+FENCING = (
+    "address={vip: [db01, db02]}",
+    "applications.web.stores.foo-db.resolver=address",
+    "applications.web.stores.foo-db.lookup=vip",
+    "mysqlfailover.monitor.exec-before=power-off-old-master",
+    "mysqlfailover.monitor.exec-after=move-address",
+    "mysqlfailover.monitor.fencing.on-failure=abort",
 )
 IN_CONSUL = (
     "etcd=null",
@@ -137,6 +147,10 @@ def run_worlds() -> None:
     # HAProxy routes to two masters for a while, and connections expire.
     lifetime = ("applications.app.stores.shop.max-lifetime=2s",)
     run_faults(PROXIED_REDIS, "down redis@a at 10s for 40s", until_s=100, sets=lifetime)
+    # A hook fails to fence the old master, and the recorder of causes reads why.
+    fenced = design_of("deck-mysql", FENCING)
+    script = parse_script(fenced, ("isolate db01 at 10s refuse",))
+    run_trial(TrialConfig(fenced, script, from_seconds(300), people=AT_ONCE), CauseRecorder)
     scripted = sengu.design(WITH_SCRIPTS, scripts=[follow, once]).spec
     script = parse_script(scripted, ("delay east-west at 10s for 30s by 50ms",))
     # Only timelines read a script's state.

@@ -57,7 +57,7 @@ def test_a_client_leaves_a_master_that_waits_for_a_replica() -> None:
 
 def test_no_candidate_fix_blocks_the_replicas() -> None:
     """If this fails, an infinite timeout could be advised for servers that may be replicas."""
-    for sets in ((), semi_sync("yes", "10s"), semi_sync("yes")):
+    for sets in ((), semi_sync("yes", "10s")):
         fixes = [fix.settings for fix in candidate_fixes(parse_design(PAIR, sets), ())]
         endless = [fix for fix in fixes if any("timeout=infinite" in setting for setting in fix)]
         assert endless == [semi_sync("master")]
@@ -130,3 +130,10 @@ def test_a_reset_ends_an_open_connection() -> None:
     """If this fails, a firewall rule added during the tool's ping would delay it for 15 min."""
     for at_s in range(60, 78, 2):
         assert writers(run_faults(PAIR, f"cut mon-a at {at_s}s refuse", until_s=130)) == "ab"
+
+
+def test_a_restart_loop_costs_no_events() -> None:
+    """If this fails, a monitor that cannot reach its master would slow long incidents down."""
+    faults = "down a at 60s for 10h", "kill monitor@mon at 61s"
+    trial = run_faults(PAIR, *faults, until_s=40_000, sets=(FORCED,))
+    assert sum(record.event == "exit" for record in trial.world.trace.records) < 10

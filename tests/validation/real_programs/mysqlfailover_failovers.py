@@ -114,12 +114,17 @@ def _simulate(config: TrialConfig) -> dict[str, object]:
     return row
 
 
+def load_design(name: str, sets: Sequence[str] = ()) -> DesignSpec:
+    """Return one of the lab's designs, with ``--set`` overrides."""
+    file = DATA / "designs" / f"{name}.yaml"
+    return parse_spec(file.read_text(encoding="utf-8"), file.name, DesignSpec, sets)
+
+
 def predict(name: str) -> Samples:
     """Simulate a scenario with `SEEDS` seeds."""
     scenario = SCENARIOS[name]
-    file = DATA / "designs" / f"{scenario['design']}.yaml"
     sets = [f"{key}={value}" for key, value in scenario.get("set", {}).items()]
-    design = parse_spec(file.read_text(encoding="utf-8"), file.name, DesignSpec, sets)
+    design = load_design(scenario["design"], sets)
     script, until_ns = parse_script(design, scenario["faults"]), from_seconds(scenario["until"])
     rows = [_simulate(TrialConfig(design, script, until_ns, 0, seed)) for seed in range(SEEDS)]
     return {key: [row[key] for row in rows if key in row] for key in (*OUTCOMES, *SLACK)}

@@ -1,0 +1,51 @@
+"""Whole failovers, with clients and hooks, compared with the real mysqlfailover and MySQL."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import pytest
+
+from sengu.experiments.fmea.candidates import proposed_changes
+from tests.support.parameters import slow_unless
+from tests.validation.real_programs.mysqlfailover_failovers import (
+    SCENARIOS,
+    compare,
+    load_design,
+    predict,
+)
+
+OUTAGES: Final = ("outage_1_s", "outage_2_s")
+TIMES: Final = ("promoted_s", *OUTAGES)
+KNOWN_DIFFERENCES: Final = {
+    # The predicted outages are longer than the six measured ones.
+    "routed-silent": OUTAGES,
+    # The model leaves out how a daemon handles SIGTERM.
+    "term-foreground": ("last_promoted", "monitor_alive", *OUTAGES),
+    "term-detached": ("lost",),
+    # The lab's machine was overloaded, which delayed the tool by several seconds.
+    "absent-first-replica": TIMES,
+    "restart-with-force": TIMES,
+    "start-read-only": TIMES,
+    # One crash interrupted the health report, which is too rare to occur in 20 seeds.
+    "semi-sync": ("last_promoted", "monitor_alive", *OUTAGES),
+}
+QUICK: Final = ("semi-sync-infinite", "power-off-partition", "unreachable-abort", "move-address")
+
+
+@pytest.mark.parametrize("name", slow_unless(QUICK.__contains__, SCENARIOS))
+def test_the_model_agrees_with_the_real_failovers(name: str) -> None:
+    """If this fails, a failover or a fix no longer has the effect that was measured."""
+    rows = [row for row in compare(name, predict(name)) if not row.agrees]
+    assert [str(row) for row in rows if row.quantity not in KNOWN_DIFFERENCES.get(name, ())] == []
+
+
+@pytest.mark.parametrize(
+    "name", ["power-off-partition", "start-read-only", "semi-sync", "lossless-kill"]
+)
+def test_the_measured_fixes_are_those_that_sengu_proposes(name: str) -> None:
+    """If this fails, the advice has changed since it was tried on the real programs."""
+    scenario = SCENARIOS[name]
+    tried = {f"{key}={value}" for key, value in scenario["set"].items()}
+    changes = proposed_changes(load_design(scenario["design"]))
+    assert tried in [{*change.settings} for change in changes]
