@@ -28,6 +28,7 @@ from tests.validation.chains.outcomes import (
 
 MEASURED = read_trials(DATA / "random.csv")
 FROM_SEARCH = read_trials(DATA / "found.csv") | read_trials(DATA / "lasting.csv")
+FIXES = read_trials(DATA / "fixes.csv")
 HUNG_REPLICAS = ("hang redis@b at 5s for 2s", "hang redis@c at 5s for 2s")
 
 
@@ -47,6 +48,13 @@ def test_a_chain_from_the_search_happens_as_predicted(name: str) -> None:
     """If this fails, a confirmed prediction has changed, or the known miss redis-s03 is fixed."""
     chain, measured = FROM_SEARCH[name]
     assert bool(find_contradictions(measured, simulate(chain, 20))) == (name == "redis-s03")
+
+
+@pytest.mark.parametrize("name", slow_unless(lambda name: name.startswith("majority"), FIXES))
+def test_a_fix_has_the_measured_effect(name: str) -> None:
+    """If this fails, sengu would promise an effect that the fix does not have on real servers."""
+    chain, measured = FIXES[name]
+    assert not find_contradictions(measured, simulate(chain, 12))
 
 
 @pytest.mark.parametrize("name", ["redis-x01", "redis-x02", "redis-h04", "redis-h12", "patroni-x4"])
