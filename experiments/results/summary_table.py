@@ -163,8 +163,6 @@ def _describe_sample(summary: DesignSummary) -> str:
         return f"no run finished{failed}"
     if summary.observation == INCIDENT:
         return f"{summary.runs:,} simulated incidents"
-    if summary.observation == INCIDENT:
-        return f"{summary.runs:,} incidents"
     per_year = short_number(summary.outages / summary.years)
     return f"{summary.runs} {summary.period}s{failed}, {per_year} outages a year (of any length)"
 
