@@ -15,7 +15,16 @@ from typing import Final, NamedTuple
 import numpy as np
 
 from sengu.experiments.annual.cells import Cell
-from sengu.experiments.annual.harm import DOWN, LONG, NEGLIGIBLE, Floats, harm_names
+from sengu.experiments.annual.harm import (
+    DOWN,
+    LONG,
+    LOST,
+    MEASURED,
+    NEGLIGIBLE,
+    SPLIT,
+    Floats,
+    harm_names,
+)
 from sengu.experiments.annual.incidents import History, IncidentRunner, NotIntegrable, Outcome
 from sengu.experiments.annual.model import AnnualModel, pool_rates
 from sengu.experiments.annual.overlaps import Overlaps
@@ -43,11 +52,9 @@ _MAX_LOAD: Final = 0.1
 _FRESH_WORLDS: Final = 4
 _MAX_HISTORIES: Final = 8
 
-_HEADLINE: Final = slice(LONG + 1)
-_TOLERANCES: Final = np.array([1.0, 2.0, 3.0, 1.5])
-"""Heuristic: the acceptable error of downtime, split brain, lost writes and long split brains, in
-multiples of `Effort.error_share`.
-"""
+_TARGETED: Final = [DOWN, SPLIT, LOST, LONG, MEASURED.index("false_removals")]
+_TOLERANCES: Final = np.array([1.0, 2.0, 3.0, 1.5, 3.0])
+"""Heuristic: the acceptable error of each targeted harm, in multiples of `Effort.error_share`."""
 
 _NEGLIGIBLE_OVERLAP: Final = 0.001
 """Heuristic: overlaps are not simulated if their exposure is below this share of the downtime."""
@@ -72,7 +79,7 @@ class Effort(NamedTuple):
 
 
 class _Candidate(NamedTuple):
-    """A sample: the variance of its headline harms, and the cost and function that double it."""
+    """A sample: the variance of its targeted harms, and the cost and function that double it."""
 
     variances: Floats
     cost: int
@@ -251,7 +258,7 @@ class Integration:
         """Double the samples that matter most; return False if the effort is spent."""
         model, start = AnnualModel(self.table(), self.sources), self.cost
         candidates = [*self._candidates(model)]
-        variances = sum((candidate.variances for candidate in candidates), np.zeros(LONG + 1))
+        variances = sum((candidate.variances for candidate in candidates), np.zeros(len(_TARGETED)))
         goals = (effort.error_share * _TOLERANCES * _levels(model)) ** 2
         budget = effort.max_events
         if start >= budget and variances[DOWN] > 2 * goals[DOWN]:
@@ -271,7 +278,7 @@ class Integration:
 
     def _candidates(self, model: AnnualModel) -> Iterator[_Candidate]:
         """Yield each sample that can be doubled."""
-        shifts = model.gradient @ model.state_rewards()[:, _HEADLINE]
+        shifts = model.gradient @ model.state_rewards()[:, _TARGETED]
         for cell, sample in zip(self._all_cells(), model.table.cells, strict=True):
             simulate = partial(self._simulate, cell.state)
             refine = partial(cell.refine, self._histories[cell.state], simulate)
@@ -279,7 +286,7 @@ class Integration:
             yield _Candidate(variances, cell.refinement_cost, refine)
         if (overlaps := self._overlaps) is not None:
             pairs = slice(-overlaps.size, None)
-            terms = model.frequencies[pairs, None] * model.harms[pairs, _HEADLINE]
+            terms = model.frequencies[pairs, None] * model.harms[pairs][:, _TARGETED]
             variances = overlaps.size * terms.var(axis=0)
             variances[DOWN] += (overlaps.exposure_s / overlaps.size) ** 2
             refine = partial(overlaps.refine, self._histories, self._runner)
@@ -287,19 +294,19 @@ class Integration:
 
 
 def _levels(model: AnnualModel) -> Floats:
-    """Return the levels to which the errors of the headline harms are relative.
+    """Return the levels to which the errors of the targeted harms are relative.
 
     Heuristic: a split brain that is short beside the downtime needs less precision, and so does a
-    risk below 5 %.
+    risk below 5 %, or less than one false removal a year.
     """
-    means = np.abs(model.frequencies @ model.harms[:, _HEADLINE])
-    levels: Floats = np.maximum(means, [0.0, means[DOWN] / 2, 0.0, 0.05])
+    means = np.abs(model.frequencies @ model.harms[:, _TARGETED])
+    levels: Floats = np.maximum(means, [0.0, means[DOWN] / 2, 0.0, 0.05, 1.0])
     levels[:LONG] += [*NEGLIGIBLE.values()]
     return levels
 
 
 def _cell_variances(model: AnnualModel, cell: CellSample, shifts: Floats) -> Floats:
-    """Return the variance that a cell adds to each headline harm, including its hidden outcomes.
+    """Return the variance that a cell adds to each targeted harm, including its hidden outcomes.
 
     An incident counts with its own harm, and with the ``shifts`` of the annual harm that follow
     from the state that it leaves.
@@ -308,8 +315,8 @@ def _cell_variances(model: AnnualModel, cell: CellSample, shifts: Floats) -> Flo
     # No sample can rule out lost writes, so they are only looked for after failovers.
     hidden = slice(None if cell.can_fail_over else 1)
     terms = (
-        cell.error_terms(share * cell.harms[:, _HEADLINE] + shifts[cell.targets]),
-        share * cell.hidden_weights[hidden, None] * cell.hidden_harms[hidden, _HEADLINE],
+        cell.error_terms(share * cell.harms[:, _TARGETED] + shifts[cell.targets]),
+        share * cell.hidden_weights[hidden, None] * cell.hidden_harms[hidden][:, _TARGETED],
         model.hidden_moves(cell)[:, None] * shifts * bool(cell.size),
     )
     variances: Floats = (np.concatenate(terms) ** 2).sum(axis=0) * model.rates[cell.source] ** 2

@@ -139,10 +139,13 @@ class StudyResult:
         if self.estimates and threshold_s not in self._annual_summaries:
             from sengu.experiments.annual.summary import summarise_year
 
-            self._annual_summaries[threshold_s] = [
+            first, *others = (
                 summarise_year(point.design_name, point.profile_name, year, threshold_s)
                 for point, year in zip(self.points, self.estimates, strict=True)
-            ]
+            )
+            if all(point.profile == first.profile and "=" in point.design for point in others):
+                others = [point.aligned_with(first) for point in others]  # A sweep.
+            self._annual_summaries[threshold_s] = [first, *others]
         return self._annual_summaries.get(threshold_s, [])
 
     @cached_property

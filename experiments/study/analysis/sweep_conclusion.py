@@ -16,6 +16,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from math import ceil, comb
+from statistics import NormalDist
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.results.estimates import FEW_YEARS
@@ -55,6 +56,9 @@ CONCLUSION_METRICS: Final = (
     *(FALSE_REMOVALS, BUSIEST_SHARE, PEAK_LOAD, OVERLOAD),
 )
 """The metrics of a conclusion, in the order in which they are mentioned."""
+
+_FIRST_IN_ESTIMATES: Final = (DOWNTIME, SPLIT_BRAIN)
+"""The metrics that lead the conclusion of annual estimates, which resolve their changes."""
 
 _MIN_SHARE: Final = 0.15
 """Heuristic: a smaller relative change is not worth a conclusion, even if it is significant."""
@@ -109,6 +113,8 @@ def conclude(
     ``runs`` has the columns of the ``metrics``. ``names`` are the parameters to try (by default,
     all of them).
     """
+    if runs is None:
+        metrics = sorted(metrics, key=lambda metric: metric not in _FIRST_IN_ESTIMATES)
     step = _main_step(runs, summaries, metrics, names)
     if step is None:
         varied = join_words([*(names or swept_values(summaries[0].design))])
@@ -222,7 +228,10 @@ def _significant_effect(
     if runs is None and (
         paired := difference_between(None, points, metric, end.design, start.design)
     ):
-        return effect if paired.is_significant else None
+        normal = NormalDist()
+        widening = normal.inv_cdf(error_rate / 2) / normal.inv_cdf(_ERROR_RATE / 2)
+        reach = widening * ((paired.high or 0.0) - paired.estimate)
+        return effect if abs(paired.estimate) > reach else None
     if runs is None or not metric.column:
         is_disjoint = _is_entirely_below(before, after) or _is_entirely_below(after, before)
         return effect if is_disjoint and effect.has_reliable_means else None

@@ -8,6 +8,7 @@ import pytest
 
 import sengu
 from sengu.experiments.annual import estimator
+from sengu.experiments.annual.summary import summarise_year
 from sengu.experiments.api import studies
 from sengu.experiments.api.planning import build_varied_study
 from sengu.experiments.study import annual_study
@@ -78,6 +79,19 @@ def test_comparisons_slos_and_sensitivities_need_no_whole_years() -> None:
     analysis = sengu.sensitivity(SHOP, CRASHES, {QUORUM: [2, 3]}, workers=1)
     assert analysis.frame["high_less_base_low"].item() > 0
     assert analysis.figure().figure.axes
+
+
+def test_the_points_of_a_sweep_agree_with_their_paired_difference() -> None:
+    """A curve would show a step between two equal designs, because one sample is larger."""
+    design, rates = sengu.Design.of(SHOP).set(QUORUM, 3).spec, sengu.Profile.of(CRASHES).spec
+    small, large = (
+        summarise_year("", "", estimator.estimate_year(design, rates, rough=is_rough))
+        for is_rough in (True, False)
+    )
+    name = "unserved_minutes_per_year"
+    assert large.numbers[name].estimate != pytest.approx(small.numbers[name].estimate)
+    aligned = large.aligned_with(small)
+    assert aligned.numbers[name].estimate == pytest.approx(small.numbers[name].estimate)
 
 
 def test_a_sweep_of_a_rate_shares_its_incidents() -> None:
