@@ -9,6 +9,7 @@ from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.api.annual_table import HEADLINE, format_mean
 from sengu.experiments.fmea.changes import MANY_WRITES
 from sengu.experiments.fmea.consequences import LONG_S
+from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.recommendation import recommend_by_year
 
@@ -19,10 +20,8 @@ FAR_WORSE: Final = 1.5
 """Heuristic: a metric is far worse if it grows by this factor."""
 
 
-def total_harm_s(year: YearlyTotal) -> float:
-    """Return the annual downtime plus split brain, with `MANY_WRITES` lost writes as a minute."""
-    lost_s = year.mean_of("writes_lost") * LONG_S / MANY_WRITES
-    return year.mean_of("down_s") + year.mean_of("split_brain_s") + lost_s
+_WEIGHTS_S: Final = {"down_s": 1.0, "split_brain_s": 1.0, "writes_lost": LONG_S / MANY_WRITES}
+"""Heuristic: the seconds of downtime that one unit of each harm is worth."""
 
 
 class AnnualEffect(NamedTuple):
@@ -35,10 +34,12 @@ class AnnualEffect(NamedTuple):
     @property
     def may_lose(self) -> bool:
         """Whether any harm rises significantly, or seems far worse."""
-        return bool(self.losses) or any(
-            self.after.mean_of(harm) > FAR_WORSE * self.before.mean_of(harm) + least
-            for harm, least in NEGLIGIBLE.items()
-        )
+        return bool(self.losses) or any(map(self._is_far_worse, NEGLIGIBLE))
+
+    @property
+    def net_gain_s(self) -> float:
+        """The weighted sum of the reductions of all harms, in seconds a year."""
+        return sum(weight * self._reduction(harm) for harm, weight in _WEIGHTS_S.items())
 
     @property
     def gains(self) -> list[str]:
@@ -54,17 +55,18 @@ class AnnualEffect(NamedTuple):
     @property
     def is_harmful(self) -> bool:
         """Whether a harm rises without any gain, or rises far without a matching gain."""
-        if not (losses := self.losses) or total_harm_s(self.after) <= total_harm_s(self.before):
+        if not (losses := self.losses) or self.net_gain_s >= 0:
             return False
-        return not self.gains or any(
-            self.after.mean_of(harm) > FAR_WORSE * self.before.mean_of(harm) for harm in losses
-        )
+        return not self.gains or any(map(self._is_far_worse, losses))
 
     @property
     def text(self) -> str:
         """Any gains and losses as a sentence: with both figures, or in percent if rough."""
         gains, losses = self._describe(self.gains, "falls"), self._describe(self.losses, "rises")
-        if not losses:
+        if "long_split_brains" in self.losses:
+            risks = (format_percent(year.risk().estimate) for year in (self.before, self.after))
+            losses = losses or "the split-brain risk rises from {} to {}".format(*risks)
+        if not self.losses:
             return gains and f"Per year, {gains}."
         return f"A trade-off: per year, {', but '.join(filter(None, (gains, losses)))}."
 
@@ -79,6 +81,14 @@ class AnnualEffect(NamedTuple):
             for name, year in (("before", self.before), ("after", self.after))
         } | {"trade_off": bool(self.losses), "rough": self.is_rough}
 
+    def _reduction(self, harm: str) -> float:
+        """Return the paired estimate, which is more precise than the difference of the means."""
+        return self.after.reduction(harm, self.before).estimate
+
+    def _is_far_worse(self, harm: str) -> bool:
+        limit = (FAR_WORSE - 1) * self.before.mean_of(harm)
+        return -self._reduction(harm) > max(limit, NEGLIGIBLE.get(harm, 0.0))
+
     def _describe(self, harms: list[str], verb: str) -> str:
         return join_words(
             [
@@ -92,5 +102,6 @@ class AnnualEffect(NamedTuple):
     def _describe_amount(self, harm: str) -> str:
         if not self.is_rough:
             return f"from {format_mean(self.before, harm)} to {format_mean(self.after, harm)}"
-        percent = 10 * round(10 * (1 - self.after.mean_of(harm) / self.before.mean_of(harm)))
+        reduction = self._reduction(harm)
+        percent = max(10, 10 * round(10 * reduction / max(self.before.mean_of(harm), reduction)))
         return "by over 90 %" if percent > 90 else f"by about {percent} %"

@@ -85,18 +85,6 @@ def select_involved(
     return [change for change in changes if not change.settings[-1].startswith(unrelated)]
 
 
-def combine(first: ProposedChange, second: ProposedChange) -> ProposedChange:
-    """Merge two changes into one."""
-    listed = first.text.replace(", and ", ", ")
-    return first._replace(
-        text=f"{listed}, and {second.text[:1].lower()}{second.text[1:]}",
-        settings=tuple(dict.fromkeys((*first.settings, *second.settings))),
-        slower_ns=first.slower_ns + second.slower_ns,
-        price="; ".join(filter(None, (first.price, second.price))),
-        note="; ".join(filter(None, (first.note, second.note))),
-    )
-
-
 def are_disjoint(first: ProposedChange, second: ProposedChange) -> bool:
     """Return whether two changes set different keys, apart from a new host that both use."""
     keys = {setting.partition("=")[0] for setting in first.settings}

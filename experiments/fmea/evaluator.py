@@ -20,7 +20,7 @@ from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.progress import show_annual_progress
 from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.candidates import affects, combine, proposed_changes
+from sengu.experiments.fmea.candidates import affects, proposed_changes
 from sengu.experiments.fmea.changes import MANY_WRITES
 from sengu.experiments.fmea.clauses import describe_effect, describe_fault
 from sengu.experiments.fmea.counterparts import match_faults
@@ -30,7 +30,7 @@ from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with
 from sengu.experiments.fmea.wording import LONG, fault_row
 from sengu.experiments.results.formatting import short_number
-from sengu.models.base.changes import unused_site_name
+from sengu.models.base.changes import combine, unused_site_name
 from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import NS_PER_S
 

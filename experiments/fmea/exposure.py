@@ -113,6 +113,8 @@ class FaultRates:
             failover_s = min(trial.unserved_s, LONG_S)
         if not amount:
             return 0.0
+        if harm == "outage" and duration_s < LONG_S and trial.serving == "by itself":
+            return 0.0  # A blip ends before any mechanism of the finding matters.
         if duration_s < failover_s:
             return min(duration_s, amount) * trial.unserved.share if harm == "outage" else 0.0
         if harm == "lost writes":

@@ -1,6 +1,6 @@
 """Changes of single options, derived from the blocks of a design's programs.
 
-Nothing here names an option. The specs supply the types, defaults, tuning ranges and safeguards,
+The specs supply the types, defaults, tuning ranges and safeguards,
 and `System.facts` excludes the keys that an operator cannot choose.
 """
 
@@ -94,7 +94,8 @@ class OptionBlock(NamedTuple):
             if value is None:
                 return key  # Its default depends on the version.
             if isinstance(value, int | str):
-                return f"{key}: {self._format(name)}"
+                parent = f"{self.path.rpartition('.')[2]}." * (key in ("min", "max"))
+                return f"{parent}{key}: {self._format(name)}"
         return ""
 
     def _format(self, name: str) -> str:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import islice
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.annual_effect import total_harm_s
+from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.attribution import MIN_EFFECT, find_responsible_setting, verify_hints
 from sengu.experiments.fmea.candidates import (
     measure_change,
@@ -169,14 +169,16 @@ def verify_cause(finding: Finding, evaluator: FixEvaluator) -> Finding:
         return after.trials[0].amount_of(finding.harm) if after else None
 
     cause = verify_hints(cause, design, finding.amount, harm_with)
+    # A default explains a wait. Other harms lack a safeguard, which their cause names.
+    overridden = finding.harm != "outage" or finding.is_lasting or cause.endswith(")")
+    changes = list_candidates(finding, design)
+    setting = find_responsible_setting(
+        design, changes, finding.amount, harm_with, overridden=overridden
+    )
     if not cause.endswith(")"):
-        # A default explains a wait. Other harms lack a safeguard, which their cause names.
-        overridden = finding.harm != "outage" or finding.is_lasting
-        changes = list_candidates(finding, design)
-        setting = find_responsible_setting(
-            design, changes, finding.amount, harm_with, overridden=overridden
-        )
         cause += f" ({setting})" * bool(setting)
+    elif setting.partition(":")[0] not in cause.rpartition("(")[2].replace("_", "-"):
+        cause = f"{cause.removesuffix(')')}, {setting})"
     return finding._replace(cause=f"{cause}.")
 
 
@@ -235,11 +237,10 @@ class _Contest:
         if len(tied) < 2:
             return ranked
         changes = (remedy.change.settings for remedy in tied)
-        before_s, *after_s = map(
-            total_harm_s, self._evaluator.estimate_years((), *changes, rough=True)
-        )
-        limit_s = min(after_s) + MIN_EFFECT * before_s
-        outdone = {remedy for remedy, harm_s in zip(tied, after_s, strict=True) if harm_s > limit_s}
+        before, *years = self._evaluator.estimate_years((), *changes, rough=True)
+        gains_s = [AnnualEffect(before, after).net_gain_s for after in years]
+        limit_s = max(gains_s) - MIN_EFFECT * before.mean_of("trouble_s")
+        outdone = {remedy for remedy, gain_s in zip(tied, gains_s, strict=True) if gain_s < limit_s}
         return [*sorted(tied, key=outdone.__contains__), *ranked[len(tied) :]]
 
     def is_flawless(self, remedy: Remedy) -> bool:

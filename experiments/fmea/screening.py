@@ -13,7 +13,6 @@ from sengu.experiments.fmea.candidates import (
     are_disjoint,
     candidate_fixes,
     changes_topology,
-    combine,
     select_involved,
 )
 from sengu.experiments.fmea.changes import MANY_WRITES
@@ -29,6 +28,7 @@ from sengu.experiments.fmea.findings import (
     generalise_cause,
 )
 from sengu.experiments.fmea.wording import PERSON, fault_row
+from sengu.models.base.changes import combine
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.survey import FaultOutcome
@@ -81,9 +81,14 @@ def _changes_cause(finding: Finding, evaluator: FixEvaluator, change: ProposedCh
 
 
 def list_candidates(finding: Finding, design: DesignSpec) -> list[ProposedChange]:
-    """Return the changes of a design that may help against a finding, the likeliest first."""
+    """Return the changes of a design that may help against a finding, the likeliest first.
+
+    The likeliest are those of a setting that its cause names.
+    """
     targets = finding.outcome.fault.partition(" ")[2]
     changes = candidate_fixes(design, _TARGETED_HARMS[finding.harm])
+    keys = {change: change.settings[0].partition("=")[0].rpartition(".")[2] for change in changes}
+    changes.sort(key=lambda change: f"{keys[change]}: " not in finding.cause)
     return [
         change
         for change in select_involved(design, changes, finding.stores)

@@ -8,7 +8,7 @@ A candidate is only a guess. Commands simulate it before they recommend it.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import count, cycle
 from typing import TYPE_CHECKING, Any, Final
 
@@ -20,6 +20,18 @@ if TYPE_CHECKING:
 _NEW_SITES: Final = {1: "second-site", 2: "third-site"}
 _ANOTHER_SITE: Final = "another-site"
 _ZONE_LABEL: Final = "topology.kubernetes.io/zone"
+
+
+def combine(first: ProposedChange, second: ProposedChange) -> ProposedChange:
+    """Merge two changes into one."""
+    listed = first.text.replace(", and ", ", ")
+    return first._replace(
+        text=f"{listed}, and {second.text[:1].lower()}{second.text[1:]}",
+        settings=tuple(dict.fromkeys((*first.settings, *second.settings))),
+        slower_ns=first.slower_ns + second.slower_ns,
+        price="; ".join(filter(None, (first.price, second.price))),
+        note="; ".join(filter(None, (first.note, second.note))),
+    )
 
 
 def unused_site_name(design: DesignSpec) -> str:
@@ -41,6 +53,14 @@ def new_host(site: str) -> tuple[str, str]:
     """
     name = f"new-{site}"
     return name, f"hosts.{name}={{site: {site}}}"
+
+
+def list_spare_hosts(design: DesignSpec, taken: Collection[str]) -> list[str]:
+    """Return the hosts other than ``taken``: those at other sites first, then the least busy."""
+    sites = {design.hosts[host].site for host in taken}
+    load = Counter(program.host for program in design.programs() if program.text)
+    spare = (host for host in sorted(design.hosts) if host not in taken)
+    return sorted(spare, key=lambda host: (design.hosts[host].site in sites, load[host]))
 
 
 def round_trip_ns(design: DesignSpec, source: str, target: str) -> int:

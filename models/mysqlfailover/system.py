@@ -5,7 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.changes import propose_host_move, propose_supervisor
+from sengu.models.base.changes import (
+    combine,
+    list_spare_hosts,
+    propose_host_move,
+    propose_supervisor,
+)
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fencing.changes import HookSetting, propose_address_move, propose_power_off
 from sengu.models.base.fencing.names import ACTIONS, MAKE_WRITABLE, MOVE_ADDRESS
@@ -59,6 +64,21 @@ def _label_exit(event: str, fields: Fields) -> str:
     return f"exit: {fields['reason']}"
 
 
+def propose_own_host(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose moving each monitor that would die together with a server."""
+    for name in design.mysqlfailover:
+        yield from _propose_own_host(design, name)
+
+
+def _propose_own_host(design: DesignSpec, name: str) -> Iterator[ProposedChange]:
+    monitor = design.mysqlfailover[name]
+    group = design.mysql[monitor.of]
+    if monitor.host in group.hosts:
+        for host in list_spare_hosts(design, group.hosts)[:1]:
+            text = f"Run mysqlfailover on {host} instead of {monitor.host}"
+            yield ProposedChange(text, (f"mysqlfailover.{name}.host={host}",))
+
+
 def propose_hooks(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose the hook actions that the tool lacks: fencing, and completing the promotion."""
     for name, spec in design.mysqlfailover.items():
@@ -78,8 +98,14 @@ def propose_hooks(design: DesignSpec, system: System) -> Iterator[ProposedChange
                 note="set read_only in each my.cnf; the script runs SET GLOBAL read_only = 0. A "
                 "master that restarts before it is replaced stays read-only until an operator acts",
             )
+        fences = propose_power_off(spec.of, before, spec.fencing)
         if spec.host != group.master:
-            yield from propose_power_off(spec.of, before, spec.fencing)
+            yield from fences
+        else:
+            yield from (
+                combine(move, fence)._replace(against=fence.against)
+                for move, fence in zip(_propose_own_host(design, name), fences, strict=False)
+            )
         if MOVE_ADDRESS not in spec.actions:
             yield from propose_address_move(design, spec.of, after)
 
@@ -134,6 +160,7 @@ MYSQLFAILOVER: Final = System(
     },
     facts=("query-times", "fencing", "connector-timeout", "pings", "ping-wait"),
     changes=(
+        propose_own_host,
         propose_hooks,
         propose_tcp_timeouts,
         propose_fail_check,

@@ -5,7 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move
+from sengu.models.base.changes import (
+    list_spare_hosts,
+    propose_more_voters,
+    propose_supervisor,
+    propose_voter_move,
+)
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import Fields, ProposedChange, System, label_by_name
 from sengu.models.sentinel.log_lines import SENTINEL_LOG
@@ -24,6 +29,19 @@ def propose_majority_quorum(design: DesignSpec, system: System) -> Iterator[Prop
         if group.quorum > (majority := len(group.processes) // 2 + 1):
             text = f"Set the quorum of the Sentinels of {name} to {majority}"
             yield ProposedChange(text, (f"sentinel.{name}.quorum={majority}",))
+
+
+def propose_separate_hosts(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose another host for a Sentinel that shares its host with a second one."""
+    for name, group in design.sentinel.items():
+        hosts = [*group.processes.values()]
+        sharing = [key for key, host in group.processes.items() if hosts.count(host) > 1]
+        for key, spare in zip(sharing[-1:], list_spare_hosts(design, hosts), strict=False):
+            yield ProposedChange(
+                f"Move one Sentinel of {name} from {group.processes[key]} to {spare}",
+                (f"sentinel.{name}.processes.{key}={spare}",),
+                note=system.removal_note,
+            )
 
 
 def propose_third_sentinel(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -91,6 +109,7 @@ SENTINEL: Final = System(
     facts=("started-apart", "started-ago"),
     changes=(
         propose_majority_quorum,
+        propose_separate_hosts,
         propose_voter_move,
         propose_third_sentinel,
         propose_supervisor,

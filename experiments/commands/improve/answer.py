@@ -33,7 +33,7 @@ from sengu.experiments.commands.improve.wording import (
     describe_year,
     improvement_table,
 )
-from sengu.experiments.fmea.annual_effect import total_harm_s
+from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
 from sengu.experiments.fmea.findings import SHOWN
 from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
@@ -74,7 +74,7 @@ def find_improvements(
                 progress.show(lambda: improvement_table(so_far[0], so_far[1:], prices))
 
     def compute_benefit(variant: Variant, baseline: Variant) -> float:
-        reduction_s = total_harm_s(baseline) - total_harm_s(variant)
+        reduction_s = AnnualEffect(baseline, variant).net_gain_s
         return annual_saving(prices, variant, baseline) if any(prices[:2]) else reduction_s
 
     def build(settings: Sequence[str]) -> DesignSpec | None:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import format_mean
 from sengu.experiments.commands.review.annual_figures import format_risk, list_effects
-from sengu.experiments.fmea.annual_effect import AnnualEffect, total_harm_s
+from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
 from sengu.experiments.results.formatting import (
     format_elapsed,
@@ -96,9 +96,9 @@ def _find_fix(review: Review) -> Iterator[tuple[str, str]]:
     before = review.annual[review.subject, profile]
     changes = (finding.remedy.change for finding in review.findings if finding.remedy)
     years = {change.text: review.changed[change.settings].annual[profile] for change in changes}
-    for instruction in sorted(years, key=lambda text: total_harm_s(years[text]))[:1]:
-        effect = AnnualEffect(before, years[instruction])
-        if effect.gains and total_harm_s(effect.after) < total_harm_s(before):
+    annual = {text: AnnualEffect(before, year) for text, year in years.items()}
+    for instruction, effect in sorted(annual.items(), key=lambda item: -item[1].net_gain_s)[:1]:
+        if effect.gains and effect.net_gain_s > 0:
             effects = list_effects(effect, review.plan.long_split_brain_s)
             figures = "; ".join(f"{label} {old}\xa0→\xa0{new}" for label, old, new in effects)
             yield "Best fix", f"{instruction}. Per year: {figures}."

@@ -57,6 +57,9 @@ consul: {servers: [api1, api2], services: {api: {}}}
 names: {}
 applications: {web: {instances: [web], calls: [api]}, api: [api1, api2]}
 """)
+SHARED_HOST = Design.of(
+    SENTINEL, ["sentinel.shop.processes={s1: a, s2: a, s3: b}", "hosts.web=dmz"]
+)
 SLOW_SENTINEL = Design.of(SENTINEL, ["sentinel.shop.down-after-milliseconds=90s"])
 
 
@@ -81,6 +84,7 @@ def year_with(**means: float) -> YearlyTotal:
     [
         (SLOW_SENTINEL, "down a", "(down-after-milliseconds: 90s)", "down-after-milliseconds=5s"),
         (RESOLVED_ONCE, "down a", "only at start-up", "runtime=libc"),
+        (SHARED_HOST, "down a", "1 of 3 Sentinels is left", "processes.s2=web"),
         (API, "kill api1@api1", "(interval: 60s)", "interval=5s"),
         (TWO_CONSUL_SERVERS, "down api1", "1 of 2 servers", "servers=[api1, api2, web]"),
         pytest.param(
