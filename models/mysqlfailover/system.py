@@ -41,7 +41,7 @@ def propose_tcp_timeouts(design: DesignSpec, system: System) -> Iterator[Propose
 
 
 def propose_fail_check(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose a check script with a timeout, which also detects a mysqld that hangs."""
+    """Propose a check script with a timeout, which replaces the second round of reconnects."""
     for name, monitor in design.mysqlfailover.items():
         if monitor.exec_fail_check is None and monitor.version != "1.5.3":
             yield ProposedChange(
