@@ -23,6 +23,12 @@ from sengu.experiments.annual.model import REPLICATES, AnnualModel
 from sengu.experiments.annual.released import MeanYear, list_years
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.results.assumed_parts import assumed_targets
+from sengu.experiments.results.formatting import (
+    Formatter,
+    format_range,
+    format_seconds,
+    short_number,
+)
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     LONG_SPLIT_BRAIN_S,
@@ -39,6 +45,7 @@ from sengu.experiments.results.statistics.unknown_rates import (
     has_uncertain_rate,
 )
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.aliases import aliases, unlisted
 from sengu.sim.clock import YEAR_S
 
 HARM_OF: Final = {
@@ -106,6 +113,8 @@ def rank_by_harm(faults: Iterable[YearlyFault]) -> tuple[YearlyFault, ...]:
     )
 
 
+@aliases(as_often_as="rescale_to")
+@unlisted("bounds", "less", "of_store", "range_of", "ranged", "told", "years")
 @dataclass(frozen=True, eq=False)
 class YearlyTotal:
     """The annual harm of a design under a profile: the mean over its service life.
@@ -266,8 +275,6 @@ class YearlyTotal:
 
     # Released names ------------------------------------------------------------------------------
 
-    as_often_as = rescale_to
-
     def range_of(self, harm: str) -> Interval:
         """Return a mean with its range under uncertain rates; downtime is in minutes."""
         interval = self.rate_range_of(harm) or self.interval_of(harm)
@@ -298,17 +305,12 @@ class YearlyTotal:
 
     def told(self, harm: str) -> str:
         """Format a mean: ``2.6 min``."""
-        from sengu.experiments.api.annual_table import format_mean
-
-        return format_mean(self, harm)
+        return _choose_formatter(harm)(self.mean_of(harm))
 
     def ranged(self, harm: str, between: str = " ") -> str:
         """Format a mean with its range under uncertain rates: ``2.6 min (1.2 to 14 min)``."""
-        from sengu.experiments.api.annual_table import format_estimate, format_rate_range
-
-        if rates := format_rate_range(self, harm):
-            return f"{self.told(harm)}{between}({rates})"
-        return format_estimate(self, harm, between) if self.mean_of(harm) else self.told(harm)
+        bounds = format_range(*self.bounds(harm), _choose_formatter(harm))
+        return self.told(harm) + f"{between}({bounds})" * bool(self.mean_of(harm))
 
     def less(self, harm: str, before: YearlyTotal, looks: int = 0) -> Interval:
         """Call `reduction`; ``looks`` is ignored."""
@@ -317,6 +319,10 @@ class YearlyTotal:
     @property
     def _period(self) -> str:
         return "year" if self.fallback else INCIDENT
+
+
+def _choose_formatter(harm: str) -> Formatter:
+    return format_seconds if harm.endswith("_s") else short_number
 
 
 def _largest(harm: str) -> float:

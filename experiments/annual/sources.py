@@ -8,11 +8,13 @@ from sengu.experiments.simulation.recording.failovers import TRANSIENT_KINDS
 from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.aliases import aliases
 from sengu.sim.clock import YEAR_S
 from sengu.sim.distributions import Distribution, Exponential
 from sengu.sim.engine import Kernel
 
 
+@aliases(a_year="per_year", is_silence="is_transient", length="duration")
 class IncidentSource(NamedTuple):
     """A recurring fault of a profile, on one target.
 
@@ -57,21 +59,6 @@ class IncidentSource(NamedTuple):
     def effective_per_year(self) -> float:
         """The rate of the faults that affect at least one host."""
         return self.per_year * self.p_effective
-
-    @property
-    def a_year(self) -> float:
-        """A backward-compatible alias of `per_year`."""
-        return self.per_year
-
-    @property
-    def is_silence(self) -> bool:
-        """A backward-compatible alias of `is_transient`."""
-        return self.is_transient
-
-    @property
-    def length(self) -> Distribution | None:
-        """A backward-compatible alias of `duration`."""
-        return self.duration
 
     @property
     def stands_s(self) -> float:

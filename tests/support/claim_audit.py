@@ -124,7 +124,7 @@ class Audit:
     def _outcomes(self, settings: tuple[str, ...] = ()) -> dict[str, FaultOutcome]:
         """Return the outcome of each fault. Losing a one-host site is like losing the host."""
         table = self._table(settings)
-        outcomes = {outcome.fault: outcome for outcome in table.found}
+        outcomes = {outcome.fault: outcome for outcome in table.outcomes}
         for name, host in table.design.spec.hosts.items():
             if f"down {name}" in outcomes:
                 outcomes.setdefault(f"down {host.site}", outcomes[f"down {name}"])

@@ -64,7 +64,7 @@ from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.phrases import join_first, join_words
 from sengu.experiments.study.analysis.sweep import label
 from sengu.experiments.study.worker_map import worker_map
-from sengu.models.base.aliases import unlisted
+from sengu.models.base.aliases import aliases, unlisted
 from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:
@@ -161,7 +161,9 @@ def tabulate_faults(
 def _check_limit(result: Faults | FaultChanges, limit_s: float, limit: str) -> ExitStatus:
     """Return the exit status: code 1 and a list of reasons if any fault exceeds the limit."""
     if isinstance(result, Faults):
-        violations = {outcome.fault: OUTAGE for outcome in result.found if outcome.exceeds(limit_s)}
+        violations = {
+            outcome.fault: OUTAGE for outcome in result.outcomes if outcome.exceeds(limit_s)
+        }
     else:
         violations = {change.fault: change.exceeds(limit_s) for change in result.worse}
     # No design serves its users while all its servers are stopped on purpose.
@@ -214,14 +216,15 @@ def estimate_yearly_faults(
     return YearlyFaults(design, rates, year)
 
 
+@aliases(found="outcomes")
 class YearlyFaults(Rows, AnnualResults):
     """The annual cost of each fault: its rate times the mean harm of one incident.
 
     Attributes:
         design, profile: the design and its failure rates.
-        found: the faults, in descending order of downtime.
+        outcomes: the faults, in descending order of downtime.
         year: the total over all faults.
-        rows: ``found`` as plain values, with a 95 % confidence interval for each mean.
+        rows: ``outcomes`` as plain values, with a 95 % confidence interval for each mean.
     """
 
     def __init__(
@@ -229,16 +232,16 @@ class YearlyFaults(Rows, AnnualResults):
     ) -> None:
         self.design, self.profile = chosen, profile
         self.year = found if isinstance(found, YearlyTotal) else YearlyTotal(tuple(found))
-        self.found = self.year.faults
+        self.outcomes = self.year.faults
 
     @property
     def rows(self) -> list[dict[str, Any]]:
-        return [yearly_row(self.year, fault) for fault in self.found]
+        return [yearly_row(self.year, fault) for fault in self.outcomes]
 
     @property
     def frame(self) -> pd.DataFrame:
         """The rows; downtime_min_per_year is each fault's part of the printed downtime."""
-        minutes = [fault.mean_of("down_s") / 60 for fault in self.found]
+        minutes = [fault.mean_of("down_s") / 60 for fault in self.outcomes]
         return super().frame.assign(downtime_min_per_year=minutes)
 
     def _list_points(self) -> list[PointNumbers]:
@@ -265,19 +268,20 @@ class YearlyFaults(Rows, AnnualResults):
         return self.design.remarks()
 
     def __repr__(self) -> str:
-        return f"<{len(self.found)} faults of {self.design.name} under {self.profile.name}>"
+        return f"<{len(self.outcomes)} faults of {self.design.name} under {self.profile.name}>"
 
 
+@aliases(found="outcomes")
 @unlisted("table_parts")
 class Faults(Rows):
     """The FMEA table of a design: the consequences of each fault.
 
     Attributes:
         design: the design that was simulated.
-        found: the outcome of each fault, worst first. A pair of faults is included only if it is
+        outcomes: the outcome of each fault, worst first. A pair of faults is included only if it is
             worse than each of its faults alone.
         tried: the number of faults or pairs that were simulated.
-        rows: ``found`` as plain values: the downtime in seconds (median and worst trial), the
+        rows: ``outcomes`` as plain values: the downtime in seconds (median and worst trial), the
             duration of any split brain, the acknowledged writes lost, how service and redundancy
             recover, and the command that replays the worst trial.
     """
@@ -295,13 +299,14 @@ class Faults(Rows):
         self.design = chosen
         self.tried = tried
         self._assumed = chosen.spec.assumed_hosts | {*assumed}
-        self.found = tuple(found)
+        self.outcomes = tuple(found)
         self._called, self._lasts_ns = called, lasts_ns
 
     @cached_property
     def rows(self) -> list[dict[str, Any]]:
         return [
-            row_of(outcome) | {"command": command(outcome, self._called)} for outcome in self.found
+            row_of(outcome) | {"command": command(outcome, self._called)}
+            for outcome in self.outcomes
         ]
 
     @cached_property
@@ -309,10 +314,10 @@ class Faults(Rows):
         """The weaknesses, ranked under the default profile; the first three include fixes."""
         if self._has_pairs:
             return rank_findings(
-                self.design.spec, choose_profile(self.design, None).spec, self.found
+                self.design.spec, choose_profile(self.design, None).spec, self.outcomes
             )
-        evaluator = FixEvaluator(self.design, map, self.found, lasts_ns=self._lasts_ns)
-        ranked = find_weaknesses(evaluator, self.found)
+        evaluator = FixEvaluator(self.design, map, self.outcomes, lasts_ns=self._lasts_ns)
+        ranked = find_weaknesses(evaluator, self.outcomes)
         return [*complete_findings(ranked[:SHOWN], evaluator), *ranked[SHOWN:]]
 
     def json(self) -> object:
@@ -328,7 +333,7 @@ class Faults(Rows):
     @property
     def harmful(self) -> list[FaultOutcome]:
         """The faults that users notice, or that need operator action beyond the repair."""
-        return [outcome for outcome in self.found if not outcome.harmless]
+        return [outcome for outcome in self.outcomes if not outcome.harmless]
 
     @property
     def commands(self) -> list[str]:
@@ -338,7 +343,7 @@ class Faults(Rows):
 
     @property
     def _has_pairs(self) -> bool:
-        return self.tried != len(self.found)
+        return self.tried != len(self.outcomes)
 
     @property
     def _by_origin(self) -> tuple[list[FaultOutcome], list[FaultOutcome]]:
@@ -373,8 +378,8 @@ class Faults(Rows):
         if not self._has_pairs:
             yield from self._finding_parts(SHOWN)
             yield from format_other_findings(self.findings)
-        elif self.found:
-            yield f"{headline(self.found, self.design.name)}."
+        elif self.outcomes:
+            yield f"{headline(self.outcomes, self.design.name)}."
         if groups := self._select_rows():
             count, noun = sum(map(len, groups)), "pairs" if self._has_pairs else "faults"
             yield short_table(
@@ -396,7 +401,7 @@ class Faults(Rows):
 
     def _finding_parts(self, count: int) -> Iterable[str]:
         yield from format_paragraph(
-            [design_verdict(self.design.spec, self.found, self.findings).text]
+            [design_verdict(self.design.spec, self.outcomes, self.findings).text]
         )
         for index, finding in enumerate(self.findings[:count]):
             yield from format_finding(index + 1, finding)
@@ -430,8 +435,8 @@ class Faults(Rows):
         yield from self.parts()
         if not self._has_pairs and self.findings:
             yield Verbatim(f"Replay 1: {finding_command(self.findings[0], self._called)}")
-        elif self._has_pairs and self.found:
-            yield Verbatim(f"Replay: {command(self.found[0], self._called)}")
+        elif self._has_pairs and self.outcomes:
+            yield Verbatim(f"Replay: {command(self.outcomes[0], self._called)}")
 
     def everything(self) -> Iterable[Table | str]:
         """Yield the output of ``--all``: every finding, and the full table."""
@@ -459,7 +464,9 @@ class FaultChanges(Rows):
 
     def __init__(self, now: Faults, before: Faults) -> None:
         self.now, self.before = now, before
-        changed = find_changes((before.design.spec, before.found), (now.design.spec, now.found))
+        changed = find_changes(
+            (before.design.spec, before.outcomes), (now.design.spec, now.outcomes)
+        )
         self.worse: list[Change] = [change for change in changed if change.direction > 0]
         self.better: list[Change] = [change for change in changed if change.direction < 0]
 
@@ -526,10 +533,12 @@ class FaultChanges(Rows):
     def _describe_contrast(self) -> list[str]:
         """Return the opening sentences of `sengu compare` if single-fault results differ."""
         tables = {table.design.name: table for table in (self.before, self.now)}
-        if len(tables) < 2 or any(table.tried != len(table.found) for table in tables.values()):
+        if len(tables) < 2 or any(table.tried != len(table.outcomes) for table in tables.values()):
             return []
         designs = {name: table.design.spec for name, table in tables.items()}
-        sentences = contrast_designs(designs, {name: table.found for name, table in tables.items()})
+        sentences = contrast_designs(
+            designs, {name: table.outcomes for name, table in tables.items()}
+        )
         return [sentence.text for sentence in sentences if sentence.differ]
 
     def __repr__(self) -> str:

@@ -86,10 +86,10 @@ class FirstLook:
 
         with worker_map(self._workers, None, short=True) as map_over:
             evaluator = FixEvaluator(
-                self._design, map_over, faults.found, profile=profile, silent=False
+                self._design, map_over, faults.outcomes, profile=profile, silent=False
             )
-            findings = find_weaknesses(evaluator, faults.found)
-            emit(design_verdict(spec, faults.found, findings).text, *[""] * bool(findings))
+            findings = find_weaknesses(evaluator, faults.outcomes)
+            emit(design_verdict(spec, faults.outcomes, findings).text, *[""] * bool(findings))
             for finding in complete_findings(findings[:SHOWN], evaluator, print_finding):
                 emit(*format_fix(finding, printed))
                 printed.append(finding)

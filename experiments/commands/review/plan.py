@@ -91,10 +91,7 @@ def plan_page(
     sources, profile_sources = as_list(designs), as_list(profiles)
     read_integer("incidents", incidents, 0, 20)
     long_s = read_long_split_brain(long_split_brain)
-    if years is None:
-        years = DefaultYears(
-            min(200, max(30, _DEFAULT_RUNS // max(1, len(sources) * len(profile_sources))))
-        )
+    years = _choose_years(len(sources) * len(profile_sources)) if years is None else years
     common = partial(build_study, profiles=profile_sources, years=years, seed=seed, horizon=horizon)
     make_study = partial(common, sources, note=Notes().add)
     study = make_study(settings=settings, decide=decide, worth=worth, max_years=max_years)
@@ -129,6 +126,11 @@ def plan_page(
         prices=prices,
         long_split_brain_s=long_s,
     )
+
+
+def _choose_years(points: int) -> DefaultYears:
+    """Return the number of whole years for each point, should anything need them."""
+    return DefaultYears(min(200, max(30, _DEFAULT_RUNS // max(1, points))))
 
 
 def _format_cost_options(prices: Prices) -> list[str]:

@@ -86,8 +86,7 @@ def review(
         designs: one or more designs: YAML files, or names from ``sengu list``.
         profile: one or more profiles; by default the one that matches the designs' sites.
         years: simulate this many whole years for the SLO and the appendix.
-        incidents: show this many of each design's worst incidents. They come from whole years, so
-            by default they are shown only with ``--years`` or ``--study``.
+        incidents: show each design's worst incidents; by default 2 if whole years are simulated.
         out: the HTML file to write.
         sensitivity: also simulate a low and a high value of a setting, as in
             ``profile.people.crew=1,2``. Takes three times as long.

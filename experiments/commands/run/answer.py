@@ -364,7 +364,7 @@ class Results(AnnualResults):
     @expose_to_python
     def figure(
         self,
-        kind: str,
+        kind: str | None = None,
         *,
         designs: str | Sequence[str] = (),
         profile: str | None = None,
@@ -382,7 +382,8 @@ class Results(AnnualResults):
 
         Args:
             kind: nines, ccdf, waterfall, timeline, tornado, curve, heat, pareto, paired,
-                convergence, names or load. ``sengu plot --help`` describes each.
+                convergence, names or load. ``sengu plot --help`` describes each. By default: ccdf
+                for one design, pareto for several, and curve for a sweep.
             designs: the names of the designs to draw; by default all.
             profile: the name of the profile to draw; by default all.
             by: for waterfall, "stage" or "cause". For curve, the parameter on the x-axis.
@@ -404,7 +405,7 @@ class Results(AnnualResults):
         from sengu.experiments.figures.picture import Picture, make_target
         from sengu.experiments.figures.stored_study import PlotOptions
 
-        read_choice("kind", kind, list(KINDS))
+        kind = read_choice("kind", self._default_figure if kind is None else kind, list(KINDS))
         incident_id = None if incident is None else self._resolve_incident_id(incident)
         threshold_s = self._stored.long_split_brain_s
         rows = None if rows is None else read_integer("rows", rows, 1, 1000)
@@ -412,6 +413,10 @@ class Results(AnnualResults):
         options = PlotOptions(*selection, title, xlabel, tuple(as_list(ylabel)))
         target = make_target(ax, size)
         return Picture(draw_figure(kind, self._stored, options, target), KINDS[kind].description)
+
+    @property
+    def _default_figure(self) -> str:
+        return "pareto" if len(self._list_points()) > 1 else "ccdf"
 
     def __repr__(self) -> str:
         summaries = self._stored.headline_summaries()

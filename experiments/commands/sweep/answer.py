@@ -95,6 +95,10 @@ class Sweep(Results):
     base: str
     paths: Sequence[str]
 
+    @property
+    def _default_figure(self) -> str:
+        return "curve"
+
     @cached_property
     def _points(self) -> list[DesignSummary]:
         return read_sweep_points(self._stored)

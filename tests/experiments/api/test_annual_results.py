@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator
 from datetime import timedelta
+from pathlib import Path
 from typing import Any
 
 import pytest
+from matplotlib.figure import Figure
 
 import sengu
 from sengu.experiments.results.formatting import format_minutes
 from tests.support.few_trials import one_trial_each
+from tests.support.paths import ROOT
 
 DESIGN = {
     "hosts": ["a", "b", "c", "web"],
@@ -103,3 +107,18 @@ def test_a_wrong_name_lists_the_valid_ones(
     """If this fails, a user would have to search the reference for the name, or get None."""
     with pytest.raises((KeyError, TypeError, ValueError), match=valid):
         call(sweep)
+
+
+@pytest.mark.slow
+def test_the_python_guide_runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """If this fails, a reader would copy a call, or select a column, that does not exist."""
+    guide = (ROOT / "docs/python.md").read_text(encoding="utf-8")
+    monkeypatch.chdir(tmp_path)
+    names: dict[str, Any] = {"ax": Figure().add_subplot(), "profile": "two-regions"}
+    for block in re.findall(r"```python\n(.*?)```", guide, re.DOTALL):
+        exec(block, names)
+    assert (tmp_path / "designs.png").exists()
+    for call, described in re.findall(r"^\| `(.*?)` \| .*? \| (.*) \|$", guide, re.MULTILINE):
+        result = eval(call.replace("trials=100", "trials=2"), names)
+        assert {*re.findall(r"`([a-z]\w*)`", described)} <= {*result.frame}, call
+        assert all(hasattr(result, name) for name in re.findall(r"`\.(\w+)`", described))

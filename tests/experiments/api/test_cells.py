@@ -122,9 +122,9 @@ def test_incident_is_selected_by_id_row_or_rank(results: sengu.Results) -> None:
     ("name", "hint"),
     [
         ("plot", "figure('ccdf') draws a figure"),
-        ("df", "tables.runs, tables.incidents and others are data frames"),
-        ("to_frame", "tables.runs"),
-        ("to_csv", "results.tables.incidents.to_csv('incidents.csv')"),
+        ("df", "frame has a row for each design"),
+        ("runs", "tables.runs"),
+        ("to_csv", "results.frame.to_csv('designs.csv')"),
     ],
 )
 def test_pandas_style_attributes_give_a_hint(results: sengu.Results, name: str, hint: str) -> None:

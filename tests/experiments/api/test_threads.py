@@ -100,7 +100,7 @@ def test_every_kind_of_member_holds_the_lock() -> None:
     assert lazy.wait() == (False, True)
 
 
-_PLAIN_DATA = {"designs", "profiles", "Findings", "Interval", "__version__"}
+_PLAIN_DATA = {"designs", "profiles", "Estimates", "Findings", "Interval", "__version__"}
 """Public names that neither simulate nor draw."""
 
 

@@ -38,7 +38,8 @@ def write_page() -> Callable[..., Path]:
             # With one trial per fault, a different fault would lead the findings.
             patch.setattr(review, "TRIALS", 2)
             patch.setattr(preview, "BUDGET", 24)
-            patch.setattr(estimator, "FULL", estimator.Effort(1.0, 1, min_occupancy=0.5))
+            for name in ("FULL", "ROUGH"):
+                patch.setattr(estimator, name, estimator.Effort(1.0, 1, min_occupancy=0.5))
             assert main([*words, *options]) == 0
         return out
 

@@ -59,7 +59,7 @@ def test_a_failed_run_is_nan_not_zero() -> None:
 def test_swept_parameters_have_columns(tmp_path: Path) -> None:
     """If this fails, users would have to parse the parameters out of the design names."""
     swept = open_copy("sweep-two-values", tmp_path)
-    runs = swept.tables.runs
+    runs = swept.tables.runs.drop(columns="total_downtime_s")
     names = [
         name for name in runs.columns if name not in {column.name for column in TABLES["runs"]}
     ]

@@ -30,7 +30,7 @@ def table() -> sengu.Faults:
 
 
 def outcome_of(table: sengu.Faults, name: str) -> FaultOutcome:
-    return next(outcome for outcome in table.found if outcome.fault == name)
+    return next(outcome for outcome in table.outcomes if outcome.fault == name)
 
 
 def test_every_part_fails_in_every_way() -> None:
@@ -234,7 +234,7 @@ def contrast(**texts: str) -> list[str]:
     """Return the sentences that contrast some designs."""
     specs = {name: sengu.design(text).spec for name, text in texts.items()}
     outcomes = {
-        name: sengu.faults(sengu.design(text), trials=3).found for name, text in texts.items()
+        name: sengu.faults(sengu.design(text), trials=3).outcomes for name, text in texts.items()
     }
     return [sentence.text for sentence in contrast_designs(specs, outcomes)]
 

@@ -162,7 +162,7 @@ def test_uncertain_rates_get_a_second_range() -> None:
     assert bounds == sorted(bounds)
     # With no event, the 97.5th percentile of the rate is five times its mean.
     assert bounds[3] >= 5 * row["unserved_s_per_year"]
-    assert "with uncertain rates" in str(tuning) and "up to" in today.ranged("down_s")
+    assert "with uncertain rates" in str(tuning) and " to " in today.ranged("down_s")
     assert today.bounds("down_s") == pytest.approx((bounds[0], bounds[3]), abs=1e-4)
     assert today.ranged("down_s").startswith(today.told("down_s"))
     assert today.years[0].down_s == today.mean_of("down_s")
