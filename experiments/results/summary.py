@@ -60,6 +60,8 @@ class DesignSummary:
             versions.
         unserved_minutes_by_cause: the headline downtime by cause, largest first.
         long_split_brain_s: the threshold of `p_long_split_brain`, in seconds.
+        paired_excess: for a mean from incident mode, its paired difference from the best design;
+            the key is the mean's name and that design.
     """
 
     design: str
@@ -80,6 +82,7 @@ class DesignSummary:
     stores: dict[str, StoreHarm] = field(default_factory=dict)
     unserved_minutes_by_cause: dict[str, Interval] = field(default_factory=dict)
     long_split_brain_s: float = LONG_SPLIT_BRAIN_S
+    paired_excess: dict[tuple[str, str], Interval] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "numbers", NamedValues(self.numbers))

@@ -177,7 +177,8 @@ def to_json(summaries: Sequence[DesignSummary]) -> list[dict[str, object]]:
         {
             str(key): replace_infinities(value)
             for key, value in asdict(summary).items()
-            if summary.unknown is not None or key not in _RATE_UNCERTAINTY_KEYS
+            if key != "paired_excess"
+            and (summary.unknown is not None or key not in _RATE_UNCERTAINTY_KEYS)
         }
         for summary in summaries
     ]

@@ -12,12 +12,12 @@ from numpy.typing import NDArray
 
 from sengu.experiments.results.metrics import HARM, Metric
 from sengu.experiments.results.sample import Sample
-from sengu.experiments.results.statistics.decision import decision_distance, distance_of_means
-from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.results.statistics.decision import decision_distance, distance_of_excess
 from sengu.experiments.results.statistics.stopping import interim_sample_sizes
 from sengu.experiments.study.precision import (
     PRECISION_ESTIMATORS,
     GoalDistance,
+    IncidentMean,
     PointMetric,
     Precision,
 )
@@ -127,20 +127,18 @@ class Decision:
         ]
 
     def measure_with_incident_means(
-        self, reaches: Sequence[GoalDistance], means: Mapping[PointMetric, Interval]
+        self, reaches: Sequence[GoalDistance], means: Mapping[PointMetric, IncidentMean]
     ) -> Iterator[GoalDistance]:
         """Like `measure`, but using ``means`` from incident mode where available."""
         for profile in dict.fromkeys(reach.profile for reach in reaches):
-            estimates = {
-                wanted.design: mean for wanted, mean in means.items() if wanted.profile == profile
-            }
-            if not estimates:
+            own = {mean.design: mean for mean in means.values() if mean.profile == profile}
+            if not own:
                 yield from (reach for reach in reaches if reach.profile == profile)
-                continue
-            best = estimates.pop(min(estimates, key=lambda name: (estimates[name].estimate, name)))
-            for design, mean in estimates.items():
-                share = distance_of_means(mean, best, self.margin_share)
-                yield GoalDistance(design, profile, self.metric, share, mean.events)
+            for design, mean in own.items():
+                if mean.excess is not None:
+                    margin = self.margin_share * own[mean.best].interval.estimate
+                    share = distance_of_excess(mean.excess, margin)
+                    yield GoalDistance(design, profile, self.metric, share, mean.interval.events)
 
     def _annual_values(self, sample: Sample) -> dict[int, float]:
         """Return the annual value of each successful replication, in the metric's unit."""

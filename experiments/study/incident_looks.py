@@ -13,17 +13,20 @@ import math
 from collections.abc import Callable, Iterable
 from typing import Final
 
+from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, ESTIMATED, Metric, parse_metric
 from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.estimators.incident_mode import (
     IncidentConfig,
     IncidentStudy,
+    estimate_excess,
     estimate_metric,
     run_incident_study,
 )
 from sengu.experiments.study.plan import Study
-from sengu.experiments.study.precision import INCIDENT_CHECK_SIZES, PointMetric
-from sengu.experiments.study.stopping import Costs, IncidentMean, Look
+from sengu.experiments.study.precision import INCIDENT_CHECK_SIZES, IncidentMean, PointMetric
+from sengu.experiments.study.stopping import Costs, Look
 from sengu.experiments.study.workers import MapInOrder
 
 _SUPPORTED: Final = frozenset(metric.word for metric in ESTIMATED)
@@ -74,7 +77,7 @@ class IncidentChecks:
             if not self._simulate(points, self.sizes[0]):
                 self.sizes.clear()
                 break
-            means = {wanted: self._mean(wanted, parse_metric(wanted[2])) for wanted in self.wanted}
+            means = {wanted: self._estimate(wanted) for wanted in self.wanted}
             reaches = tuple(goal.measure_with_incident_means(look.reaches, means))
             latest = Look(look.years, reaches, min(self.samples[p].incidents for p in points))
             if latest.reaches_goal(goal):
@@ -86,10 +89,7 @@ class IncidentChecks:
 
     def means(self) -> tuple[IncidentMean, ...]:
         """Return the means of the last check, in the units of the tables."""
-        means = [
-            IncidentMean(*wanted, self._mean(wanted, parse_metric(wanted.metric)))
-            for wanted in self.wanted
-        ]
+        means = [*map(self._estimate, self.wanted)]
         means += [
             IncidentMean(*wanted[:2], CLASS_DOWN.column, self._mean(wanted, CLASS_DOWN))
             for wanted in self.wanted
@@ -97,10 +97,26 @@ class IncidentChecks:
         ]
         return tuple(means)
 
+    def _estimate(self, wanted: PointMetric) -> IncidentMean:
+        """Return a mean; for a decision, also its excess over the lowest mean of its profile."""
+        metric = parse_metric(wanted.metric)
+        mean = IncidentMean(*wanted, self._mean(wanted, metric))
+        if not isinstance(self.study.precision, Decision):
+            return mean
+        rivals = (other for other in self.wanted if other.profile == wanted.profile)
+        best = min(rivals, key=lambda other: (self._mean(other, metric).estimate, other.design))
+        if best == wanted:
+            return mean
+        excess = estimate_excess(self._year(wanted), self._year(best), metric)
+        return mean._replace(best=best.design, excess=excess.scaled(1 / metric.scale))
+
     def _mean(self, wanted: PointMetric, metric: Metric) -> Interval:
+        return estimate_metric(self._year(wanted), metric).interval.scaled(1 / metric.scale)
+
+    def _year(self, wanted: PointMetric) -> YearlyTotal:
         year = self.samples[wanted[:2]].year
         assert year is not None
-        return estimate_metric(year, metric).interval.scaled(1 / metric.scale)
+        return year
 
     def _cost_per_incident(self, point: _Point, costs: Costs) -> float:
         sample = self.samples.get(point)

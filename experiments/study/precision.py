@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from typing import Any, Final, NamedTuple
 
 from sengu.experiments.results.estimates import (
@@ -64,6 +64,37 @@ class PointMetric(NamedTuple):
     design: str
     profile: str
     metric: str
+
+
+class IncidentMean(NamedTuple):
+    """A yearly mean estimated from single incidents, in the unit of its metric.
+
+    For a decision, ``excess`` is the paired difference from the mean of the design ``best``.
+    """
+
+    design: str
+    profile: str
+    metric: str
+    interval: Interval
+    best: str = ""
+    excess: Interval | None = None
+
+    def to_json(self) -> dict[str, Any]:
+        """Serialise the mean for ``complete.json``."""
+        document = self._asdict()
+        if self.excess is None:
+            del document["best"], document["excess"]
+        for name in {"interval", "excess"} & document.keys():
+            document[name] = asdict(document[name])
+            # `needed` never applies to incident mode.
+            del document[name]["needed"]
+        return document
+
+    @classmethod
+    def from_json(cls, document: Mapping[str, Any]) -> IncidentMean:
+        """Read the output of `to_json`; raises KeyError or TypeError."""
+        names = {"interval", "excess"} & document.keys()
+        return cls(**{**document, **{name: Interval(**document[name]) for name in names}})
 
 
 INCIDENT_CHECK_SIZES: Final = tuple(1024 << doubled for doubled in range(6))
@@ -137,13 +168,15 @@ class Precision:
         ]
 
     def measure_with_incident_means(
-        self, reaches: Sequence[GoalDistance], means: Mapping[PointMetric, Interval]
+        self, reaches: Sequence[GoalDistance], means: Mapping[PointMetric, IncidentMean]
     ) -> Iterator[GoalDistance]:
         """Like `measure`, but using ``means`` from incident mode where available."""
         for reach in reaches:
             mean = means.get(PointMetric(reach.design, reach.profile, reach.metric))
             if mean is not None:
-                yield reach._replace(share=relative_half_width(mean), events=mean.events)
+                yield reach._replace(
+                    share=relative_half_width(mean.interval), events=mean.interval.events
+                )
             else:
                 yield reach
 

@@ -228,17 +228,21 @@ def read_summaries(
     """
     stopping = read_stopping_outcome(directory)
     overrides: dict[tuple[str, str], dict[str, Interval]] = {}
+    excess: dict[tuple[str, str], dict[tuple[str, str], Interval]] = {}
     if stopping is not None:
         for mean in stopping.means:
             numbers = overrides.setdefault((mean.design, mean.profile), {})
             metric = stopping.metric(mean.metric)
             numbers[metric.number] = mean.interval
+            if mean.excess is not None:
+                excess[mean.design, mean.profile] = {(metric.number, mean.best): mean.excess}
             if metric == DOWNTIME:
                 numbers |= uptime_numbers(mean.interval)
     summaries = (
         replace(
             summary,
             numbers={**summary.numbers, **overrides.get((summary.design, summary.profile), {})},
+            paired_excess=excess.get((summary.design, summary.profile), {}),
         )
         for summary in summarise_stored(directory, long_split_brain_s)
     )

@@ -12,17 +12,16 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 from typing import Any, Final, NamedTuple
 
 from sengu.experiments.results.estimates import unserved_minutes
 from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, Metric, parse_metric
 from sengu.experiments.results.sample import Sample, read_sample
-from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.chunk_files import ChunkFiles
 from sengu.experiments.study.decision import Decision, Goal, goal_from_json
 from sengu.experiments.study.plan import Chunk, Study
-from sengu.experiments.study.precision import MEASURED, GoalDistance
+from sengu.experiments.study.precision import MEASURED, GoalDistance, IncidentMean
 from sengu.experiments.study.rare_causes import rare_causes
 
 DOWNTIME_METRICS: Final = ("downtime", "availability")
@@ -78,27 +77,6 @@ class Look:
             for entry in document["reaches"]
         )
         return cls(document["years"], tuple(reaches), document.get("incidents", 0))
-
-
-class IncidentMean(NamedTuple):
-    """A yearly mean estimated from single incidents, in the unit of its metric."""
-
-    design: str
-    profile: str
-    metric: str
-    interval: Interval
-
-    def to_json(self) -> dict[str, Any]:
-        """Serialise the mean for ``complete.json``."""
-        interval = asdict(self.interval)
-        # `needed` never applies to incident mode.
-        del interval["needed"]
-        return {**self._asdict(), "interval": interval}
-
-    @classmethod
-    def from_json(cls, document: Mapping[str, Any]) -> IncidentMean:
-        """Read the output of `to_json`; raises KeyError or TypeError."""
-        return cls(**{**document, "interval": Interval(**document["interval"])})
 
 
 @dataclass(frozen=True)

@@ -20,9 +20,9 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.experiments.results.statistics.differences import (
+    change_confidence,
     difference,
     difference_of_designs,
-    difference_of_means,
 )
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import zero_sample_interval
@@ -68,11 +68,9 @@ def decision_distance(
     return _distance_to_decision(interval, margin)
 
 
-def distance_of_means(higher: Interval, lower: Interval, margin_share: float) -> float:
-    """Like `decision_distance`, for two independent means with 95 % intervals."""
-    return _distance_to_decision(
-        difference_of_means(higher, lower, confidence=CONFIDENCE), margin_share * lower.estimate
-    )
+def distance_of_excess(excess: Interval, margin: float) -> float:
+    """Like `decision_distance`, for the 95 % interval of a mean minus the lowest one."""
+    return _distance_to_decision(change_confidence(excess, CONFIDENCE), margin)
 
 
 def _distance_to_decision(interval: Interval, margin: float) -> float:
@@ -82,6 +80,6 @@ def _distance_to_decision(interval: Interval, margin: float) -> float:
     centre = interval.estimate
     below, above = centre - interval.low, interval.high - centre
     to_superiority = below / centre if centre > 0 else math.inf
-    if centre >= margin:
+    if abs(centre) >= margin:
         return to_superiority
     return min(to_superiority, max(above / (margin - centre), below / (margin + centre)))

@@ -166,20 +166,17 @@ def difference_of_means(
     approach", Statistics in Medicine 27 (2008) 1693-1702). A negative ``correlation`` is treated as
     0. For another ``confidence``, the bounds are scaled as for a normal distribution.
     """
-    from scipy.special import ndtri
-
     centre, rho = minuend.estimate - subtrahend.estimate, max(correlation, 0.0)
-    scale = 1.0 if confidence == 0.95 else float(ndtri((1 + confidence) / 2) / ndtri(0.975))
 
     def margin(bound: float | None, other_bound: float | None) -> float | None:
         """Return the distance to a confidence bound; None if either mean has no bound."""
         if bound is None or other_bound is None:
             return None
         first, second = abs(bound - minuend.estimate), abs(other_bound - subtrahend.estimate)
-        return scale * math.sqrt(max(first**2 + second**2 - 2 * rho * first * second, 0.0))
+        return math.sqrt(max(first**2 + second**2 - 2 * rho * first * second, 0.0))
 
     below, above = margin(minuend.low, subtrahend.high), margin(minuend.high, subtrahend.low)
-    return replace(
+    interval = replace(
         minuend,
         estimate=centre,
         low=None if below is None else centre - below,
@@ -188,8 +185,20 @@ def difference_of_means(
         n=minuend.n + subtrahend.n,
         events=(minuend.events or 0) + (subtrahend.events or 0),
         thin=minuend.thin or subtrahend.thin,
-        confidence=confidence,
     )
+    return change_confidence(interval, confidence)
+
+
+def change_confidence(interval: Interval, confidence: float) -> Interval:
+    """Convert a 95 % interval to another level, as for a normal distribution."""
+    from scipy.special import ndtri
+
+    centre, scale = interval.estimate, float(ndtri((1 + confidence) / 2) / ndtri(0.975))
+    low, high = (
+        bound if bound is None or confidence == 0.95 else centre + scale * (bound - centre)
+        for bound in (interval.low, interval.high)
+    )
+    return replace(interval, low=low, high=high, confidence=confidence)
 
 
 def _upper_bound(sample: Floats, seen: int, confidence: float) -> float:

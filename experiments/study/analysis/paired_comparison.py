@@ -22,7 +22,11 @@ from numpy.typing import NDArray
 from sengu.experiments.annual.summary import AnnualSummary
 from sengu.experiments.results.metrics import CLASS_DOWN, COMPARED, DOWNTIME, Metric
 from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
-from sengu.experiments.results.statistics.differences import difference_of_designs, subtract_paired
+from sengu.experiments.results.statistics.differences import (
+    change_confidence,
+    difference_of_designs,
+    subtract_paired,
+)
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.statistics.rates import proportion
 from sengu.experiments.results.statistics.unknown_rates import add_rate_uncertainty_to_difference
@@ -218,6 +222,9 @@ def _difference(
     difference = difference_of_designs(values[first], values[second], mean_pair, confidence)
     by_design = {summary.design: summary for summary in summaries}
     first_summary, second_summary = by_design.get(first), by_design.get(second)
+    paired = first_summary.paired_excess.get((metric.number, second)) if first_summary else None
+    if paired is not None:
+        difference = change_confidence(paired, confidence)
     if first_summary is None or second_summary is None or difference.p_any_high is not None:
         return difference
     parts = first_summary.by_cause(metric.number), second_summary.by_cause(metric.number)

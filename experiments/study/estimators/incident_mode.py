@@ -156,6 +156,22 @@ def estimate_metric(year: YearlyTotal, metric: Metric) -> Estimate:
     )
 
 
+def estimate_excess(year: YearlyTotal, other: YearlyTotal, metric: Metric) -> Interval:
+    """Return the paired difference ``year`` minus ``other``, in the column's unit.
+
+    Pairing cancels common errors, but not an outcome that one of the samples missed. Each bound
+    therefore allows for as much as that skews the interval of the mean.
+    """
+    harm = HARMS[metric.column]
+    excess = other.reduction(harm, year)
+    reach = (excess.high or 0.0) - excess.estimate
+    above, below = (
+        math.hypot(reach, (mean.high or 0.0) + (mean.low or 0.0) - 2 * mean.estimate)
+        for mean in (year.interval_of(harm), other.interval_of(harm))
+    )
+    return replace(excess, low=excess.estimate - below, high=excess.estimate + above)
+
+
 def summarise_whole_years(config: IncidentConfig, result: StudyResult) -> IncidentStudy:
     """Return the same figures from a study of one design, to which the model does not apply."""
     (summary,), metric = result.summaries(), config.metric

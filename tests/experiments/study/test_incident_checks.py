@@ -10,7 +10,8 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.results.statistics.decision import distance_of_means
+from sengu.experiments.api.planning import build_study
+from sengu.experiments.results.statistics.decision import distance_of_excess
 from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.summary import summarise_stored
@@ -20,7 +21,7 @@ from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.execution import run_study
 from sengu.experiments.study.incident_looks import IncidentChecks
 from sengu.experiments.study.plan import Study, StudyPoint
-from sengu.experiments.study.precision import GoalDistance, PointMetric, Precision
+from sengu.experiments.study.precision import GoalDistance, IncidentMean, PointMetric, Precision
 from sengu.experiments.study.stopping import Costs, Look, Stopping
 from sengu.models.assembly.design.design import DesignSpec
 from tests.support.lone_design import LONE
@@ -55,9 +56,11 @@ def test_two_means_are_decided_as_different_or_equivalent() -> None:
     """If this fails, means from incidents would not be decided by the same rule as those from
     years.
     """
-    assert distance_of_means(mean(10, 9, 11), mean(4, 3, 5), 0.05) <= 1
-    assert distance_of_means(mean(10.0, 9.9, 10.1), mean(10.0, 9.9, 10.1), 0.05) <= 1
-    assert distance_of_means(mean(10, 5, 15), mean(9, 5, 15), 0.05) > 1
+    assert distance_of_excess(mean(6, 4.5, 7.5), 0.2) <= 1
+    assert distance_of_excess(mean(0.0, -0.15, 0.15), 0.5) <= 1
+    assert distance_of_excess(mean(1, -6, 8), 0.45) > 1
+    # The paired sample may contradict the order of the means.
+    assert distance_of_excess(mean(-1, -1.1, -0.9), 0.5) > 1
 
 
 def test_incidents_decide_between_the_designs_of_an_undecided_profile() -> None:
@@ -69,11 +72,11 @@ def test_incidents_decide_between_the_designs_of_an_undecided_profile() -> None:
     )
     names = [("a", LAB), ("b", LAB), ("a", "cloud"), ("b", "cloud")]
     assert goal.pending_means([open_, closed], names) == [A, B]
-    reaches = list(
-        goal.measure_with_incident_means(
-            [open_, closed], {A: estimate(9, 0.1), B: estimate(3, 0.1)}
-        )
-    )
+    means = {
+        A: IncidentMean(*A, estimate(9, 0.1), "b", estimate(6, 0.1)),
+        B: IncidentMean(*B, estimate(3, 0.1)),
+    }
+    reaches = list(goal.measure_with_incident_means([open_, closed], means))
     assert [reach.design for reach in reaches] == ["a", "b"] and reaches[0].share < 1
     assert reaches[1] == closed
 
@@ -136,6 +139,29 @@ def test_a_study_can_end_in_incident_mode_and_stores_its_means(tmp_path: Path) -
     assert f"Estimated from {last.incidents:,} individual incidents per design" in _caption(
         [summary]
     )
+
+
+@pytest.mark.slow
+def test_a_decision_pairs_the_incidents(tmp_path: Path) -> None:
+    """If this fails, the common error of two means would hide a small difference between them."""
+    designs = [tmp_path / "quick.yaml", tmp_path / "slow.yaml"]
+    designs[0].write_text(LONE, "utf-8")
+    designs[1].write_text(LONE.replace("boot: 30s", "boot: 2min"), "utf-8")
+    crash = "{fault: down, on: hosts, mtbf: 1y, mttr: {law: exponential, mean: 1h}}"
+    profile = sengu.parse_profile(f"faults: {{crash: {crash}}}")
+    study = build_study(designs, profile, years=100, max_years=100, decide="downtime", worth=0.01)
+    with pytest.MonkeyPatch.context() as patch:
+        # Leave the decision to the incidents.
+        patch.setattr("sengu.experiments.study.decision.decision_distance", lambda *_: math.inf)
+        run_study(study, directory=tmp_path / "out")
+    results = sengu.open_study(tmp_path / "out")
+    stopping = json.loads((tmp_path / "out" / "complete.json").read_text("utf-8"))["stopping"]
+    assert Stopping.from_json(stopping).to_json() == stopping
+    quick, slow, *_ = Stopping.from_json(stopping).means
+    assert slow.best == "quick" and slow.excess.is_significantly_positive
+    assert not difference_of_means(slow.interval, quick.interval).is_significant
+    assert results.compare().decisions[0].startswith("quick has less downtime")
+    json.dumps(results.json())
 
 
 @pytest.mark.slow
