@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from sengu.experiments.fmea.candidates import proposed_changes
@@ -11,8 +13,10 @@ from sengu.experiments.study.serialization import from_json, to_json
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import from_seconds
+from tests.support.parameters import one_in
 from tests.support.prompt_operator import AT_ONCE
 from tests.support.short_trials import downtime_s, parse_design, run_faults
+from tests.validation.consistency.engines import compare_engines, make_stressed_run
 
 SERVERS = """
 hosts: {a: east, w1: east, b: west, mon: west, w2: west}
@@ -214,3 +218,32 @@ def test_the_proposed_fencing_is_valid_and_can_be_stored(
     for change in hooks:
         changed = parse_design(design, (*sets, *change.settings))
         assert from_json(to_json(changed), DesignSpec) == changed
+
+
+ALL_ACTIONS = {
+    "mysqlfailover": (
+        "mysql.db.read-only=yes",
+        "mysqlfailover.m.exec-fail-check=query-master",
+        "mysqlfailover.m.exec-before=[set-old-master-read-only, power-off-old-master]",
+        "mysqlfailover.m.exec-after=make-new-master-writable",
+        "network.unreachable-hosts=reported",
+    ),
+    "orchestrator": (
+        "orchestrator.db.pre-failover-processes=power-off-old-master",
+        "orchestrator.db.post-failover-processes=set-old-master-read-only",
+        "mysql.db.rpl-semi-sync-master-enabled=master",
+        "mysql.db.rpl-semi-sync-slave-enabled=yes",
+        "mysql.db.rpl-semi-sync-master-timeout=infinite",
+    ),
+}
+
+
+@both_managers
+@pytest.mark.parametrize("replication", one_in(8, range(8)))
+def test_the_engines_agree_under_many_faults(manager: str, replication: int) -> None:
+    """If this fails, skipping idle cycles would change what a hook does."""
+    run = make_stressed_run(
+        "deck-mysql", "cloud-2015", replication, factor=6000.0, horizon_s=2400.0
+    )
+    design = parse_design(MANAGERS[manager][0], ALL_ACTIONS[manager])
+    assert compare_engines(replace(run, design=design)).difference is None
