@@ -43,6 +43,7 @@ class RedisServer(ReplicatedData):
     snapshots: Final[Snapshots]
     socket: Final[ReceiveBuffer]
     history: History = hidden(History())
+    run_id_offset: int = hidden(0)
     role: Role = state("master")
     master: RedisServer | None = state(None)
     loading: bool = state(False)

@@ -330,8 +330,8 @@ class Failover(Entity):
 
     def _runid(self, view: RedisView) -> str:
         """Return the run ID that breaks ties between replicas. It is random for each start."""
-        incarnation = view.link.peer.incarnation
-        return self.kernel.stream(view.address, "runid").digest_at(incarnation).hex()
+        index = view.link.peer.incarnation + view.instance.server.run_id_offset
+        return self.kernel.stream(view.address, "runid").digest_at(index).hex()
 
     def _is_promotable(self, view: RedisView) -> bool:
         sentinel = self.sentinel

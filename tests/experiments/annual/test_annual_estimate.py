@@ -154,6 +154,16 @@ def test_elections_do_not_depend_on_the_uuids_of_one_world() -> None:
     assert {outcome.state.masters for outcome in outcomes} == {("mysql@b",), ("mysql@c",)}
 
 
+def test_promotions_do_not_depend_on_the_run_ids_of_one_world() -> None:
+    """The seed would decide which of two equal replicas Sentinel usually promotes."""
+    design = {**ONE_WAY, "redis": {"shop": {"master": "a", "replicas": ["b", "web"]}}}
+    spec = sengu.Design.of(design | {"sentinel": {"shop": {"processes": ["a", "b", "web"]}}}).spec
+    rates = sengu.Profile.of(profile(crash=fault("down", ["a"], "1y", "5min"))).spec
+    runner = IncidentRunner(spec, rates, list_sources(spec, rates), seed=0)
+    outcomes = (runner.run(History(0), Injection(0, None, (), nonce)) for nonce in range(12))
+    assert {outcome.state.masters for outcome in outcomes} == {("redis@b",), ("redis@web",)}
+
+
 def test_the_full_estimate_does_not_depend_on_an_earlier_rough_one() -> None:
     """`sengu FILE`, which needs both, would print another figure than other commands."""
     rates = profile(crash=fault("down", ["a", "b"], "2y", {"law": "exponential", "mean": "1h"}))
