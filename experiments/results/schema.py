@@ -130,7 +130,11 @@ RUNS = (
     _count("faults", "faults that started during the run"),
     _count("incidents", "incidents; each lasts from its first fault until full recovery"),
     _count("kernel_events", "events that the simulation kernel processed"),
-    _seconds("unserved_s", "the headline downtime: downtime_s plus split_brain_unserved_s"),
+    _seconds(
+        "unserved_s",
+        "the headline downtime (in Python also total_downtime_s): "
+        "downtime_s plus split_brain_unserved_s",
+    ),
     Column(
         "service_year",
         "integer",

@@ -82,7 +82,7 @@ def _build_number(label: str, value: Interval, formatter: Formatter) -> Headline
 def _build_availability(year: YearlyTotal) -> HeadlineNumber:
     downtime = year.interval_of("down_s")
     if not downtime.estimate:
-        return HeadlineNumber("availability", "no downtime seen")
+        return HeadlineNumber("availability", "100 %", "no downtime seen")
     at_least, at_most = (
         format_percent(1 - (bound or 0.0) / YEAR_S) for bound in (downtime.high, downtime.low)
     )
@@ -108,6 +108,14 @@ def describe_rate_ranges(review: Review) -> str:
         if (text := format_rate_range(year, "down_s"))
     ]
     return f"With uncertain failure rates, the downtime is {join_words(ranges)}." * bool(ranges)
+
+
+def build_cost(year: YearlyTotal, hosts: int, prices: Prices) -> HeadlineNumber:
+    """Return the annual cost of downtime and hosts together, for the table."""
+    for_hosts = hosts * prices.host
+    total = for_hosts + prices.minute * year.mean_of("down_s") / 60
+    remark = f"hosts: {prices.format(for_hosts)}" if for_hosts and prices.minute else ""
+    return HeadlineNumber("cost a year", prices.format_cell(total), remark=remark)
 
 
 def describe_yearly_cost(year: YearlyTotal, hosts: int, prices: Prices) -> str:
