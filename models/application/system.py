@@ -72,7 +72,7 @@ def propose_read_timeout(design: DesignSpec, system: System) -> Iterator[Propose
             )
             if timeout_s and use.client is None:
                 yield ProposedChange(
-                    f"Set a read timeout of {timeout_s} s in {name}'s clients of {store}",
+                    f"Set a read timeout of {timeout_s} s for {store} in the clients of {name}",
                     (f"applications.{name}.stores.{store}.read-timeout={timeout_s}s",),
                     price=f"queries that take longer than {timeout_s} s fail",
                 )

@@ -158,7 +158,15 @@ MYSQLFAILOVER: Final = System(
         "db_failover_complete": "failover-complete",
         "db_monitor_exit": "exit",
     },
-    facts=("query-times", "fencing", "connector-timeout", "pings", "ping-wait"),
+    facts=(
+        "query-times",
+        "tcp-retries2",
+        "tcp-syn-retries",
+        "fencing",
+        "connector-timeout",
+        "pings",
+        "ping-wait",
+    ),
     changes=(
         propose_own_host,
         propose_hooks,

@@ -216,7 +216,7 @@ class CauseRecorder:
         return cause, cause
 
     def _describe_rejection(self, blocker: Blocker, manager: Manager) -> str:
-        """Return why a running server rejects a pool although the store has a master, or ""."""
+        """Return why a pool does not use the store's master although it runs, or ""."""
         pool, masters = blocker.needs, manager.store.writable_masters
         assert isinstance(pool, Pool)
         if masters and all(master.refuses_logins for master in masters):
@@ -228,6 +228,9 @@ class CauseRecorder:
             )
         if blocker.stage == "stuck" and pool.reached_server is not manager.store.first_master:
             return "clients connect to a read-only replica, and keep those connections"
+        successors = (master for master in masters if not manager.is_superseded(master))
+        if blocker.stage == "false-alarm" and {*successors} & {*pool.resolution.servers}:
+            return _DELAYS["reconnect"]
         return ""
 
     def _describe_misrouting(self, blocker: Blocker) -> str:
