@@ -11,6 +11,7 @@ from sengu.experiments.figures.labels import (
     finish_axis_labels,
     format_tick,
     mark_clipped,
+    name_in_words,
     set_footnote,
     set_heading,
 )
@@ -174,7 +175,8 @@ def _draw_lines(
 
 def _legend_label(point: DesignSummary, x_parameter: str) -> str:
     values = swept_values(point.design)
-    return ", ".join(f"{key}={text}" for key, text in values.items() if key != x_parameter)
+    others = ((key, text) for key, text in values.items() if key != x_parameter)
+    return ", ".join(f"{name_in_words(key)}: {text}" for key, text in others)
 
 
 def _is_rough(value: Interval) -> bool:

@@ -208,6 +208,11 @@ def add_legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> N
     apply_layout(ax)
 
 
+def name_in_words(setting: str) -> str:
+    """Return the name of a setting without its punctuation: ``leaves on read only``."""
+    return setting.replace(".", " ").replace("-", " ")
+
+
 def describe_runs(runs: pd.DataFrame, seed: int | None = None) -> str:
     """Describe the sample size, profiles and seed of the finished rows of `results.RUNS`.
 

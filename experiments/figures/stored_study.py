@@ -203,15 +203,18 @@ def read_downtime_parts(study: StoredStudy) -> tuple[By, pd.DataFrame]:
         raise NotDrawable(str(error)) from None
 
 
-def expand_parameter_path(document: Mapping[str, Any], name: str) -> str:
-    """Expand a sweep's parameter to its full design path; return ``name`` if that is ambiguous."""
+def label_parameter(document: Mapping[str, Any], name: str) -> str:
+    """Name a sweep's parameter in words, with its block if that is known: ``sentinel quorum``."""
+    from sengu.experiments.figures.labels import name_in_words
+
     first, *others = (dict(_flatten(spec)) for spec in document["designs"].values())
     varied = [
         path
         for path, value in first.items()
         if f".{path}".endswith(f".{name}") and any(other.get(path) != value for other in others)
     ]
-    return varied[0] if len(varied) == 1 else name
+    block = varied[0].partition(".")[0] if len(varied) == 1 else ""
+    return f"{block} {name_in_words(name)}".strip()
 
 
 def _flatten(tree: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, object]]:

@@ -21,6 +21,7 @@ NAMES = [
     "07-your-own-analysis",
     "08-your-own-script",
     "09-clean-lab-against-cloud",
+    "10-repair",
 ]
 MAX_BYTES = 200_000
 

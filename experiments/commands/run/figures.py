@@ -159,7 +159,7 @@ def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
 
 def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.curve import plot_curve
-    from sengu.experiments.figures.stored_study import expand_parameter_path
+    from sengu.experiments.figures.stored_study import label_parameter
     from sengu.experiments.study.analysis.sweep import swept_values
     from sengu.experiments.study.analysis.sweep_conclusion import format_conclusion_title
     from sengu.experiments.study.analysis.sweep_metrics import read_sweep_points
@@ -186,7 +186,7 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     runs = study.paired_runs(*(metric.column for metric in metrics if metric.column))
     title, label = (
         format_conclusion_title(runs, summaries, metrics, [x_parameter]),
-        expand_parameter_path(study.document, x_parameter),
+        label_parameter(study.document, x_parameter),
     )
     return plot_curve(
         summaries, target.axes(), metrics, x_parameter, title=title, x_label=label, seed=study.seed

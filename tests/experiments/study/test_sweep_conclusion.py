@@ -151,7 +151,7 @@ def test_a_curve_has_one_line_per_value_of_the_second_parameter(pings: sengu.Res
     assert bars[3:] == slow[["low", "high"]].to_numpy().tolist()
     turned = pings.figure("curve", metric="pages_per_year,downtime", by="ping-wait").figure
     upper, lower = turned.axes
-    assert lower.get_xlabel() == "mysqlfailover.monitor.ping-wait"
+    assert lower.get_xlabel() == "mysqlfailover ping wait"
     assert upper.get_position().y0 > lower.get_position().y1
 
 
