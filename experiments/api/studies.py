@@ -113,7 +113,8 @@ def add_estimates(result: StudyResult, execution: Execution, directory: Path | N
 
     tables = len(group_points(study))
     workers = min(execution.workers, tables)
-    with show_annual_progress(tables) as progress, worker_map(workers, execution.dask) as map_over:
+    pool = worker_map(workers, execution.dask, long=True)
+    with show_annual_progress(tables) as progress, pool as map_over:
         result.estimates = result.estimate(study, directory, map_over, progress)
 
 

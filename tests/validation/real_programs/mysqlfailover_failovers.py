@@ -92,10 +92,11 @@ def _simulate(config: TrialConfig) -> dict[str, object]:
         )
         outages.append(meters[-1].record_intervals())
 
-    trial = run_trial(
-        config,
-        lambda trial: [meter_client(trial, pool) for pool in trial.world.service.pools["db"]],
-    )
+    def meter_clients(trial: Trial) -> None:
+        for pool in trial.world.service.pools["db"]:
+            meter_client(trial, pool)
+
+    trial = run_trial(config, meter_clients)
     for meter in meters:
         meter.close()
     promotions = [record for record in trial.world.trace.records if record.event == "exec-after"]
