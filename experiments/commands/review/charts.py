@@ -126,7 +126,7 @@ def _describe_bad_year(years: Sequence[YearlyTotal]) -> str:
         return "Downtime in a bad year"
     amount = format_range(min(bad_s), max(bad_s), format_seconds)
     if len(bad_s) > 1:
-        return f"Downtime that 1 year in 20 exceeds: {amount}"
+        return f"1 year in 20 exceeds {amount}"
     return f"1 year in 20 has over {amount} of downtime"
 
 

@@ -144,7 +144,7 @@ def test_several_designs_get_a_recommendation(text: str) -> None:
     front = extract_main_text(text)
     assert front.count("availability downtime a year split-brain risk lost writes a year") == 1
     assert "deck-redis 5 hosts; Redis with Sentinel and Consul" in front
-    assert "Downtime against split-brain risk" in front and "that 1 year in 20 exceeds" in front
+    assert "Downtime against split-brain risk" in front and "1 year in 20 exceeds" in front
     assert "Difference: " in front and "What breaks in “deck-redis" in front
 
 
