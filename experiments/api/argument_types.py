@@ -112,6 +112,10 @@ class DefaultYears(int):
     """The default of ``years``. Unlike the same number given explicitly, it allows the model."""
 
 
+class DefaultIncidents(int):
+    """The default of ``incidents``; unlike an explicit number, it simulates no whole years."""
+
+
 class DefaultHorizon(str):
     """The default of ``horizon``; see `DefaultYears`."""
 

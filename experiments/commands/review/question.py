@@ -7,7 +7,7 @@ from functools import wraps
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, ParamSpec
 
-from sengu.experiments.api.argument_types import HORIZON, Output, Price, Share
+from sengu.experiments.api.argument_types import HORIZON, DefaultIncidents, Output, Price, Share
 from sengu.experiments.api.question import question
 
 if TYPE_CHECKING:
@@ -18,10 +18,6 @@ P = ParamSpec("P")
 
 _OTHER_FORMATS = (".pdf", ".png", ".jpg", ".jpeg", ".svg", ".docx", ".pptx", ".md", ".json", ".csv")
 """Suffixes that indicate a format other than HTML."""
-
-
-class DefaultIncidents(int):
-    """The default of ``incidents``; unlike an explicit number, it simulates no whole years."""
 
 
 _INCIDENTS: Final = DefaultIncidents(2)
