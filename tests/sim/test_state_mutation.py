@@ -66,6 +66,16 @@ BY_HAND = ("etcd=null", "patroni={}", "operator={alert-after: 1min, promote-by-h
 CALL = "applications.bar-app.calls.foo-app"
 MULTI = "names.resolver.multi=yes"
 NAMES = ("names.resolver.nscd=yes", "names.consul-template.wait={min: 2s}")
+DAMPED_CHECK = (
+    "consul.version=1.19.2",
+    "consul.services.foo-app.service-ttl=30s",
+    "consul.services.foo-app.http-check.failures-before-critical=2",
+    "consul.services.foo-app.http-check.success-before-passing=2",
+)
+DEREGISTERING = (
+    "consul.version=1.19.2",
+    "consul.services.foo-redis.check.deregister-critical-service-after=5min",
+)
 CLUSTER = (
     "applications.web.stores.cache.client=redis-py",
     "applications.web.stores.cache.reads={rate: 10/s}",
@@ -79,12 +89,14 @@ WORLDS: tuple[tuple[str, int, tuple[str, ...]], ...] = (
     ("deck-redis", 0, ()),
     ("deck-redis", 1, ALL_OPTIONS),
     ("deck-redis", 0, TWO_REPLICAS),
+    ("deck-redis", 0, DEREGISTERING),
     ("sentinel-3-hosts", 1, ()),
     ("deck-full", 0, ()),
     ("deck-full-manual", 0, ()),
     ("deck-mysql", 1, SEMI_SYNC),
     ("deck-mysql", 0, WITH_SWAPS),
     ("deck-names", 1, NAMES),
+    ("deck-names", 0, DAMPED_CHECK),
     ("patroni-haproxy", 0, ()),
     ("patroni-2-sites", 1, ()),
     ("patroni-3-hosts", 0, IN_CONSUL),

@@ -51,8 +51,19 @@ def test_every_output_prints_the_same_annual_figures(
     terminal = " ".join(capsys.readouterr().out.split())
     assert all(f"{label} {text}" in terminal for label, text in expected.items()), terminal
 
+    other = sengu.design(design).set("sentinel.shop.quorum", 3, name="other")
+    swept = sengu.sweep(design, profile, {"sentinel.shop.quorum": [2, 3]}, workers=1).frame
+    compared = sengu.compare([design, other], profile, workers=1).by_design
+    for frame in (sengu.run(design, profile, workers=1).frame, compared, swept):
+        row = frame.iloc[0]
+        assert 60 * row["downtime_min_per_year"] == pytest.approx(year.mean_of("down_s"))
+        assert row["writes_lost_per_year"] == pytest.approx(year.mean_of("writes_lost"))
+        assert row["split_brain_risk_high"] == pytest.approx(year.risk().high)
+    varied = sengu.sensitivity(design, profile, {"sentinel.shop.quorum": [1, 3]}, workers=1)
+    assert 60 * varied.frame["base"].item() == pytest.approx(year.mean_of("down_s"))
+
     monkeypatch.setattr(appendix, "render_downtime_figures", lambda review: ())
-    options: dict[str, Any] = {"years": 1, "horizon": "1d", "incidents": 0, "workers": 1}
+    options: dict[str, Any] = {"workers": 1}
     html = sengu.review(design, profile, out=tmp_path / "page.html", **options).read_text()
     page = " ".join(unescape(html).split())
     tiles = re.findall(r"<p>([\w ]+) a year <b>(.*?)</b> <small>(.*?)</small>", page)
