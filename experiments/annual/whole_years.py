@@ -18,11 +18,15 @@ from sengu.experiments.annual.harm import (
     harm_names,
     to_vector,
 )
-from sengu.experiments.annual.incidents import IncidentRunner
 from sengu.experiments.annual.model import random_signs
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.results.statistics.clustering import design_effect
-from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS, RunConfig
+from sengu.experiments.simulation.recording.driven_world import (
+    SERVICE_LIFE_YEARS,
+    RunConfig,
+    build_run,
+)
+from sengu.experiments.simulation.recording.rest_state import read_masters
 from sengu.experiments.simulation.recording.rows import Row
 from sengu.experiments.simulation.recording.simulation import RunRecord, simulate_all
 from sengu.experiments.spec.profile import ProfileSpec
@@ -46,8 +50,8 @@ def simulate_years(
 ) -> YearlyTotal:
     """Estimate the annual harm from the first ``years`` of a study with the same seed."""
     stores, life = tuple(design.stores), SERVICE_LIFE_YEARS
-    configs = (RunConfig("", design, "", profile, seed, n, life_runs=life) for n in range(years))
-    placements = Counter({IncidentRunner(design, profile, [], seed).initial_state().masters: 0})
+    configs = [RunConfig("", design, "", profile, seed, n, life_runs=life) for n in range(years)]
+    placements = Counter({read_masters(build_run(configs[0]).world): 0})
     incidents: list[Row] = []
     vectors: list[Floats] = []
     for year, record in enumerate(simulate_all(configs, strict=True), 1):
