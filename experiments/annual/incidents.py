@@ -9,7 +9,6 @@ from sengu.experiments.annual.harm import LONG, Floats, count_long_split_brains,
 from sengu.experiments.annual.sampling import Injection
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.simulation.recording.driven_world import (
-    SERVICE_LIFE_YEARS,
     DrivenWorld,
     Resettable,
     RunConfig,
@@ -20,7 +19,7 @@ from sengu.experiments.simulation.recording.rest_state import RestState, read_re
 from sengu.experiments.spec.profile import DAY_NS, ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.effects import site_fault_stream
-from sengu.sim.clock import YEAR_NS, to_seconds
+from sengu.sim.clock import FOREVER_NS, to_seconds
 
 _SETTLING_NS: Final = 7 * DAY_NS
 _SETTLING_EVENTS: Final = 1000
@@ -29,8 +28,8 @@ _SETTLING_EVENTS: Final = 1000
 Time alone would not do, since an operator's delay has a heavy tail.
 """
 
-_NEVER_NS: Final = SERVICE_LIFE_YEARS * YEAR_NS
-"""A timer that is further away, such as that of a key without a TTL, does not keep a world busy."""
+_NEVER_NS: Final = FOREVER_NS // 2
+"""A timer that is further away stands for no timeout at all, and does not keep a world busy."""
 
 _GAP_NS: Final = (DAY_NS, 13 * DAY_NS)
 """Heuristic: the range of the time between two incidents. It randomises the timers' phases."""

@@ -17,6 +17,7 @@ from sengu.experiments.results.statistics.markov_chain import occupancy, occupan
 from sengu.experiments.simulation.recording import driven_world
 from sengu.sim.checkpoint import SnapshotError
 from sengu.sim.clock import YEAR_S
+from tests.support.paths import RELEASES
 
 ALONE = {
     "hosts": {"db": "east", "web": "west"},
@@ -133,10 +134,18 @@ def test_a_key_without_a_ttl_does_not_force_the_fallback() -> None:
     ).fallback
 
 
+@pytest.mark.usefixtures("few_trials")
+def test_a_client_without_a_timeout_does_not_force_the_fallback() -> None:
+    """Its timer would make an incident last ten years, as if faults overlapped all the time."""
+    crash = {"fault": "kill", "on": "stores", "every": "3y", "source": "made up"}
+    design = RELEASES / "0.1.0-2/designs/stock.yaml"
+    assert not estimate(design, profile(crash=crash), rough=True).fallback
+
+
 def test_planned_work_is_estimated_from_whole_years() -> None:
     """The fallback would wait for a rest that a calendar never allows, and raise an error."""
     rates = profile(crash=fault("down", ["a"], "1y", "1h"))
-    rates["planned"] = {"patch-day": {"every": "10d", "at": "3h", "source": "made up"}}
+    rates["planned"] = {"patch-day": {"every": "1y", "at": "3h", "source": "made up"}}
     year = estimate(ONE_WAY, rates, rough=True)
     assert "calendar" in year.fallback
     assert sum(year.placements.values()) == pytest.approx(1)
