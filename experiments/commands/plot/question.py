@@ -84,7 +84,8 @@ def plot(
         metric: the metric: downtime, split-brain or writes-lost. heat also takes worst-year, pages,
             false-failovers, missed-failovers and needless-failovers. convergence also takes
             availability and recovery-debt. curve takes those of heat, split-brain-risk, overload,
-            true-failovers, detection-time, busiest-share, peak-load or a JSON key; A,B draws two.
+            true-failovers, false-removals, detection-time, busiest-share, peak-load or a JSON key;
+            A,B draws two.
         rows: for timeline, the maximum number of rows. Default: 8.
         title: replace the generated title.
         xlabel: replace the label of the x-axis.

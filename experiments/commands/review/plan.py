@@ -85,8 +85,7 @@ def plan_page(
 ) -> PagePlan:
     """Plan the page. Raises the errors of `build_study` before anything is simulated.
 
-    The arguments are those of `sengu.review`, except that its ``sensitivity`` is called ``varied``
-    here.
+    The arguments are those of `sengu.review`, whose ``sensitivity`` is called ``varied`` here.
     """
     sources, profile_sources = as_list(designs), as_list(profiles)
     read_integer("incidents", incidents, 0, 20)

@@ -104,9 +104,8 @@ def review(
     target, execution = read_slo(slo, at_most), build_execution(workers, dask, max_time)
     options: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
     options |= {"decide": decide, "worth": worth, "max_years": max_years, "slo": target}
-    options["prices"] = read_prices(host_costs, minute_costs)
-    options["long_split_brain"] = long_split_brain
-    plan = plan_page(designs, profile, incidents=incidents, varied=sensitivity, **options)
+    options |= {"long_split_brain": long_split_brain, "incidents": incidents, "varied": sensitivity}
+    plan = plan_page(designs, profile, prices=read_prices(host_costs, minute_costs), **options)
     return write_page(run_review(plan, execution, study, force=force), Path(out))
 
 

@@ -17,6 +17,7 @@ assumed_rates.py       the kind of sites and links in a design, and the dominant
 first_year.py          a first year that differs from the later years of a service life
 periods.py             months, weeks and days, and how likely a bad one is
 promise.py             how often a month misses an SLO
+annual_slo.py          the same from the annual model's drawn months
 verdict.py             two designs compared by one metric, in the sentences that all commands use
 recommendation.py      the rule that recommends a design, or states the trade-off
 adjusted_means.py      means adjusted by control variates: `sengu adjust`

@@ -144,7 +144,7 @@ def test_a_sensitivity_has_the_intervals_of_a_comparison(tmp_path: Path) -> None
         for other in others
     }
     compared = 0
-    for effect in load_effects(place):
+    for effect in load_effects(results.result):
         for end in (effect.low, effect.high):
             difference = differences.get(frozenset((BASELINE, f"{effect.parameter}={end.value}")))
             if difference is not None:
