@@ -40,13 +40,16 @@ def estimate_year(
     *,
     rough: bool = False,
     sources: list[IncidentSource] | None = None,
+    max_years: int = FULL.years,
     on_progress: OnProgress = lambda share: None,
 ) -> YearlyTotal:
     """Estimate the annual harm of a design over its service life.
 
     The result depends only on the arguments. With ``sources``, other faults may be left out.
+    ``max_years`` limits the whole years that are simulated where the model does not apply.
     """
-    return AnnualEstimator(design, profile, seed, sources).estimate(on_progress, rough=rough)
+    estimator = AnnualEstimator(design, profile, seed, sources)
+    return estimator.estimate(on_progress, rough=rough, max_years=max_years)
 
 
 class AnnualEstimator:
@@ -64,7 +67,11 @@ class AnnualEstimator:
         self._integration: Integration | None = None
 
     def estimate(
-        self, on_progress: OnProgress = lambda share: None, *, rough: bool = False
+        self,
+        on_progress: OnProgress = lambda share: None,
+        *,
+        rough: bool = False,
+        max_years: int = FULL.years,
     ) -> YearlyTotal:
         """Return the estimate. A rough one must be requested first, if at all."""
         design, profile, sources, seed = self._design, self._profile, self._sources, self._seed
@@ -73,6 +80,7 @@ class AnnualEstimator:
         except NotIntegrable as error:
             reason = str(error)
         years = (ROUGH if rough else FULL).years if sources or profile.planned else ROUGH.years
+        years = min(years, max_years)
         return simulate_years(design, profile, sources, seed, years, reason, on_progress)
 
     def tabulate(

@@ -39,7 +39,7 @@ def write_page() -> Callable[..., Path]:
             patch.setattr(review, "TRIALS", 2)
             patch.setattr(preview, "BUDGET", 24)
             for name in ("FULL", "ROUGH"):
-                patch.setattr(estimator, name, estimator.Effort(1.0, 1, min_occupancy=0.5))
+                patch.setattr(estimator, name, estimator.Effort(1.0, 1, 0.5, years=4))
             assert main([*words, *options]) == 0
         return out
 
