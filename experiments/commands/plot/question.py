@@ -81,11 +81,10 @@ def plot(
         designs: draw only this design.
         profile: draw only this profile.
         by: for waterfall, stage or cause. For curve, the parameter on the x-axis.
-        metric: the metric: downtime, split-brain or writes-lost. heat also takes worst-year, pages,
-            false-failovers, missed-failovers and needless-failovers. convergence also takes
-            availability and recovery-debt. curve takes those of heat, split-brain-risk, overload,
-            true-failovers, false-removals, detection-time, busiest-share, peak-load or a JSON key;
-            A,B draws two.
+        metric: downtime, split-brain or writes-lost. heat adds worst-year, pages, false-failovers,
+            missed-failovers and needless-failovers. convergence adds availability and
+            recovery-debt. curve takes those of heat, split-brain-risk, overload, true-failovers,
+            false-removals, detection-time, busiest-share, peak-load or a JSON key; A,B draws two.
         rows: for timeline, the maximum number of rows. Default: 8.
         title: replace the generated title.
         xlabel: replace the label of the x-axis.
