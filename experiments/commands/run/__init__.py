@@ -1,11 +1,12 @@
 """`sengu run`: simulate many years of designs, and report the results.
 
-question.py     `sengu.run`, `sengu.resume`, `sengu.adjust` and their commands
-answer.py       `Results`: estimates, tables and figures
-headline.py     the table of the main metrics
-promises.py     SLO compliance
-data_frames.py  tables with plain NumPy types
-figures.py      the kinds of figure, by name
-adjusted.py     means adjusted by control variates
-rare_events.py  the rare-event estimators `incident_mode` and `splitting`
+question.py       `sengu.run`, `sengu.resume`, `sengu.adjust` and their commands
+answer.py         `Results`: estimates, tables and figures
+headline.py       the table of the main metrics
+promises.py       SLO compliance
+data_frames.py    tables with plain NumPy types
+callable_risk.py  the split-brain risk, which is both an estimate and a released method
+figures.py        the kinds of figure, by name
+adjusted.py       means adjusted by control variates
+rare_events.py    the rare-event estimators `incident_mode` and `splitting`
 """
