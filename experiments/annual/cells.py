@@ -63,10 +63,10 @@ class Point(NamedTuple):
 def choose_history(histories: list[History], index: int, coordinate: float) -> History:
     """Return the world for a point.
 
-    Worlds in the same state still differ, for example in the leader of etcd. Each costs a
-    checkpoint, so only larger samples use more of them.
+    Worlds in the same state still differ, for example in the leader of etcd, and in the offset
+    between two timers of equal period. Each costs a checkpoint, so only larger samples use more.
     """
-    available = histories[: max(FIRST_SIZE, index.bit_length() + 1)]
+    available = histories[: max(FIRST_SIZE, index.bit_length() + 1, index // 2)]
     return available[int(coordinate * len(available))]
 
 

@@ -37,7 +37,7 @@ _GAP_NS: Final = (DAY_NS, 13 * DAY_NS)
 _GRID_NS: Final = 30 * DAY_NS
 """A gap starts at a multiple of this, so that similar designs meet the same timer phases."""
 
-_MAX_CHECKPOINTS: Final = 40
+_MAX_CHECKPOINTS: Final = 64
 """A checkpoint of the largest shipped design takes about 4 MB."""
 
 _RESET_COST: Final = 20

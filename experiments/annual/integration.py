@@ -49,8 +49,9 @@ _MAX_UNEXPLORED: Final = 0.5
 _MAX_LOAD: Final = 0.1
 """Heuristic: the mean number of active incidents, above which three at once begin to matter."""
 
-_FRESH_WORLDS: Final = 4
-_MAX_HISTORIES: Final = 8
+_FRESH_WORLDS: Final = 8
+_MAX_HISTORIES: Final = 16
+"""Heuristic: the most worlds that represent a state; the initial state starts with fresh ones."""
 
 _TARGETED: Final = [DOWN, SPLIT, LOST, LONG, MEASURED.index("false_removals")]
 _TOLERANCES: Final = np.array([1.0, 2.0, 3.0, 1.5, 3.0])
