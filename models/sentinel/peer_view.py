@@ -128,6 +128,20 @@ class PeerView(Entity):
         if self.is_unanswered and self.sent_ns < self.kernel.now:
             self.send_down_query()
 
+    def ask_before_switch(self) -> None:
+        """Send the periodic request if it is due at this tick, which ends with a master switch.
+
+        The reply withdraws the peer's report about the old master. The grid's mean cycle can miss
+        this tick, so the requests since the last recorded reply are counted exactly.
+        """
+        if not self._is_request_due():
+            return
+        ticks, due_ns = self.sentinel.ticks, self.ask_phase_ns
+        while (tick_ns := ticks.first_tick_after(due_ns - 1)) < self.kernel.now:
+            due_ns = tick_ns + self._answer_lag_ns() + ASK_NS
+        if tick_ns == self.kernel.now:
+            self.send_down_query()
+
     def ask_now(self) -> None:
         """Query the peer at this tick, and then one second after each reply."""
         self._restart_request_period()

@@ -187,6 +187,8 @@ class Sentinel(Entity):
         for record in records:
             self._check_sdown(record)
         if self.failover.stage == "update-config" and self.failover.chosen is not None:
+            for peer in self.peers:
+                peer.ask_before_switch()
             self.switch_master(self.failover.chosen.address)
 
     def _check_sdown(self, view: RedisView | PeerView) -> bool:

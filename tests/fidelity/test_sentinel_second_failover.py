@@ -37,6 +37,19 @@ def test_the_leader_waits_only_for_its_next_connection_attempt() -> None:
         assert sum(record.event == "+promoted-slave" for record in records) == 1
 
 
+def test_the_last_query_before_a_switch_withdraws_the_old_reports() -> None:
+    """Real Sentinels suspected the new master in 10 of 120 failovers, but replaced it in only one.
+
+    If this fails, the peers' reports about the old master always count against the new one.
+    """
+    chain, suspected, replaced = MEASURED["kill-500"][0], 0, 0
+    for replication in range(30):
+        records = run_trial(chain.order(replication)).world.trace.records
+        suspected += any(record.event == "-sdown" for record in records)
+        replaced += sum(record.event == "+promoted-slave" for record in records) > 1
+    assert replaced < suspected
+
+
 @pytest.mark.parametrize(("down_after", "is_short"), [("300ms", True), ("2s", False)])
 def test_the_advised_timeout_prevents_it(down_after: str, is_short: bool) -> None:
     """If this fails, ``down-after-too-short`` would demand a longer outage for no benefit."""
