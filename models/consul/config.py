@@ -21,7 +21,12 @@ from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram, VersionMarkers, name_pattern
 from sengu.models.base.files.sourced import ASSUMED, as_name
 from sengu.models.base.files.values import is_enabled, read_int
-from sengu.models.consul.config_services import draft_services, registrations, script_commands
+from sengu.models.consul.config_services import (
+    agent_host,
+    draft_services,
+    registrations,
+    script_commands,
+)
 from sengu.sim.clock import format_duration
 
 if TYPE_CHECKING:
@@ -45,6 +50,8 @@ def _add(draft: Draft) -> None:
     if ("consul", "") not in draft.groups:
         return
     agents = [config.root for config in draft.deployment.of(CONSUL_FILES)]
+    services = draft_services(draft, draft.deployment.of(CONSUL_FILES))
+    _leave_out_failing_agents(draft)
     servers = draft.groups["consul", ""].listed
     block: dict[str, Any] = {**draft.version_option("consul", "1.19.2"), "servers": servers}
     for agent in agents:
@@ -65,9 +72,33 @@ def _add(draft: Draft) -> None:
     ]
     if len(bootstraps) == 1:  # several would each start a cluster, and are reported
         draft.origin(*bootstraps)
-    if services := draft_services(draft, draft.deployment.of(CONSUL_FILES)):
+    if services:
         block["services"] = services
     draft.blocks["consul"] = {**block, **draft.restart_option("consul")}
+
+
+def _leave_out_failing_agents(draft: Draft) -> None:
+    """Remove the servers and service instances whose agent does not start.
+
+    The design needs a quorum, an instance of each service, and an agent beside each data store and
+    client. If one of these would be lost, all agents stay.
+    """
+    configs, group = draft.deployment.of(CONSUL_FILES), draft.groups["consul", ""]
+    files = [config for config in configs if draft.start_failures.in_file(config)]
+    machines = [agent_host(draft, file, configs) for file in files]
+    if not files or not {*machines} < {agent_host(draft, file, configs) for file in configs} - {""}:
+        return
+    failing = [*map(as_name, machines)]
+    instances = {
+        name: [host for host in hosts if host not in failing]
+        for name, hosts in draft.services.items()
+    }
+    needed = {*draft.client_hosts}.union(*map(draft.servers_of, draft.stores))
+    has_quorum = len({*group.hosts} - {*failing}) >= group.majority
+    if has_quorum and all(instances.values()) and needed.isdisjoint(failing):
+        draft.services = instances
+        for host, file in zip(failing, files, strict=True):
+            draft.start_failures.leave_out(group, host, file)
 
 
 def _locate(inventory: Inventory) -> None:

@@ -171,9 +171,9 @@ def _instance_hosts(
     """
     if placed := draft.placed_hosts(name):
         return placed
-    machines = {_agent_host(draft, config, configs): config for config in copies}
+    machines = {agent_host(draft, config, configs): config for config in copies}
     hosts = [draft.host(host, draft.label(file.name)) for host, file in machines.items() if host]
-    agents = {_agent_host(draft, config, ()) for config in configs} - {""}
+    agents = {agent_host(draft, config, ()) for config in configs} - {""}
     wanted = len(hosts) if hosts and len(agents) > 1 and "" not in machines else 2
     assumed = draft.further(name, hosts, wanted - len(hosts), first=1)
     if assumed and copies:
@@ -181,7 +181,7 @@ def _instance_hosts(
     return [*hosts, *assumed]
 
 
-def _agent_host(draft: Draft, config: Config, configs: Sequence[Config]) -> str:
+def agent_host(draft: Draft, config: Config, configs: Sequence[Config]) -> str:
     """Return the host that a file belongs to.
 
     The host is inferred from the file's options, its path, or the only agent in its directory.

@@ -9,12 +9,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from dataclasses import replace
 from typing import Final
 
 from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.formats.sections import option_name
+from sengu.models.base.files.formats.sections import normalise_option
 
 _REPLICATION: Final = re.compile(r"server-id|wsrep|replica|slave|master|gtid|log-bin|report-host")
 
@@ -37,7 +36,7 @@ def read_container(container: Container) -> Iterator[Directive]:
     if len(bootstraps) > 1:
         # A script bootstraps the cluster only in one of its branches, such as the first start.
         flags = [flag for flag in flags if not _BOOTSTRAP.search("=".join(flag.words))]
-    options = (replace(flag, words=(option_name(flag.words[0]), *flag.words[1:])) for flag in flags)
+    options = map(normalise_option, flags)
     if has_replication_option(server := Directive(("mysqld",), container.mark, (*options,))):
         yield Directive((), container.mark, (server,))
 

@@ -150,5 +150,6 @@ def plugin_has_other_words(deployment: Deployment) -> Iterator[Breach]:
             if line and is_filled_in(line) and lacks_plugin(server, side):
                 values = f"rpl_semi_sync_{side}_enabled with semisync_{other}.so"
                 instead = f"rpl_semi_sync_{other}_enabled, and '{other}' in its other options"
-                is_new = side in ("source", "replica")
-                yield Breach(line.mark, values, f"semisync_{side}.so" if is_new else instead)
+                if side in ("source", "replica"):
+                    instead = f"semisync_{side}.so"
+                yield Breach(line.mark, values, instead, may_start=line.is_loose)

@@ -82,8 +82,9 @@ def _add(draft: Draft) -> None:
     monitors = draft.deployment.of(MYSQLFAILOVER_FILES)
     if not monitors or "mysql" not in draft.blocks:
         return
-    if failures := [f for f in draft.start_failures if f.rule.name == "monitor-needs-gtids"]:
-        draft.leave_out("mysqlfailover", failures)
+    if failures := draft.start_failures.of_rule("monitor-needs-gtids"):
+        draft.start_failures.leave_out_manager("mysqlfailover", failures)
+    if failures or len(draft.servers_of(STORE)) < 2:
         draft.origin(*monitors[0].root.inside)
         draft.add_operator(STORE, "a working mysqlfailover")
         return
@@ -133,7 +134,7 @@ def _build_monitor_block(draft: Draft, call: Directive, group: dict[str, Any]) -
     hosts = [
         draft.host(word) for line in candidates for word in host_aliases(line.words[1:]).addresses
     ]
-    if hosts:
+    if hosts := [host for host in hosts if ("mysql", host) not in draft.start_failures.left_out]:
         options["candidates"] = Sourced(hosts, draft.origin(*candidates))
     # MySQL 5.7 needs 1.6.3 or later (BUG#22617526), and this option 1.6.4.
     is_old = group["version"].value == "5.6" and "master-fail-retry" not in options

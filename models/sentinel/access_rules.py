@@ -149,11 +149,15 @@ def same_sentinel_id(deployment: Deployment) -> Iterator[Breach]:
     "Sentinel does not start if the master is given as a host name",
     happens="From Redis 6.2 on, Sentinel accepts only IP addresses unless resolve-hostnames is on.",
     source="https://github.com/redis/redis/blob/6.2.0/src/sentinel.c",
+    prevents_start=True,
 )
 def hostname_not_resolved(deployment: Deployment) -> Iterator[Breach]:
     """Find a host name in ``sentinel monitor`` without ``resolve-hostnames yes``."""
     for blocker in refused_hostnames(deployment, deployment.of(SENTINEL_FILES)):
-        yield Breach(blocker.line.mark, blocker.values, "sentinel resolve-hostnames yes")
+        # The entrypoint of a container often replaces the host name before Sentinel starts.
+        may_start = blocker.config.instance is not None
+        instead = "sentinel resolve-hostnames yes"
+        yield Breach(blocker.line.mark, blocker.values, instead, may_start=may_start)
 
 
 @rule(

@@ -235,7 +235,9 @@ def _add(draft: Draft) -> None:
 
 def _add_sentinels(draft: Draft, monitored: MonitoredMaster) -> bool:
     """Add the Sentinels of a master, and return whether they can fail over."""
-    group = draft.groups["sentinel", monitored.name]
+    key = "sentinel", monitored.name
+    draft.start_failures.leave_out_members(draft.groups[key], monitored.files)
+    group = draft.groups[key]
     quorum = Sourced(monitored.quorum, draft.origin(monitored.monitor))
     if not monitored.quorum:
         reason = (
@@ -272,12 +274,13 @@ def _add_sentinels(draft: Draft, monitored: MonitoredMaster) -> bool:
 def _is_blocked(draft: Draft, monitored: MonitoredMaster) -> bool:
     """Return whether a setting prevents failovers; report uncertain cases as assumptions."""
     deployment, servers = draft.deployment, draft.deployment.of(REDIS_FILES)
-    refused = [failure for failure in draft.start_failures if failure.rule.name == "refused-line"]
-    sources = {config.name for config in monitored.files}
-    if sources <= {failure.breach.mark.source for failure in refused}:
-        draft.leave_out("Sentinel", [f for f in refused if f.breach.mark.source in sources])
+    failures = draft.start_failures
+    running = [config for config in monitored.files if not failures.in_file(config)]
+    if not running:
+        findings = [finding for config in monitored.files for finding in failures.in_file(config)]
+        failures.leave_out_manager("Sentinel", findings)
         return True
-    blockers = find_blockers(deployment, servers, monitored.files)
+    blockers = find_blockers(deployment, servers, running)
     if not blockers:
         if deployment.older("redis", "6.2") is None:
             for blocker in [*unresolved_masters(monitored.files)][:1]:
@@ -290,12 +293,10 @@ def _is_blocked(draft: Draft, monitored: MonitoredMaster) -> bool:
     reason = f"{blockers[0].values}, {draft.place(blockers[0].line)}"
     affected = [blocker.config for blocker in blockers]
     if all(b.config.instance and b.line.words[1:2] == ("monitor",) for b in blockers):
-        # The entrypoint of a container often replaces the host name before Sentinel starts.
+        failures.dismiss(failures.of_rule("hostname-not-resolved"))
         draft.guesses.append(f"that the Sentinels start ({reason})")
         return False
-    if any(
-        files and all(file in affected for file in files) for files in (monitored.files, servers)
-    ):
+    if any(files and all(file in affected for file in files) for files in (running, servers)):
         draft.guesses.append(f"that an operator promotes a replica ({reason})")
         return True
     draft.uncertain.append(f"that the Sentinels can fail over ({reason})")

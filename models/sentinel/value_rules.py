@@ -87,7 +87,8 @@ def refused_line(deployment: Deployment) -> Iterator[Breach]:
 def number_cut_off(deployment: Deployment) -> Iterator[Breach]:
     """Find numeric values that contain characters other than digits.
 
-    ``sentinelHandleConfiguration`` parses them with ``atoi``.
+    ``sentinelHandleConfiguration`` parses them with ``atoi``, and rejects a quorum or a time that
+    is not positive.
     """
     for line in _lines(deployment):
         if line.words[0] != "sentinel" or len(line.words) < 4 or line.words[1] not in _TIMES:
@@ -99,4 +100,6 @@ def number_cut_off(deployment: Deployment) -> Iterator[Breach]:
             digits = _DIGITS.match(word)
             parsed = (digits and digits[1]) or "0"
             values = f"{line.words[1]} {word}: Sentinel reads {parsed}"
-            yield Breach(line.mark, values, "digits only, without a unit")
+            is_positive = bool(parsed.strip("0")) and not word.startswith("-")
+            may_start = is_positive or line.words[1] == "parallel-syncs"
+            yield Breach(line.mark, values, "digits only, without a unit", may_start=may_start)

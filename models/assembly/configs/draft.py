@@ -6,17 +6,16 @@ that is neither used nor known to be harmless is reported.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from sengu.models.assembly.configs.host_assignment import require_known_programs
 from sengu.models.assembly.configs.inventory import Inventory
 from sengu.models.assembly.configs.programs import PROGRAMS_IN_DESIGN_ORDER
-from sengu.models.assembly.configs.rules.registry import RULES
+from sengu.models.assembly.configs.start_failures import StartFailures
 from sengu.models.assembly.configs.units import restarts_itself
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.findings import Finding, find
 from sengu.models.base.files.gaps import Gap, is_within
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
@@ -43,8 +42,7 @@ class Draft(Inventory):
         unfilled: options whose values are placeholders, or are not understood.
         zones: the zone of each host that a manifest pins or spreads.
         sites_note: how the sites were inferred, if the user did not specify them.
-        start_failures: the findings that keep a program from starting. A program that is left out
-            removes its own, and the others become guesses.
+        start_failures: the findings that keep a program from starting.
     """
 
     def __init__(self, deployment: Deployment, *, outline: bool = False) -> None:
@@ -68,16 +66,11 @@ class Draft(Inventory):
                 self.doubts.append(
                     f"{self.place(minimum.line)}: '{minimum.line.words[0]}' {conflict}"
                 )
-        self.start_failures = [
-            Finding(rule, breach)
-            for rule in RULES
-            if rule.prevents_start and find([rule], deployment)
-            for breach in rule.look(deployment)
-        ]
+        self.start_failures = StartFailures(self)
         if not self.errors:
+            self.start_failures.leave_out_replicas()
             self.run(program.add for program in PROGRAMS_IN_DESIGN_ORDER)
-        for finding in {failure.rule: failure for failure in self.start_failures[::-1]}.values():
-            self.uncertain.append(f"that an error is corrected ({self._describe(finding)})")
+        self.uncertain += self.start_failures.describe_remaining()
         if not self.errors:
             self.run([require_known_programs])
             self._drop_unused_groups()
@@ -92,15 +85,6 @@ class Draft(Inventory):
         sources = {line.mark.source for line in directives}
         is_affected = any(is_within(file, gap.affects) for gap in self.gaps for file in sources)
         return f"{ASSUMED}, see provenance" if gaps or is_affected else places
-
-    def leave_out(self, program: str, failures: Sequence[Finding]) -> None:
-        """Record that a failover manager is not simulated, because these findings stop it."""
-        self.start_failures = [other for other in self.start_failures if other not in failures]
-        reason = f"{program} does not start: {self._describe(failures[0])}"
-        self.guesses.append(f"that an operator promotes a replica ({reason})")
-
-    def _describe(self, finding: Finding) -> str:
-        return f"{finding.breach.values}, {self.place(Directive((), finding.breach.mark))}"
 
     def report_placeholder(self, line: Directive, name: str) -> None:
         """Record that an option of the design has a placeholder as its value."""

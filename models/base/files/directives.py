@@ -8,18 +8,22 @@ list becomes one directive per item. Rules can therefore handle all formats alik
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from sengu.models.base.files.errors import Mark
 
 
 @dataclass(frozen=True, slots=True)
 class Directive:
-    """A setting or section: its words, its position in a file, and its children (``inside``)."""
+    """A setting or section: its words, its position in a file, and its children (``inside``).
+
+    ``is_loose`` marks MySQL's ``loose_`` prefix, with which an unknown option is not an error.
+    """
 
     words: tuple[str, ...]
     mark: Mark
     inside: tuple[Directive, ...] = ()
+    is_loose: bool = False
 
     @property
     def value(self) -> str:
@@ -77,4 +81,4 @@ def with_mark(line: Directive, mark: Mark) -> Directive:
 
     This is used for settings that a container image generates.
     """
-    return Directive(line.words, mark, tuple(with_mark(child, mark) for child in line.inside))
+    return replace(line, mark=mark, inside=tuple(with_mark(child, mark) for child in line.inside))

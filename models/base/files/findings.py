@@ -25,12 +25,14 @@ class Breach(NamedTuple):
     """A violation of a rule: its position, the offending ``values``, and the fix (``instead``).
 
     ``source`` overrides the rule's source, if another document applies to this program.
+    ``may_start`` marks an exception to the rule's ``prevents_start``.
     """
 
     mark: Mark
     values: str
     instead: str
     source: str = ""
+    may_start: bool = False
 
 
 RuleCheck = Callable[["Deployment"], Iterator[Breach]]

@@ -27,6 +27,7 @@ ROLE = "redis-cli info | grep -q role:master"
 def read(root: Path, files: dict[str, str], **versions: str) -> tuple[sengu.Design, set[str]]:
     """Write the files, and return their draft and the names of the rules that they break."""
     for name, text in files.items():
+        (root / name).parent.mkdir(exist_ok=True)
         (root / name).write_text(text)
     findings = check_configs(read_deployment([root]).configs, versions=versions)
     design = sengu.parse_design(sengu.draft(root, versions=versions))
@@ -84,11 +85,76 @@ def test_a_draft_is_inconclusive_if_it_needs_such_a_program(
     assert "that an error is corrected" in " ".join(design.spec.provenance.uncertain)
 
 
+def host_files(number: int) -> dict[str, dict[str, str]]:
+    """Return the files of one host for each kind of deployment. Host 1 is the primary."""
+    address = f"192.0.2.1{number}"
+    check = {"http": "http://localhost", "interval": "7s"}
+    agent = {"server": True, "bind_addr": address, "service": {"name": "api", "check": check}}
+    return {
+        "redis": {
+            "redis.conf": f"bind {address}\nappendonly yes\n"
+            + "replicaof 192.0.2.11 6379\n" * (number > 1),
+            "sentinel.conf": f"sentinel announce-ip {address}\n{SENTINEL}",
+        },
+        "mysql": {
+            "my.cnf": f"{MY_CNF}server_id = {number}\nreport_host = {address}\n"
+            "plugin_load = semisync_slave.so\nrpl_semi_sync_slave_enabled = 1\n"
+        },
+        "patroni": {
+            "patroni.yml": f"scope: shop\nname: pg{number}\n"
+            f"postgresql:\n  connect_address: {address}:5432\n"
+        },
+        "consul": {"consul.json": json.dumps(agent)},
+    }
+
+
+@pytest.mark.parametrize(
+    ("kind", "host", "old", "new", "left_out"),
+    [
+        ("redis", 3, "yes", "yes # durable", 1),
+        ("redis", 3, "yes", "yes # durable\nmin-replicas-to-write 2", 0),
+        ("redis", 1, "yes", "yes # durable", 0),
+        ("redis", 1, "5000", "5000 # 5 s", 1),
+        ("redis", 3, "5000", "five", 1),
+        ("redis", 3, "5000", "5s", 0),
+        ("redis", 3, "cache 192.0.2.11", "cache h1", 1),
+        ("mysql", 3, "rpl_semi_sync_slave", "rpl_semi_sync_replica", 1),
+        ("mysql", 3, "rpl_semi_sync_slave", "loose_rpl_semi_sync_replica", 0),
+        ("patroni", 3, "pg3", "pg2", 2),
+        ("consul", 3, "7s", "7", 2),
+    ],
+)
+def test_a_member_that_cannot_start_is_left_out(
+    tmp_path: Path, kind: str, host: int, old: str, new: str, left_out: int
+) -> None:
+    """If this fails, a replica, a Sentinel or an agent that never runs would add redundancy."""
+    files = {f"h{n}/{name}": text for n in (1, 2, 3) for name, text in host_files(n)[kind].items()}
+    versions = {"redis": "7.0.15"} if kind == "redis" else {}
+    healthy, _ = read(tmp_path, files, **versions)
+    edited = {name: text.replace(old, new) for name, text in files.items() if f"h{host}/" in name}
+    design, _ = read(tmp_path, edited, **versions)
+    summary = design.require_service().spec.provenance.summary_line
+    assert len([*healthy.spec.programs()]) - len([*design.spec.programs()]) == left_out, summary
+    assert ("stays down" in summary) == bool(left_out)
+    assert ("an error is corrected" in summary) == (not left_out)
+
+
+@pytest.mark.parametrize("size", [2, 3])
+def test_mysqlfailover_does_not_list_a_replica_that_is_left_out(tmp_path: Path, size: int) -> None:
+    """If this fails, the draft would be invalid, as its monitor names an unknown server."""
+    files = {f"h{n}/my.cnf": host_files(n)["mysql"]["my.cnf"] + TABLE for n in range(1, size + 1)}
+    files["h2/my.cnf"] = files["h2/my.cnf"].replace("slave.so", "replica.so")
+    replicas = ",".join(f"ops@192.0.2.1{n}" for n in range(2, size + 1))
+    command = f"mysqlfailover --master=ops@192.0.2.11 --slaves={replicas} --candidates={replicas}"
+    design, _ = read(tmp_path, files | {"start.sh": command})
+    assert "192.0.2.12" not in design.spec.hosts
+    assert bool(design.spec.mysqlfailover) == (size > 2)
+
+
 def test_every_rule_about_starting_reaches_the_draft() -> None:
     """If this fails, a new rule could report that a program does not start, and it would run."""
     about = {rule for rule in RULES if re.search("does not start", f"{rule.title} {rule.happens}")}
-    blocker = "hostname-not-resolved"  # test_failover_blockers.py
-    assert {rule.name for rule in about if not rule.prevents_start} == {blocker}
+    assert all(rule.prevents_start for rule in about)
 
 
 # The command line of mysqlfailover ---------------------------------------------------------------

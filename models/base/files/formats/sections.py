@@ -32,6 +32,13 @@ def option_name(name: str) -> str:
     return name.lower().replace("_", "-").removeprefix("loose-")
 
 
+def normalise_option(line: Directive) -> Directive:
+    """Return a MySQL option with its normalised name, recording a ``loose_`` prefix."""
+    name, *values = line.words
+    is_loose = name.lower().startswith("loose")
+    return Directive((option_name(name), *values), line.mark, is_loose=is_loose)
+
+
 def read_unit(text: str, name: str) -> Directive:
     """Parse a systemd unit, in which comments take a whole line.
 
@@ -75,8 +82,9 @@ def _parse_sections(lines: Iterable[tuple[Mark, str]], name: str) -> Directive:
                 sections.append((heading, []))
             key, _, value = line.partition("=")
             value = value.strip().strip("\"'")
-            key = option_name((key.split() or [""])[0])
-            sections[-1][1].append(Directive((key, value) if value else (key,), mark))
+            key = (key.split() or [""])[0]
+            option = Directive((key, value) if value else (key,), mark)
+            sections[-1][1].append(normalise_option(option))
     return build_sections(sections, name)
 
 

@@ -1,0 +1,150 @@
+"""Leave out of a draft the programs that, according to a lint rule, do not start.
+
+A design must serve requests while nothing fails. It therefore keeps a program that it needs, such
+as the primary, and the draft is marked as inconclusive.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, Final
+
+from sengu.models.assembly.configs.rules.registry import RULES
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.findings import Finding, find
+from sengu.models.base.files.groups import Group
+from sengu.models.base.files.hosts import own_aliases
+from sengu.models.base.files.sourced import as_name
+from sengu.models.base.files.values import is_enabled, read_int
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.config import Config
+    from sengu.models.assembly.configs.inventory import Inventory
+
+_REPLICATED_STORES: Final = ("redis", "mysql", "postgresql")
+_MONITORS: Final = ("sentinel", "mysqlfailover")
+
+_WRITE_QUORUMS: Final = (
+    *("min-replicas-to-write", "min-slaves-to-write"),
+    *("synchronous_mode_strict", "synchronous_node_count"),
+    *("rpl-semi-sync-master-enabled", "rpl-semi-sync-master-wait-for-slave-count"),
+    *("rpl-semi-sync-source-enabled", "rpl-semi-sync-source-wait-for-replica-count"),
+)
+"""Options that make writes depend on replicas: a count, or a switch that asks for one."""
+
+_MONITOR_RULE: Final = "monitor-needs-gtids"
+"""The rule that points to MySQL's files, although the program that fails is mysqlfailover."""
+
+
+def _required_replicas(files: Sequence[Config]) -> int:
+    """Return the number of replicas that the primary needs in order to accept writes."""
+    counts = (
+        read_int(line, 0) if line.value.isdecimal() else int(not line.value or is_enabled(line))
+        for file in files
+        for line in file.root.everywhere()
+        if line.words and line.words[0] in _WRITE_QUORUMS
+    )
+    return max(counts, default=0)
+
+
+class StartFailures:
+    """The findings that may prevent a program from starting.
+
+    ``left_out`` has the block and the host of each member that was removed.
+    """
+
+    def __init__(self, inventory: Inventory) -> None:
+        self._inventory = inventory
+        self._findings = [
+            Finding(rule, breach)
+            for rule in RULES
+            if rule.prevents_start and find([rule], inventory.deployment)
+            for breach in rule.look(inventory.deployment)
+        ]
+        self._reported: set[Finding] = set()
+        self.left_out: set[tuple[str, str]] = set()
+
+    def of_rule(self, name: str) -> list[Finding]:
+        """Return the findings of one rule."""
+        return [finding for finding in self._findings if finding.rule.name == name]
+
+    def in_file(self, config: Config) -> list[Finding]:
+        """Return the findings that stop the program that reads this file."""
+        return [
+            finding
+            for finding in self._findings
+            if finding.rule.name != _MONITOR_RULE
+            and not finding.breach.may_start
+            and any(line.mark == finding.breach.mark for line in config.root.everywhere())
+        ]
+
+    def dismiss(self, failures: Sequence[Finding]) -> None:
+        """Record that the draft accounts for these findings."""
+        self._reported.update(failures)
+
+    def leave_out_manager(self, program: str, failures: Sequence[Finding]) -> None:
+        """Record that a failover manager is not simulated, because these findings stop it."""
+        self.dismiss(failures)
+        reason = f"{program} does not start: {self._describe(failures[0])}"
+        self._inventory.guesses.append(f"that an operator promotes a replica ({reason})")
+
+    def leave_out_replicas(self) -> None:
+        """Remove the replicas that do not start from each store."""
+        inventory = self._inventory
+        for group in inventory.groups_of(*_REPLICATED_STORES) if self._findings else ():
+            files = [
+                config
+                for config in inventory.deployment.configs
+                if config.program.store == group.block and config.program.block not in _MONITORS
+            ]
+            self.leave_out_members(group, files, group.hosts[:1], 1 + _required_replicas(files))
+
+    def leave_out_members(
+        self, group: Group, files: Sequence[Config], needed: Sequence[str] = (), minimum: int = 1
+    ) -> None:
+        """Remove the members whose own file stops them.
+
+        All stay unless the ``needed`` hosts, and at least ``minimum`` members, would remain.
+        """
+        failing = [(self._find_host(group, file), file) for file in files if self.in_file(file)]
+        hosts = {host for host, _ in failing}
+        remaining = {*group.hosts} - hosts
+        is_viable = remaining.issuperset(needed) and len(remaining) >= minimum
+        # If all files fail, so would the members that are assumed to have a copy.
+        if len(failing) < len(files) and hosts < {*group.hosts} and is_viable:
+            for host, file in failing:
+                self.leave_out(group, host, file)
+
+    def leave_out(self, group: Group, host: str, file: Config) -> None:
+        """Record that the program of ``file`` is not simulated, and remove it from its group."""
+        groups, key = self._inventory.groups, (group.block, group.name)
+        members = [member for member in groups[key].members if member.host != host]
+        groups[key] = replace(groups[key], members=members)
+        self.left_out.add((group.block, host))
+        self.dismiss(failures := self.in_file(file))
+        reason = f"it does not start: {self._describe(failures[0])}"
+        self._inventory.guesses.append(f"that {file.program.name} on {host} stays down ({reason})")
+
+    def describe_remaining(self) -> Iterator[str]:
+        """Yield an assumption for each rule whose program is simulated in spite of it."""
+        remaining = [finding for finding in self._findings if finding not in self._reported]
+        for finding in {finding.rule: finding for finding in remaining[::-1]}.values():
+            effect = "" if finding.breach.may_start else "; until then, the program does not start"
+            yield f"that an error is corrected ({self._describe(finding)}{effect})"
+
+    def _find_host(self, group: Group, file: Config) -> str:
+        """Return the host of the member that reads a file; empty if it is unknown."""
+        inventory = self._inventory
+        owners = [
+            host
+            for host, _, settings in group.members
+            if settings is not None and settings.mark.source == file.name and not file.hosts
+        ]
+        names = (*map(inventory.machine, own_aliases(file)), inventory.find_host_for_file(file))
+        hosts = (*owners, *map(as_name, filter(None, names)))
+        return "" if owners[1:] else next((host for host in hosts if host in group.hosts), "")
+
+    def _describe(self, finding: Finding) -> str:
+        place = self._inventory.place(Directive((), finding.breach.mark))
+        return f"{finding.breach.values}, {place}"
