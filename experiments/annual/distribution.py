@@ -5,6 +5,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections import Counter
 from collections.abc import Callable, Sequence
+from copy import copy
 from dataclasses import replace
 from functools import cached_property, partial
 
@@ -97,6 +98,15 @@ class DrawnYears(HarmDistribution):
     @cached_property
     def lives(self) -> Lives:
         return draw_lives(self.model, self.seed)
+
+    def without_excluded_work(self) -> DrawnYears:
+        """Return the same years without the harm of planned work that SLOs exclude."""
+        years, model = copy(self), copy(self.model)
+        counts = np.array([not source.planned or source.planned.counts for source in model.sources])
+        model.harms = model.harms * counts[model.origins, None]
+        model.hidden_harms = model.hidden_harms * counts[model.hidden_origins, None]
+        years.model, years.harms, years.lives = model, model.harms, self.lives
+        return years
 
     def exceedance(
         self, amount: float, per_year: int = 1, measure: Measure = downtime_of

@@ -18,7 +18,6 @@ from sengu.experiments.annual.table import IncidentTable
 from sengu.experiments.annual.whole_years import simulate_years
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.recording.garbage import collect_after_run
-from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.distributions import Replay
@@ -40,16 +39,14 @@ def estimate_year(
     *,
     rough: bool = False,
     sources: list[IncidentSource] | None = None,
-    max_years: int = FULL.years,
     on_progress: OnProgress = lambda share: None,
 ) -> YearlyTotal:
     """Estimate the annual harm of a design over its service life.
 
     The result depends only on the arguments. With ``sources``, other faults may be left out.
-    ``max_years`` limits the whole years that are simulated where the model does not apply.
     """
     estimator = AnnualEstimator(design, profile, seed, sources)
-    return estimator.estimate(on_progress, rough=rough, max_years=max_years)
+    return estimator.estimate(on_progress, rough=rough)
 
 
 class AnnualEstimator:
@@ -71,7 +68,6 @@ class AnnualEstimator:
         on_progress: OnProgress = lambda share: None,
         *,
         rough: bool = False,
-        max_years: int = FULL.years,
     ) -> YearlyTotal:
         """Return the estimate. A rough one must be requested first, if at all."""
         design, profile, sources, seed = self._design, self._profile, self._sources, self._seed
@@ -79,8 +75,7 @@ class AnnualEstimator:
             return summarise_table(self.tabulate(on_progress, rough=rough), sources, seed)
         except NotIntegrable as error:
             reason = str(error)
-        years = (ROUGH if rough else FULL).years if sources or profile.planned else ROUGH.years
-        years = min(years, max_years)
+        years = (ROUGH if rough else FULL).years if sources else ROUGH.years
         return simulate_years(design, profile, sources, seed, years, reason, on_progress)
 
     def tabulate(
@@ -94,7 +89,7 @@ class AnnualEstimator:
 
         ``other_rates`` are the same sources at further rates that the table must serve.
         """
-        require_integrable(self._design, self._profile, self._sources)
+        require_integrable(self._design, self._sources)
         integration, self._integration = self._integration, None
         try:
             if integration is None:
@@ -114,14 +109,10 @@ class AnnualEstimator:
             collect_after_run()
 
 
-def require_integrable(
-    design: DesignSpec, profile: ProfileSpec, sources: Sequence[IncidentSource]
-) -> None:
+def require_integrable(design: DesignSpec, sources: Sequence[IncidentSource]) -> None:
     """Raise NotIntegrable if the input alone shows that single incidents will not do."""
-    if design.swapped_stores or any(
-        resolve_targets(work, design) for work in profile.planned.values()
-    ):
-        raise NotIntegrable("planned work follows a calendar")
+    if design.swapped_stores:
+        raise NotIntegrable("planned switchovers follow a calendar")
     if design.scripts:
         raise NotIntegrable("a script may act at any time")
     if not sources:

@@ -16,6 +16,8 @@ from sengu.experiments.simulation.recording.driven_world import (
 )
 from sengu.experiments.simulation.recording.garbage import collect_after_trial
 from sengu.experiments.simulation.recording.rest_state import RestState, read_rest_state
+from sengu.experiments.simulation.world.faults import resolve_targets
+from sengu.experiments.simulation.world.patch_days import begin_round
 from sengu.experiments.spec.profile import DAY_NS, ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.effects import site_fault_stream
@@ -62,12 +64,14 @@ class Outcome(NamedTuple):
         harm: a harm vector.
         state: the state that it leaves.
         duration_s: from the first fault until the world is at rest.
+        active_s: from the first fault until the last one has ended.
         cost: the work of simulating it, in kernel events.
     """
 
     harm: Floats
     state: RestState
     duration_s: float
+    active_s: float
     cost: int
 
 
@@ -78,7 +82,7 @@ class IncidentRunner:
         self, design: DesignSpec, profile: ProfileSpec, sources: list[IncidentSource], seed: int
     ) -> None:
         self._order = partial(RunConfig, "", design, "", profile, seed)
-        self._sources = sources
+        self._design, self._sources = design, sources
         self._worlds: dict[History, Resettable[DrivenWorld]] = {}
         self.cost = 0
 
@@ -108,19 +112,23 @@ class IncidentRunner:
         _wait(run, first)
         start_ns, events, before = run.kernel.now, run.kernel.events, _harm_so_far(run)
         self._inject(run, first)
-        if second is None:
-            _run_to_rest(run)
-        else:
+        if second:
             run.kernel.run_until(start_ns + second[0])
             self._inject(run, second[1])
-            _run_past_faults(run)
+        while run.world.board.active and run.kernel.next_due_ns() is not None:
+            run.kernel.step()
+        active_s = to_seconds(run.kernel.now - start_ns)
+        if second:
+            run.kernel.run_until(run.kernel.now + _SETTLING_NS)
+        else:
+            _run_to_rest(run)
         cost = _RESET_COST + run.kernel.events - events
         self.cost += cost
         # Differences of running totals leave rounding errors.
         harm = (_harm_so_far(run) - before).round(6)
         harm[LONG] = count_long_split_brains(harm)
         return Outcome(
-            harm, read_rest_state(run.world), to_seconds(run.kernel.now - start_ns), cost
+            harm, read_rest_state(run.world), to_seconds(run.kernel.now - start_ns), active_s, cost
         )
 
     def _restore(self, history: History) -> DrivenWorld:
@@ -141,6 +149,10 @@ class IncidentRunner:
 
     def _inject(self, run: DrivenWorld, injection: Injection) -> None:
         source = self._sources[injection.source]
+        if work := source.planned:
+            begin_round(run.world, source.cause, work, resolve_targets(work, self._design))
+            run.kernel.run_until(run.kernel.now + 1)
+            return
         for host, is_affected in zip(source.exposed_hosts, injection.hosts, strict=True):
             site_fault_stream(run.kernel, source.cause, source.target, host).put(
                 float(not is_affected)
@@ -163,14 +175,6 @@ def _wait(run: DrivenWorld, injection: Injection) -> None:
 def _harm_so_far(run: DrivenWorld) -> Floats:
     run.recorder.close()
     return read_harm(run.recorder)
-
-
-def _run_past_faults(run: DrivenWorld) -> None:
-    """Run until `_SETTLING_NS` after the last fault has ended."""
-    kernel = run.kernel
-    while run.world.board.active and kernel.next_due_ns() is not None:
-        kernel.step()
-    kernel.run_until(kernel.now + _SETTLING_NS)
 
 
 def _run_to_rest(run: DrivenWorld) -> None:

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from functools import cache, partial
+from itertools import pairwise
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -37,7 +38,7 @@ from sengu.experiments.simulation.recording.rest_state import RestState
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.sim.clock import YEAR_S
+from sengu.sim.clock import YEAR_S, to_seconds
 
 _MAX_STATES: Final = 24
 _MAX_MOVING: Final = 5
@@ -204,6 +205,13 @@ class Integration:
             busy_s = sum(rates[number] * cell.mean_duration_s for number, cell in cells.items())
             if busy_s > _MAX_LOAD * YEAR_S:
                 raise NotIntegrable("faults overlap often")
+            windows_s = sorted(
+                (to_seconds(start_ns), cell.probe.outcome.active_s)
+                for cell in cells.values()
+                for start_ns in cell.source.windows_ns
+            )
+            if any(sum(window) > next_s for window, (next_s, _) in pairwise(windows_s)):
+                raise NotIntegrable("maintenance windows overlap")
 
     def _simulate(self, state: RestState, history: History, injection: Injection) -> Outcome:
         """Simulate an incident, and remember it as a way to reach the state that it leaves."""

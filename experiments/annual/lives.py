@@ -14,7 +14,7 @@ from sengu.experiments.annual.harm import LONG, Floats, Ints
 from sengu.experiments.annual.model import AnnualModel
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
-from sengu.sim.clock import YEAR_S
+from sengu.sim.clock import YEAR_NS, YEAR_S
 from sengu.sim.streams import Streams
 
 if TYPE_CHECKING:
@@ -131,15 +131,16 @@ def _draw_arrivals(
 
 
 def _draw_renewals(source: IncidentSource, lives: int, generator: ArrayGenerator) -> Floats:
-    """Return the times of a stationary renewal process in each life."""
-    assert source.every is not None
+    """Return the times of a stationary renewal process in each life, or those of a calendar."""
+    starts, times = SERVICE_LIFE_YEARS * np.arange(lives), [np.zeros(0)]
+    if source.every is None:
+        return np.add.outer(starts, np.array(source.windows_ns) / YEAR_NS).ravel()
     quantiles = (np.arange(_UPTIME_QUANTILES) + 0.5) / _UPTIME_QUANTILES
     uptimes = np.array([source.every.value_at(quantile) for quantile in quantiles.tolist()])
     gaps = uptimes * source.every.mean_s / (uptimes.mean() or 1.0) / YEAR_S
     gaps += 1 / source.per_year - gaps.mean()  # The fault's own duration.
     # A life begins at a uniform point of a gap that is chosen in proportion to its length.
     ages = generator.choice(gaps, lives, p=gaps / gaps.sum()) * generator.random(lives)
-    starts, times = SERVICE_LIFE_YEARS * np.arange(lives), [np.zeros(0)]
     while (is_alive := ages < SERVICE_LIFE_YEARS).any():
         starts, ages = starts[is_alive], ages[is_alive]
         times.append(starts + ages)

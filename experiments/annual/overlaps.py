@@ -52,6 +52,8 @@ class Overlaps:
         first_s = np.maximum(durations_s, _MIN_DURATION_S)[:, :, None]
         self._potential_s2 = first_s * np.minimum(first_s, first_s.transpose(0, 2, 1))
         exposures = occupancy[:, None, None] * np.outer(rates, rates) * self._potential_s2 / YEAR_S
+        is_planned = [bool(source.planned) for source in sources]
+        exposures *= ~np.outer(is_planned, is_planned)  # Their windows are known to be apart.
         # Similar pairs are neighbours in the sequence if the state varies fastest.
         self._cumulative_s = exposures.transpose(1, 2, 0).cumsum()
         self.exposure_s = float(self._cumulative_s[-1])

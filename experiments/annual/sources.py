@@ -1,15 +1,19 @@
-"""The recurring faults of a design under a profile."""
+"""The recurring faults and the planned work of a design under a profile."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import NamedTuple
 
+from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.recording.failovers import TRANSIENT_KINDS
 from sengu.experiments.simulation.world.building import build_world
-from sengu.experiments.spec.profile import ProfileSpec
+from sengu.experiments.simulation.world.faults import resolve_targets
+from sengu.experiments.simulation.world.patch_days import build_maintenance
+from sengu.experiments.spec.profile import PlannedSpec, ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.aliases import aliases
-from sengu.sim.clock import YEAR_S
+from sengu.sim.clock import YEAR_NS, YEAR_S
 from sengu.sim.distributions import Distribution, Exponential
 from sengu.sim.engine import Kernel
 
@@ -28,6 +32,7 @@ class IncidentSource(NamedTuple):
         number: its index in `World.sources`.
         exposed_hosts: the hosts of the site, if the fault affects only some of them.
         p_affected: the probability that it affects each of these.
+        planned: the schedule, if this is planned work.
     """
 
     cause: str
@@ -39,6 +44,7 @@ class IncidentSource(NamedTuple):
     number: int = -1
     exposed_hosts: tuple[str, ...] = ()
     p_affected: float = 1.0
+    planned: PlannedSpec | None = None
 
     @property
     def name(self) -> str:
@@ -48,7 +54,14 @@ class IncidentSource(NamedTuple):
     @property
     def has_memory(self) -> bool:
         """Whether the time to the next fault depends on the time since the last one."""
-        return self.every is not None and not isinstance(self.every, Exponential)
+        return bool(self.planned) or not isinstance(self.every, Exponential | None)
+
+    @property
+    def windows_ns(self) -> range:
+        """The start of each maintenance window in a service life; empty for a fault."""
+        if self.planned is None:
+            return range(0)
+        return range(self.planned.first_ns, SERVICE_LIFE_YEARS * YEAR_NS, self.planned.every)
 
     @property
     def p_effective(self) -> float:
@@ -67,7 +80,7 @@ class IncidentSource(NamedTuple):
 
 
 def list_sources(design: DesignSpec, profile: ProfileSpec) -> list[IncidentSource]:
-    """Return the recurring faults of a design under a profile."""
+    """Return the recurring faults and the planned work of a design under a profile."""
     world = build_world(design, profile, Kernel(), traced=False, driven=True)
     sources = []
     for number, source in enumerate(world.sources):
@@ -89,4 +102,12 @@ def list_sources(design: DesignSpec, profile: ProfileSpec) -> list[IncidentSourc
                 spec.options.share or 1.0 if is_partial else 1.0,
             )
         )
-    return sources
+    return [*sources, *_list_planned_work(design, profile)]
+
+
+def _list_planned_work(design: DesignSpec, profile: ProfileSpec) -> Iterator[IncidentSource]:
+    for cause, planned in sorted(profile.planned.items()):
+        targets = resolve_targets(planned, design)
+        source = IncidentSource(cause, build_maintenance(targets, None).kind, 0.0, planned=planned)
+        if targets and source.windows_ns:
+            yield source._replace(per_year=len(source.windows_ns) / SERVICE_LIFE_YEARS)

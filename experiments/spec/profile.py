@@ -293,6 +293,11 @@ class PlannedSpec(StrictModel):
         care = "with care" if self.care else "without care"
         return f"on {on}, every {format_duration(self.every)}{at}, {care}"
 
+    @property
+    def first_ns(self) -> int:
+        """The start of the first window."""
+        return self.every // DAY_NS * DAY_NS + self.at
+
     @model_validator(mode="after")
     def _check_schedule(self) -> PlannedSpec:
         if self.every < DAY_NS:

@@ -42,7 +42,7 @@ _SOURCE_FIELDS: Final = (
     "exposed_hosts",
     "p_affected",
 )
-"""The fields of a source that are stored; its distribution of uptimes is in the profile."""
+"""The fields of a source that are stored; its uptimes or its schedule are in the profile."""
 
 
 class Tabulation(NamedTuple):
@@ -84,7 +84,7 @@ def estimate_study(
     done = {first: _load(directory, first, points) for first, points in groups.items()}
     missing = [first for first, tabulation in done.items() if tabulation is None]
     for point in (point for first in missing for point in groups[first]):
-        require_integrable(point.design, point.profile, list_sources(point.design, point.profile))
+        require_integrable(point.design, list_sources(point.design, point.profile))
     progress = progress or TaskProgress()
     work = partial(tabulate, study.seed, on_progress=progress)
     new = iter(map_over(work, [groups[first] for first in missing]))
@@ -154,8 +154,11 @@ def _load(directory: Path | None, first: int, points: Sequence[StudyPoint]) -> T
 
 def _read_sources(stored: list[dict[str, Any]], point: StudyPoint) -> Iterator[IncidentSource]:
     for fields in stored:
-        every, hosts = point.profile.faults[fields["cause"]].every, tuple(fields["exposed_hosts"])
-        yield IncidentSource(**fields | {"every": every, "exposed_hosts": hosts})
+        source = IncidentSource(**fields | {"exposed_hosts": tuple(fields["exposed_hosts"])})
+        if planned := point.profile.planned.get(source.cause):
+            yield source._replace(planned=planned)
+        else:
+            yield source._replace(every=point.profile.faults[source.cause].every)
 
 
 def _read_table(document: dict[str, Any]) -> IncidentTable:

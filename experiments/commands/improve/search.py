@@ -29,9 +29,6 @@ MAX_ADDITIONS: Final = 4
 EARLY_CANDIDATES: Final = 3
 """Heuristic: the best of this many most promising changes is reported before the rest are tried."""
 
-MAX_YEARS: Final = 20
-"""Heuristic: the whole years of each design where the annual model does not apply."""
-
 Changes = tuple[ProposedChange, ...]
 
 
@@ -199,9 +196,7 @@ class Search:
     def _simulate(self, candidates: Sequence[Changes], *, rough: bool = False) -> list[Variant]:
         new = [changes for changes in candidates if (changes, rough) not in self._variants]
         on_finished = self._make_counter(len(self._variants) + len(new))
-        estimate = partial(
-            estimate_year, profile=self._profile, seed=self._seed, rough=rough, max_years=MAX_YEARS
-        )
+        estimate = partial(estimate_year, profile=self._profile, seed=self._seed, rough=rough)
         years = self._map_over(estimate, [self._designs[changes] for changes in new])
         for changes, year in zip(new, years, strict=True):
             design = self._designs[changes]

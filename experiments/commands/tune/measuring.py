@@ -159,7 +159,7 @@ class CandidateEvaluator:
 def _make_arrivals_exponential(profile: ProfileSpec) -> ProfileSpec:
     """Return the profile with exponential times between faults, and without planned work.
 
-    Otherwise the estimate would fall back on whole years, which are too noisy to rank timeouts.
+    Candidates are simulated with some faults only, so no fault may depend on the time of another.
     """
     faults = {
         cause: fault

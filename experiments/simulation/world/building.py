@@ -63,8 +63,8 @@ def build_world(
     """Build the world in its steady state.
 
     If ``faults`` is given, these recorded faults are replayed and none are drawn. If ``driven``,
-    fault sources fire only on request. Everything is built in a fixed order, by name, so the order
-    of entries in a file has no effect. Raises ValueError for an unknown target.
+    faults and planned work start only on request. Everything is built in a fixed order, by name, so
+    the order of entries in a file has no effect. Raises ValueError for an unknown target.
     """
     managed = _find_managed_stores(design)
     infra = Infrastructure.from_design(kernel, design, traced=traced, started_by_manager=managed)
@@ -109,7 +109,8 @@ def build_world(
     )
     built.append(world)
     _start_runbook_users(world, infra, kinds, profile, on_call)
-    schedule_planned_work(world, design, profile, faults)
+    if not driven:
+        schedule_planned_work(world, design, profile, faults)
     return _settle(world)
 
 

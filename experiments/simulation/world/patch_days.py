@@ -14,7 +14,7 @@ from sengu.experiments.simulation.world.planned_rounds import (
     Work,
     WorkKind,
 )
-from sengu.experiments.spec.profile import DAY_NS, PlannedSpec, ProfileSpec
+from sengu.experiments.spec.profile import PlannedSpec, ProfileSpec
 from sengu.sim.distributions import Distribution, Fixed
 from sengu.sim.recorded_faults import RecordedFault
 
@@ -35,6 +35,14 @@ def build_maintenance(targets: tuple[str, ...], lasts: Distribution | None) -> W
     if any("@" in target for target in targets):
         return Work("down", targets, lasts or UNPACK_TIME)
     return Work("reboot", targets, lasts)
+
+
+def begin_round(world: World, cause: str, spec: PlannedSpec, targets: tuple[str, ...]) -> Round:
+    """Start one round of planned work now."""
+    policy = CAREFUL if spec.care else CARELESS
+    started = Round(world, build_maintenance(targets, spec.lasts), policy, cause)
+    started.begin()
+    return started
 
 
 def schedule_planned_work(
@@ -80,15 +88,12 @@ class PatchDays:
         self._call_at: Final[Callable[[int], object]] = partial(
             kernel.call_at, rank=kernel.claim_rank(f"planned/{cause}/dates"), call=self._on_date
         )
-        self._call_at(spec.every // DAY_NS * DAY_NS + spec.at)
+        self._call_at(spec.first_ns)
 
     def _on_date(self) -> None:
         self._call_at(self.world.kernel.now + self.spec.every)
-        work = self.work._replace(targets=self._targets())
-        if work.targets and (self.round is None or self.round.over):
-            policy = CAREFUL if self.spec.care else CARELESS
-            self.round = Round(self.world, work, policy, self.cause)
-            self.round.begin()
+        if (targets := self._targets()) and (self.round is None or self.round.over):
+            self.round = begin_round(self.world, self.cause, self.spec, targets)
 
     def _targets(self) -> tuple[str, ...]:
         """Return the targets of the current maintenance window."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.summary import AnnualSummary
 from sengu.experiments.results.formatting import format_elapsed, format_odds
 from sengu.experiments.results.statistics.interval import Interval
@@ -15,6 +16,7 @@ from sengu.experiments.study.analysis.promise import (
     Answer,
     Broken,
     Promise,
+    describe_planned,
     error_budget_s,
     format_exact_percent,
 )
@@ -41,8 +43,8 @@ class EstimatedSlo(Promise):
             "not sure yet": f"not sure yet; whether that is at most {limit} {reason}",
         }
         cause = f", {self.worst}" if self.worst else ""
-        verdict = verdicts[self.answer]
-        return f"{head}: {misses}{cause}. Verdict: {verdict}. Expect a missed month {self.credit}."
+        verdict = f"Verdict: {verdicts[self.answer]}. Expect a missed month {self.credit}."
+        return f"{head}: {misses}{cause}. {verdict}{self.planned}"
 
     @property
     def rate(self) -> str:
@@ -67,8 +69,10 @@ class EstimatedSlo(Promise):
 
 def estimate_slo(summary: AnnualSummary, share: float, at_most: float) -> EstimatedSlo:
     """Return the verdict on a monthly SLO; it allows for uncertain failure rates."""
-    drawn, budget_s = summary.year.distribution, error_budget_s("month", share)
-    assert drawn is not None
+    assert isinstance(summary.year.distribution, DrawnYears)
+    drawn = summary.year.distribution.without_excluded_work()
+    budget_s = error_budget_s("month", share)
+    planned = {source.cause: source.planned for source in drawn.model.sources if source.planned}
     missed, causes = drawn.exceedance(budget_s, MONTHS), drawn.main_causes(budget_s, MONTHS)
     answer, to_count = _decide(missed, at_most), ""
     if (unknown := summary.year.rate_uncertainty(causes)) is not None:
@@ -82,6 +86,7 @@ def estimate_slo(summary: AnnualSummary, share: float, at_most: float) -> Estima
         *(_count(drawn.exceedance(error_budget_s("year", share)), years), causes, "", at_most),
         answer=answer,
         to_count=to_count,
+        planned=describe_planned(planned),
     )
 
 

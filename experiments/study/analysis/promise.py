@@ -18,7 +18,7 @@ from __future__ import annotations
 
 import math
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
@@ -48,7 +48,7 @@ if TYPE_CHECKING:
     import pandas as pd
 
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.spec.profile import ProfileSpec
+    from sengu.experiments.spec.profile import PlannedSpec, ProfileSpec
     from sengu.experiments.study.result import StudyResult
 
 AT_MOST: Final = 0.01
@@ -258,14 +258,12 @@ def _apply_profile(profile: ProfileSpec, verdict: Promise) -> Promise:
         # Nothing ever fails, so the result is exact.
         never = verdict.months._replace(high=0.0)
         verdict = verdict._replace(months=never, answer="yes", years_needed=None)
-    return verdict._replace(planned=_describe_planned(profile))
+    return verdict._replace(planned=describe_planned(profile.planned))
 
 
-def _describe_planned(profile: ProfileSpec) -> str:
+def describe_planned(planned: Mapping[str, PlannedSpec]) -> str:
     """Return a sentence for each kind of planned work, saying whether it counts."""
-    verbs = {
-        cause: "counts" if work.counts else "is excluded" for cause, work in profile.planned.items()
-    }
+    verbs = {cause: "counts" if work.counts else "is excluded" for cause, work in planned.items()}
     return "".join(f" Planned work ({cause}) {verb}." for cause, verb in verbs.items())
 
 

@@ -114,7 +114,7 @@ def run_incident_study(
 
 def _sample(config: IncidentConfig, on_progress: OnProgress) -> IncidentStudy:
     sources = list_sources(config.design, config.profile)
-    require_integrable(config.design, config.profile, sources)
+    require_integrable(config.design, sources)
     if config.life_years != SERVICE_LIFE_YEARS and any(source.has_memory for source in sources):
         raise NotIntegrable("the times between faults depend on the age of the design")
     integration = Integration(config.design, config.profile, sources, config.seed)

@@ -142,15 +142,6 @@ def test_a_client_without_a_timeout_does_not_force_the_fallback() -> None:
     assert not estimate(design, profile(crash=crash), rough=True).fallback
 
 
-def test_planned_work_is_estimated_from_whole_years() -> None:
-    """The fallback would wait for a rest that a calendar never allows, and raise an error."""
-    rates = profile(crash=fault("down", ["a"], "1y", "1h"))
-    rates["planned"] = {"patch-day": {"every": "1y", "at": "3h", "source": "made up"}}
-    year = estimate(ONE_WAY, rates, rough=True)
-    assert "calendar" in year.fallback
-    assert sum(year.placements.values()) == pytest.approx(1)
-
-
 def test_a_pair_without_recovery_counts_for_a_week() -> None:
     """One rare pair of faults would replace the estimate by a few years that never meet it."""
     design = sengu.Design.of({**ALONE, "redis": {"shop": {"master": "db", "restart": None}}}).spec

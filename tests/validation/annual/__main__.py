@@ -15,6 +15,7 @@ from math import hypot
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
+from zlib import crc32
 
 import numpy as np
 import pandas as pd
@@ -24,6 +25,7 @@ from sengu.experiments.annual.estimator import estimate_year
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
+from sengu.experiments.simulation.recording.garbage import collect_between_runs
 from sengu.sim.streams import Streams
 
 HERE: Final = Path(__file__).parent
@@ -36,7 +38,6 @@ CASES: Final = {
 """The profile of each design. The first eight use the programs of the talk."""
 
 METRICS: Final = ("downtime, s", "split brain, s", "risk, %", "p95, s", "lost writes")
-REFERENCE_SEED: Final = 1000
 STEP_YEARS: Final = 500
 RESAMPLES: Final = 400
 
@@ -57,12 +58,12 @@ def simulate_reference(
 ) -> tuple[list[Reference], int]:
     """Add whole years until the downtime has this relative standard error, or time runs out."""
     started_s, years = time.process_time(), 0
+    # Designs share host names, so one seed would give their references the same error.
+    seed = crc32(design.name.encode())
     with TemporaryDirectory() as directory:
         while True:
             years += max(STEP_YEARS, years // 2 // STEP_YEARS * STEP_YEARS)
-            study = sengu.run(
-                design, profile, years=years, seed=REFERENCE_SEED, workers=1, out=directory
-            )
+            study = sengu.run(design, profile, years=years, seed=seed, workers=1, out=directory)
             references = _resample(study.tables.runs, study.tables.incidents)
             down_s, error_s = references[0]
             if error_s < error_share * down_s or time.process_time() - started_s > limit_s:
@@ -109,6 +110,7 @@ def main() -> None:
     parser.add_argument("--limit-s", type=float, default=120, help="the reference's CPU time")
     options = parser.parse_args()
     warnings.simplefilter("ignore")
+    collect_between_runs()
     totals = defaultdict[str, Counter[str]](Counter)
     print("| design | metric | by seed | reference (standard error) | cover | strictly |")
     print("| --- " * 6 + "|")
