@@ -1,6 +1,7 @@
 """Sample objects as users have them, built through the public interface at fixed seeds.
 
 The snapshots refer to them by these names. Arguments are spelled as their release spelled them.
+Only names and types are compared, so the costly samples use few trials.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ from pathlib import Path
 from typing import Any, Final
 
 import sengu
+from tests.support.few_trials import one_trial_each
 
 CALLS: Final = (
     "results.overview()",
@@ -95,6 +97,7 @@ def _studies(designs: Path) -> dict[str, Any]:
     }
 
 
+@one_trial_each()
 def _fault_analysis(release: Path, earlier_designs: Path) -> dict[str, Any]:
     shop = sengu.design(earlier_designs / "shop-cache.yaml")
     ledger = sengu.design(release / "designs/ledger.yaml")
@@ -141,6 +144,7 @@ def _scripts_and_tuning(release: Path) -> dict[str, Any]:
     }
 
 
+@one_trial_each()
 def _operations(release: Path) -> dict[str, Any]:
     depot = sengu.design(release / "designs/depot.yaml")
     valley = sengu.profile(release / "designs/our-valley.yaml")
