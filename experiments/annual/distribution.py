@@ -8,6 +8,7 @@ from collections.abc import Callable, Sequence
 from copy import copy
 from dataclasses import replace
 from functools import cached_property, partial
+from typing import Final, NamedTuple
 
 import numpy as np
 
@@ -21,6 +22,9 @@ from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.statistics.quantiles import quantile
 from sengu.experiments.results.statistics.shares import share_of_periods
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
+
+_MAX_TALLIES: Final = 8
+"""Comparisons ask for the same risk many times. A cached tally of months takes 8 MB."""
 
 Measure = Callable[[Floats], Floats]
 """Maps harm vectors to one value each."""
@@ -82,6 +86,14 @@ class HarmDistribution(ABC):
         return np.bincount(periods, values[lives.rows], lives.years * per_year).astype(np.float64)
 
 
+class _Tally(NamedTuple):
+    """The share of drawn periods above an amount, its standard error, and their sorted totals."""
+
+    p: float
+    error: float
+    ordered: Floats
+
+
 class DrawnYears(HarmDistribution):
     """Years that are drawn from a table of incidents, on first use.
 
@@ -91,6 +103,7 @@ class DrawnYears(HarmDistribution):
     def __init__(self, model: AnnualModel, seed: int) -> None:
         self.model, self.seed, self.harms = model, seed, model.harms
         self.causes = [model.sources[origin].cause for origin in model.origins]
+        self._tallies: dict[tuple[float, int, bytes], _Tally] = {}
         if any(source.has_memory for source in model.sources):
             tilt = self.lives.shares / np.maximum(model.occupancy, 1e-12)[:, None]
             self.model = AnnualModel(model.table, model.sources, tilt=tilt)
@@ -118,27 +131,42 @@ class DrawnYears(HarmDistribution):
     ) -> Figure:
         """Return `exceedance` as a figure; ``model`` is a part of the sample, for a comparison.
 
-        The number of incidents that exceed the amount alone is a control variate, which makes a
-        small probability exact. An incident's influence is the probability that it tips a period
-        over the amount (the Mecke formula).
+        An incident's influence is the probability that it tips a period over the amount (the Mecke
+        formula).
         """
         values, model = measure(self.harms), model or self.model
-        totals = self._sum_by_period(values, per_year)
-        p_drawn, ordered = float(np.mean(totals > amount)), np.sort(totals)
+        if (key := (amount, per_year, values.tobytes())) not in self._tallies:
+            if len(self._tallies) == _MAX_TALLIES:
+                self._tallies.clear()
+            self._tallies[key] = self._tally(values, amount, per_year)
+        p, error, ordered = self._tallies[key]
+        within = np.searchsorted(ordered, amount, side="right")
 
         def influence(harms: Floats) -> Floats:
-            below = np.searchsorted(ordered, amount - measure(harms), side="right") / ordered.size
-            return (1 - below - p_drawn) / per_year
+            still_within = np.searchsorted(ordered, amount - measure(harms), side="right")
+            shares: Floats = (within - still_within) / ordered.size / per_year
+            return shares
 
-        alone = (1 - p_drawn) * np.sign(values) * (np.abs(values) > amount)
+        slopes = influence(model.harms)
+        p += float(model.frequencies @ slopes - self.model.frequencies @ influence(self.harms))
+        drawing_error = random_signs(1, "drawn", f"{p:.6g}")[:, 0] * error
+        hidden = float(np.linalg.norm(model.hidden_frequencies * influence(model.hidden_harms)))
+        return Figure(p if p > 1e-12 else 0.0, model.deviations @ slopes + drawing_error, hidden)
+
+    def _tally(self, values: Floats, amount: float, per_year: int) -> _Tally:
+        """Count the periods in which the sum of some values exceeds an amount.
+
+        The number of incidents that exceed it alone is a control variate, which makes a small
+        probability exact.
+        """
+        if not values.any():
+            return _Tally(float(amount < 0), 0.0, np.zeros(1))
+        totals = self._sum_by_period(values, per_year)
+        alone = np.mean(totals <= amount) * np.sign(values) * (np.abs(values) > amount)
         residuals = (totals > amount) - self._sum_by_period(alone, per_year)
         by_life = residuals.reshape(-1, SERVICE_LIFE_YEARS * per_year).mean(axis=1)
         p = float(by_life.mean() + self.model.frequencies @ alone / per_year)
-        slopes = influence(model.harms)
-        p += float(model.frequencies @ slopes - self.model.frequencies @ influence(self.harms))
-        drawing_error = random_signs(1, "drawn", repr(p))[:, 0] * by_life.std() / by_life.size**0.5
-        hidden = float(np.linalg.norm(model.hidden_frequencies * influence(model.hidden_harms)))
-        return Figure(p if p > 1e-12 else 0.0, model.deviations @ slopes + drawing_error, hidden)
+        return _Tally(p, float(by_life.std() / by_life.size**0.5), np.sort(totals))
 
     def quantile(self, p: float) -> Interval:
         """Return a quantile, with the interval of its probability mapped back (Woodruff, 1952)."""
