@@ -33,9 +33,11 @@ CASES: Final = {
     **dict.fromkeys(("readme", "carts", "consul"), "quick-repairs"),
     "ledger": "slow-repairs",
     **dict.fromkeys(("sessions", "fenced", "gateway", "two-stores"), "quick-repairs"),
+    **dict.fromkeys(("quotes", "billing", "tokens"), "slow-repairs"),
+    "queue": "patch-days",
     **dict.fromkeys(("patroni", "orders", "keepalived-pair", "innodb-cluster"), "quick-repairs"),
 }
-"""The profile of each design. The first eight use the programs of the talk."""
+"""The profile of each design. The first twelve use the programs of the talk."""
 
 METRICS: Final = ("downtime, s", "split brain, s", "risk, %", "p95, s", "lost writes")
 STEP_YEARS: Final = 500
