@@ -16,6 +16,7 @@ from typing import Final
 
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.catalogue import load_design
+from sengu.models.application.call_advice import propose_next_address, propose_no_dns_cache
 from sengu.models.application.system import APPLICATION
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import NS_PER_S
@@ -75,7 +76,8 @@ def build_design(caller: str, *settings: str) -> DesignSpec:
     design = load_design(DESIGN, overrides)[1]
     if not caller.endswith("-advised"):
         return design
-    changes = (change for propose in APPLICATION.changes for change in propose(design, APPLICATION))
+    measured = (propose_next_address, propose_no_dns_cache)
+    changes = (change for propose in measured for change in propose(design, APPLICATION))
     advised = [setting for change in changes if CALL in str(change) for setting in change.settings]
     return load_design(DESIGN, [*overrides, *advised])[1]
 
