@@ -66,8 +66,7 @@ def build_world(
     faults and planned work start only on request. Everything is built in a fixed order, by name, so
     the order of entries in a file has no effect. Raises ValueError for an unknown target.
     """
-    managed = _find_managed_stores(design)
-    infra = Infrastructure.from_design(kernel, design, traced=traced, started_by_manager=managed)
+    infra = _build_infrastructure(kernel, design, traced=traced)
     kinds = {name: kind for kind in STORES for name in design.stores_in(kind.block)}
     stores = {name: kind.build(infra, name) for name, kind in kinds.items()}
     applications = build_instances(infra)
@@ -114,10 +113,11 @@ def build_world(
     return _settle(world)
 
 
-def _find_managed_stores(design: DesignSpec) -> frozenset[str]:
-    """Return the data stores whose servers are started only by their manager."""
+def _build_infrastructure(kernel: Kernel, design: DesignSpec, *, traced: bool) -> Infrastructure:
+    """Build the hosts and processes; the servers of some stores are started by their manager."""
     blocks = (getattr(design, kind.block) for kind in MANAGERS if kind.starts_servers)
-    return frozenset(name for block in blocks for name in block)
+    managed = frozenset(name for block in blocks for name in block)
+    return Infrastructure.from_design(kernel, design, traced=traced, started_by_manager=managed)
 
 
 def _start_managers(

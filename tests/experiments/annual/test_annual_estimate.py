@@ -8,7 +8,7 @@ from scipy.stats import poisson, weibull_min
 
 import sengu
 from sengu import SpecError
-from sengu.experiments.annual.estimator import AnnualEstimator, estimate_year
+from sengu.experiments.annual.estimator import AnnualEstimator
 from sengu.experiments.annual.incidents import History, IncidentRunner
 from sengu.experiments.annual.sampling import Injection, PointSequence
 from sengu.experiments.annual.sources import list_sources
@@ -17,36 +17,8 @@ from sengu.experiments.results.statistics.markov_chain import occupancy, occupan
 from sengu.experiments.simulation.recording import driven_world
 from sengu.sim.checkpoint import SnapshotError
 from sengu.sim.clock import YEAR_S
+from tests.experiments.annual.small_cases import ALONE, ONE_WAY, estimate, fault, profile
 from tests.support.paths import RELEASES
-
-ALONE = {
-    "hosts": {"db": "east", "web": "west"},
-    "redis": {"shop": {"master": "db", "replicas": []}},
-    "applications": {"site": {"instances": ["web"], "stores": ["shop"]}},
-}
-# After its first failover the master is on b, with two of the three Sentinels, and stays there.
-ONE_WAY = {
-    "hosts": {"a": "east", "b": "west", "web": "north"},
-    "redis": {"shop": {"master": "a", "replicas": ["b"]}},
-    "sentinel": {"shop": {"processes": ["a", "b", "b"], "down-after-milliseconds": "5s"}},
-    "applications": {"site": {"instances": ["web"], "stores": ["shop"]}},
-}
-
-
-def fault(kind, on, every, lasts=None, **options):
-    every = {"law": "exponential", "mean": every} if isinstance(every, str) else every
-    duration = {"lasts": lasts} if lasts else {}
-    return {"fault": kind, "on": on, "every": every, "source": "made up", **duration, **options}
-
-
-def profile(**faults):
-    return {"title": "Made up", "faults": faults}
-
-
-def estimate(design, rates, seed=0, **options):
-    return estimate_year(
-        sengu.Design.of(design).spec, sengu.Profile.of(rates).spec, seed, **options
-    )
 
 
 def test_the_cost_of_a_fault_is_its_rate_times_its_duration() -> None:

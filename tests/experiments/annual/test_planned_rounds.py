@@ -3,7 +3,7 @@
 import pytest
 
 import sengu
-from tests.experiments.annual.test_annual_estimate import ALONE, ONE_WAY, estimate, fault, profile
+from tests.experiments.annual.small_cases import ALONE, ONE_WAY, estimate, fault, profile
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
