@@ -19,6 +19,8 @@ if TYPE_CHECKING:
 FAR_WORSE: Final = 1.5
 """Heuristic: a metric is far worse if it grows by this factor."""
 
+MINOR_SHARE: Final = 0.1
+"""Heuristic: an insignificant rise below this share of the net gain needs no full estimate."""
 
 _WEIGHTS_S: Final = {"down_s": 1.0, "split_brain_s": 1.0, "writes_lost": LONG_S / MANY_WRITES}
 """Heuristic: the seconds of downtime that one unit of each harm is worth."""
@@ -33,8 +35,10 @@ class AnnualEffect(NamedTuple):
 
     @property
     def may_lose(self) -> bool:
-        """Whether any harm rises significantly, or seems far worse."""
-        return bool(self.losses) or any(map(self._is_far_worse, NEGLIGIBLE))
+        """Whether any harm rises significantly, or seems far worse and is not minor."""
+        worse = [*filter(self._is_far_worse, NEGLIGIBLE)]
+        rise_s = -sum(_WEIGHTS_S.get(harm, 0.0) * self._reduction(harm) for harm in worse)
+        return bool(self.losses) or (bool(worse) and rise_s >= MINOR_SHARE * self.net_gain_s)
 
     @property
     def net_gain_s(self) -> float:

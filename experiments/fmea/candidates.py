@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.fmea.options import list_option_blocks
 from sengu.models.assembly.systems import SYSTEMS
+from sengu.models.base.changes import unused_site_name
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -39,7 +40,7 @@ def candidate_fixes(design: DesignSpec, harms: Sequence[Harm]) -> list[ProposedC
     timers, and all other proposals. Options come before changes to the topology.
     """
     proposed = [change for change in proposed_changes(design) if change.against != "hosts"]
-    proposed.sort(key=measure_change)
+    proposed.sort(key=lambda change: (measure_change(change), adds_second_site(design, change)))
     changes = [change for harm in harms for change in proposed if change.against == harm]
     blocks = list_option_blocks(design)
     options = [
@@ -107,10 +108,17 @@ def measure_change(change: ProposedChange) -> tuple[int, bool, int]:
     return new_hosts, changes_topology(change), len(change.settings)
 
 
+def adds_second_site(design: DesignSpec, change: ProposedChange) -> bool:
+    """Return whether a change needs a second site, which is a last resort."""
+    return len(design.sites) == 1 and unused_site_name(design) in "".join(change.settings)
+
+
 def changes_topology(change: ProposedChange) -> bool:
-    """Return whether a change adds or moves a host, or alters a list of hosts."""
+    """Return whether a change adds a program, adds or moves a host, or alters a host list."""
     return any(
-        setting.startswith("hosts.") or ("=[" in setting and ".exec-" not in setting)
+        setting.startswith("hosts.")
+        or ("={" in setting and "restart" in setting)
+        or ("=[" in setting and ".exec-" not in setting)
         for setting in change.settings
     )
 

@@ -15,12 +15,12 @@ from functools import cached_property, partial
 from itertools import islice
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.annual.estimator import estimate_year
+from sengu.experiments.annual.estimator import OnProgress, estimate_year
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.progress import show_annual_progress
 from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.candidates import affects, proposed_changes
+from sengu.experiments.fmea.candidates import adds_second_site, affects, proposed_changes
 from sengu.experiments.fmea.changes import MANY_WRITES
 from sengu.experiments.fmea.clauses import describe_effect, describe_fault
 from sengu.experiments.fmea.counterparts import match_faults
@@ -30,7 +30,7 @@ from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with
 from sengu.experiments.fmea.wording import LONG, fault_row
 from sengu.experiments.results.formatting import short_number
-from sengu.models.base.changes import combine, unused_site_name
+from sengu.models.base.changes import combine
 from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import NS_PER_S
 
@@ -139,7 +139,7 @@ class FixEvaluator:
     ) -> None:
         self._silent = silent
         self._profile, self._years = profile, dict[tuple[Settings, bool], "YearlyTotal"]()
-        self.design, self._map_over, self._lasts_ns = design, map_over, lasts_ns
+        self.design, self.map_over, self._lasts_ns = design, map_over, lasts_ns
         self.seeds = outcomes[0].seeds if outcomes else range(seed, seed + TRIALS)
         self._designs: dict[Scenario, DesignSpec | None] = {BASELINE: design.spec}
         self._modes: dict[Scenario, dict[str, FailureMode]] = {}
@@ -153,13 +153,16 @@ class FixEvaluator:
     def estimate_years(self, *changes: Settings, rough: bool = False) -> list[YearlyTotal]:
         """Return the annual estimate of the design with each of some valid overrides."""
         new = [*dict.fromkeys(each for each in changes if (each, rough) not in self._years)]
-        designs = [design for settings in new if (design := self.build(Scenario(settings)))]
-        estimate = partial(estimate_year, profile=self.profile, seed=self.seeds.start, rough=rough)
+        jobs = [(each, design) for each in new if (design := self.build(Scenario(each)))]
         with show_annual_progress(len(new), silent=self._silent or not new) as progress:
-            years = self._map_over(partial(estimate, on_progress=progress), designs)
-            for settings, year in zip(new, progress.track(years), strict=True):
+            estimate = partial(_estimate, self.profile, self.seeds.start, rough, progress)
+            for settings, year in progress.track(self.map_over(estimate, jobs)):
                 self._years[settings, rough] = year
         return [self._years[settings, rough] for settings in changes]
+
+    def reuse_baseline(self, year: YearlyTotal) -> None:
+        """Use the caller's full estimate of the unchanged design, instead of simulating it."""
+        self._years[(), False] = year
 
     def annual_effect(self, change: ProposedChange) -> AnnualEffect:
         """Return the annual effect of a change; it is rough only if no harm seems to rise."""
@@ -221,7 +224,7 @@ class FixEvaluator:
                 )
         missing = [modes[name] for name in names if (scenario, name, seeds) not in cache]
         if missing and (design := self.build(scenario)):
-            for outcome in survey_with(self._map_over, design, missing, seeds):
+            for outcome in survey_with(self.map_over, design, missing, seeds):
                 cache[scenario, outcome.fault, seeds] = outcome
         return {name: cache[scenario, name, seeds] for name in names}
 
@@ -295,11 +298,22 @@ class FixEvaluator:
         ]
 
 
+def _estimate(
+    profile: ProfileSpec,
+    seed: int,
+    rough: bool,
+    on_progress: OnProgress,
+    job: tuple[Settings, DesignSpec],
+) -> tuple[Settings, YearlyTotal]:
+    """Return an annual estimate with its settings, since workers may finish in any order."""
+    settings, design = job
+    return settings, estimate_year(design, profile, seed, rough=rough, on_progress=on_progress)
+
+
 def _propose_restorers(design: DesignSpec, hosts: Sequence[str]) -> Iterator[ProposedChange]:
     """Yield the changes that may mitigate the loss of ``hosts``, the most specific first."""
     changes = [change for change in proposed_changes(design) if change.against == "down_s"]
-    if len(design.sites) == 1:  # A second site is a last resort.
-        changes.sort(key=lambda change: unused_site_name(design) in "".join(change.settings))
+    changes.sort(key=partial(adds_second_site, design))
     yield from (change for change in changes if all(affects(host, change.struck) for host in hosts))
     yield from (change for change in changes if not change.struck)
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import product
 from pathlib import Path
@@ -19,8 +19,8 @@ from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
 from sengu.experiments.fmea.contrast import QUOTED
 from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.findings import SHOWN, Finding, rank_findings
-from sengu.experiments.fmea.remedies import add_remedies, survey_placements
+from sengu.experiments.fmea.findings import SHOWN, Finding
+from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
 from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.experiments.study.analysis.paired_comparison import NEEDED
@@ -122,7 +122,9 @@ def run_review(
     if directory is not None:
         claim_directory(Path(directory), force=force, study=plan.study)
     # Single faults run first, so that the user has output to read while the years are simulated.
-    designs = {name: _review_design(plan, name, execution) for name in plan.designs}
+    designs, evaluators = dict[str, DesignReview](), dict[str, FixEvaluator]()
+    for name in plan.designs:
+        designs[name], evaluators[name] = _review_design(plan, name, execution)
     stored = simulate_study(plan.study, execution, directory, force=force)
     stored.long_split_brain_s = plan.long_split_brain_s
     years = stored.stopping.looks[-1].years if stored.stopping else plan.study.replications
@@ -130,18 +132,14 @@ def run_review(
         points = ((point.design_name, point.profile_name) for point in plan.study.points)
         specs = {name: reviewed.spec for name, reviewed in designs.items()}
         annual = dict(zip(points, stored.estimates, strict=False))
-        annual = annual or _estimate_years(plan, specs, map_over)
+        annual = annual or _estimate_years(specs, _collect_profiles(plan), plan, map_over)
         recommendations = _recommend(stored, annual)
         subject = _choose_subject(annual, recommendations)
-        design, reviewed = plan.designs[subject], designs[subject]
-        findings = add_remedies(
-            reviewed.findings[:SHOWN],
-            design,
-            reviewed.outcomes,
-            map_over,
-            plan.study.points[0].profile,
-        )
-        changed = _estimate_fixes(plan, design, findings, map_over)
+        design, evaluator = plan.designs[subject], evaluators[subject]
+        evaluator.map_over = map_over
+        evaluator.reuse_baseline(annual[subject, plan.study.points[0].profile_name])
+        findings = [*complete_findings(designs[subject].findings[:SHOWN], evaluator)]
+        changed = _estimate_fixes(plan, evaluator, findings)
     return Review(
         plan=plan,
         stored=stored,
@@ -165,25 +163,26 @@ def _collect_profiles(plan: PagePlan) -> dict[str, ProfileSpec]:
     return {point.profile_name: point.profile for point in plan.study.points}
 
 
-def _review_design(plan: PagePlan, name: str, execution: Execution) -> DesignReview:
+def _review_design(
+    plan: PagePlan, name: str, execution: Execution
+) -> tuple[DesignReview, FixEvaluator]:
     design, study = plan.designs[name], plan.study
     spec, profile = design.spec, study.points[0].profile
     outcomes = single_faults(spec, TRIALS, study.seed, execution)
-    placements = survey_placements(FixEvaluator(design, map, outcomes, profile=profile))
-    findings = rank_findings(spec, profile, outcomes, placements)
+    evaluator = FixEvaluator(design, map, outcomes, profile=profile)
+    findings = find_weaknesses(evaluator, outcomes)
     verdict = design_verdict(spec, outcomes, findings)
     print_status(f"{name}: {verdict.text}")
     chains = preview(spec, plan.design_arguments[name], study.seed)
-    return DesignReview(spec, outcomes, findings, verdict, chains)
+    return DesignReview(spec, outcomes, findings, verdict, chains), evaluator
 
 
 def _estimate_years(
-    plan: PagePlan, specs: Mapping[Key, DesignSpec], map_over: MapInOrder
+    specs: Mapping[Key, DesignSpec], profiles: Iterable[str], plan: PagePlan, map_over: MapInOrder
 ) -> dict[tuple[Key, str], YearlyTotal]:
     """Return the annual estimate of each design under each profile."""
-    profiles = _collect_profiles(plan)
-    keys = [*product(specs, profiles)]
-    jobs = [(specs[key], profiles[profile], plan.study.seed) for key, profile in keys]
+    keys, by_name = [*product(specs, profiles)], _collect_profiles(plan)
+    jobs = [(specs[key], by_name[profile], plan.study.seed) for key, profile in keys]
     return dict(zip(keys, map_over(_run_estimate, jobs), strict=True))
 
 
@@ -192,11 +191,13 @@ def _run_estimate(job: tuple[DesignSpec, ProfileSpec, int]) -> YearlyTotal:
 
 
 def _estimate_fixes(
-    plan: PagePlan, design: Design, findings: Sequence[Finding], map_over: MapInOrder
+    plan: PagePlan, evaluator: FixEvaluator, findings: Sequence[Finding]
 ) -> dict[tuple[str, ...], ChangedDesign]:
     fixes = [finding.remedy.change.settings for finding in findings if finding.remedy]
-    specs = {settings: Design.of(design, settings).spec for settings in fixes}
-    annual = _estimate_years(plan, specs, map_over)
+    specs = {settings: Design.of(evaluator.design, settings).spec for settings in fixes}
+    first, *others = _collect_profiles(plan)
+    annual = _estimate_years(specs, others, plan, evaluator.map_over)
+    annual.update(zip(product(specs, [first]), evaluator.estimate_years(*specs), strict=True))
     return {
         settings: ChangedDesign(
             spec, {name: annual[settings, name] for name in _collect_profiles(plan)}
