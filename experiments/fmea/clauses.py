@@ -98,7 +98,7 @@ def describe_effect(outcome: FaultOutcome, harm: HarmKind) -> str:
     """Describe one harm of a fault as a clause."""
     row = fault_row(outcome)
     lost = f"{short_number(row.writes_lost)} acknowledged writes are lost"
-    if harm == "lost writes" and outcome.cause_of(harm) == EMPTY_RESTART:
+    if harm == "lost writes" and outcome.cause_of(harm).startswith(EMPTY_RESTART):
         return "all data is lost"
     if harm == "lost writes":
         return "an acknowledged write is lost" if row.writes_lost == 1 else f"up to {lost}"

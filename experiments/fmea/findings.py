@@ -37,6 +37,23 @@ FEW_WRITES: Final = 10
 NOTICEABLE: Final = OutageDuration(SOME_TIME, 15.0)
 """Heuristic: from this length on, a normal failover can outrank a rare fault."""
 
+NO_FIX: Final = "None of the simulated changes helps."
+
+HANG_ADVICE: Final = (
+    "Add a watchdog that restarts the process if it stops answering (not simulated)."
+)
+
+PARTITION_ADVICE: Final = (
+    "Add a redundant link, or route users away from instances that cannot reach the master "
+    "(not simulated)."
+)
+
+_SOLE_INSTANCE: Final = re.compile(
+    r"no instance of (\S+) is running|users cannot reach any instance of (\S+)"
+    r"|(\S+) on \S+ hangs, and no other instance is running"
+)
+"""The causes that all mean that one application lacks a redundant instance."""
+
 
 class Remedy(NamedTuple):
     """A change that was simulated against a finding, and against all other single faults.
@@ -130,7 +147,19 @@ class Finding(NamedTuple):
     @property
     def advice(self) -> str:
         """The fix, or a statement that none was found; valid once fixes have been tried."""
-        return self.remedy.text if self.remedy else "None of the simulated changes helps."
+        if self.remedy:
+            return self.remedy.text
+        if self.is_client_partition:
+            return f"{NO_FIX} {PARTITION_ADVICE}"
+        is_hang = self.harm == "outage" and self.outcome.fault.startswith("hang ")
+        return NO_FIX + f" {HANG_ADVICE}" * (is_hang and "@" in self.outcome.fault)
+
+    @property
+    def is_client_partition(self) -> bool:
+        """Whether a partition between sites separates only some users from a working master."""
+        is_partial = self.harm == "outage" and bool(fault_row(self.outcome).share)
+        is_partition = self.outcome.fault.startswith(("cut ", "partition "))
+        return is_partial and is_partition and " cannot reach the master " in self.cause
 
     @property
     def frequency(self) -> str:
@@ -151,8 +180,8 @@ class Finding(NamedTuple):
 
     @property
     def loses_all_data(self) -> bool:
-        """Whether the master restarts empty, and its replicas copy that."""
-        return self.outcome.cause_of(self.harm) == EMPTY_RESTART
+        """Whether the master restarts empty, and any replicas copy that."""
+        return self.outcome.cause_of(self.harm).startswith(EMPTY_RESTART)
 
     @property
     def seed(self) -> int:
@@ -281,7 +310,11 @@ def rank_findings(
 
 
 def _order_for_display(findings: Sequence[Finding], design: DesignSpec) -> list[Finding]:
-    """Move the findings that must be shown to the front, and repeated root causes to the back."""
+    """Move the findings that must be shown to the front, and repeated root causes to the back.
+
+    The worst finding leads if it loses all data, or if a client partition would lead: every design
+    with one master and clients at several sites has that weakness.
+    """
     splits = [finding for finding in findings if finding.harm == "split brain"]
     worst = worst_finding(omit_rare(findings))
     required = {findings.index(finding) for finding in (worst, *splits[:1])}
@@ -292,7 +325,10 @@ def _order_for_display(findings: Sequence[Finding], design: DesignSpec) -> list[
     others = by_need[len(required) :]
     others.sort(key=lambda index: (findings[index].assumed, index not in firsts.values()))
     order = [*required, *others]
-    return [findings[index] for index in (*sorted(order[:SHOWN]), *order[SHOWN:])]
+    ordered = [findings[index] for index in (*sorted(order[:SHOWN]), *order[SHOWN:])]
+    if worst.per_year and (worst.loses_all_data or ordered[0].is_client_partition):
+        ordered.sort(key=lambda finding: finding is not worst)
+    return ordered
 
 
 def _root_cause(finding: Finding, design: DesignSpec) -> tuple[str, bool]:
@@ -302,6 +338,8 @@ def _root_cause(finding: Finding, design: DesignSpec) -> tuple[str, bool]:
     restarts needs a different safeguard from one that was only unreachable.
     """
     cause = finding.outcome.cause_of(finding.harm, hints=True)
+    if sole := _SOLE_INSTANCE.fullmatch(cause):
+        return sole[sole.lastindex or 0], False
     root = cause if finding.harm == "outage" else cause.rpartition(", and ")[2]
     return generalise_cause(root, design), " restarts " in cause and not cause.endswith(")")
 

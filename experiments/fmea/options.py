@@ -85,6 +85,8 @@ class OptionBlock(NamedTuple):
         A switch at its default, or without one, is never a cause. With ``overridden``, no default
         is.
         """
+        if key == "lookup":  # a name, which changes together with the resolver
+            return ""
         for name in (name for name in type(self.spec).model_fields if file_key(name) == key):
             value = getattr(self.spec, name)
             field = type(self.spec).model_fields[name]
@@ -140,8 +142,14 @@ def list_option_blocks(design: DesignSpec) -> list[OptionBlock]:
 def describe_option(design: DesignSpec, setting: str, *, overridden: bool) -> str:
     """Return the present value of the option that a setting changes; see `OptionBlock.describe`."""
     path, _, key = setting.partition("=")[0].rpartition(".")
-    blocks = (block for block in list_option_blocks(design) if block.path == path)
-    return next((block.describe(key, overridden=overridden) for block in blocks), "")
+    parent, _, option = path.rpartition(".")
+    for block in list_option_blocks(design):
+        if block.path == path:
+            return block.describe(key, overridden=overridden)
+        by_host = getattr(block.spec, option.replace("-", "_"), None)
+        if block.path == parent and isinstance(by_host, dict) and type(by_host.get(key)) is int:
+            return f"{option}.{key}: {by_host[key]}"
+    return ""
 
 
 def _list_options(path: tuple[str, ...], block: StrictModel, facts: set[str]) -> tuple[str, ...]:

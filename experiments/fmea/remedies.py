@@ -35,6 +35,7 @@ from sengu.experiments.fmea.findings import (
 )
 from sengu.experiments.fmea.placements import INITIAL, host_signature, reached_placements
 from sengu.experiments.fmea.screening import (
+    addresses_cause,
     is_reduced,
     list_candidates,
     propose_completions,
@@ -74,7 +75,10 @@ class _Demerits(NamedTuple):
 
     has_serious_cost: bool
     outage_still_lasts: bool
+    ignores_cause: bool
+    other_outage_lasts: bool
     has_price: bool
+    is_slow: bool
     is_partial: bool
     misses_faults: bool
     opens_split_brain: bool
@@ -84,7 +88,13 @@ class _Demerits(NamedTuple):
     @property
     def essentials(self) -> tuple[bool, ...]:
         """The drawbacks that annual figures can miss, since some faults have no rate."""
-        return self.has_serious_cost, self.outage_still_lasts, self.has_price
+        return (
+            self.has_serious_cost,
+            self.outage_still_lasts,
+            self.ignores_cause,
+            self.other_outage_lasts,
+            self.has_price,
+        )
 
 
 def survey_placements(evaluator: FixEvaluator) -> list[PlacedTable]:
@@ -218,7 +228,11 @@ class _Contest:
         helpful = select_helpful(self._finding, self._evaluator, changes)
         contenders = sorted(
             islice(helpful, MAX_CONTENDERS),
-            key=lambda change: (bool(change.price), measure_change(change)),
+            key=lambda change: (
+                not addresses_cause(self._finding, change.settings),
+                bool(change.price),
+                measure_change(change),
+            ),
         )
         for change in contenders[:MAX_EVALUATED]:
             remedy = self._evaluate(change)
@@ -263,7 +277,10 @@ class _Contest:
         self.demerits[remedy] = _Demerits(
             has_serious_cost=is_worse or not all(cost.is_rare for cost in costs),
             outage_still_lasts=still_lasts,
+            ignores_cause=not addresses_cause(finding, change.settings),
+            other_outage_lasts=finding.harm == "outage" and is_long and bool(remedy.remains),
             has_price=bool(change.price),
+            is_slow=is_partial and after.down_worst_s >= MAJOR_S,
             is_partial=is_partial,
             misses_faults=bool(remedy.remains),
             opens_split_brain=bool(_new_splits(remedy)),

@@ -80,6 +80,12 @@ def _changes_cause(finding: Finding, evaluator: FixEvaluator, change: ProposedCh
     return generalise_cause(after.cause_of(finding.harm), changed) != before
 
 
+def addresses_cause(finding: Finding, settings: Iterable[str]) -> bool:
+    """Return whether some overrides change a setting that a finding's cause names."""
+    keys = (setting.partition("=")[0].rpartition(".")[2] for setting in settings)
+    return any(f"{key}: " in finding.cause for key in keys)
+
+
 def list_candidates(finding: Finding, design: DesignSpec) -> list[ProposedChange]:
     """Return the changes of a design that may help against a finding, the likeliest first.
 
@@ -87,8 +93,7 @@ def list_candidates(finding: Finding, design: DesignSpec) -> list[ProposedChange
     """
     targets = finding.outcome.fault.partition(" ")[2]
     changes = candidate_fixes(design, _TARGETED_HARMS[finding.harm])
-    keys = {change: change.settings[0].partition("=")[0].rpartition(".")[2] for change in changes}
-    changes.sort(key=lambda change: f"{keys[change]}: " not in finding.cause)
+    changes.sort(key=lambda change: not addresses_cause(finding, change.settings[:1]))
     return [
         change
         for change in select_involved(design, changes, finding.stores)
@@ -104,15 +109,37 @@ def select_helpful(
     helps_worst = partial(_helps_worst, finding, evaluator)
 
     def may_help(change: ProposedChange) -> bool:
-        # Another cause may take over in the worst trial only.
-        is_option = not changes_topology(change)
+        # Another cause may take over in the worst trial only, or until redundancy is restored.
+        is_option = not changes_topology(change._replace(settings=change.settings[-1:]))
         return helps_worst(change) or (is_option and _changes_cause(finding, evaluator, change))
 
     for change in filter(may_help, changes):
-        if safe := evaluator.preserve_redundancy(change, may_help):
+        complete = _restore_service(finding, evaluator, change)
+        if safe := evaluator.preserve_redundancy(complete, may_help):
             after = evaluator.replay(Scenario(safe.settings, finding.placement), [fault])[fault]
             if is_reduced(before, after, finding.harm):
                 yield safe
+
+
+def _restore_service(
+    finding: Finding, evaluator: FixEvaluator, change: ProposedChange
+) -> ProposedChange:
+    """Extend a change that protects the data, if all users would then wait for an operator.
+
+    For example, fencing stops the only master that clients with a fixed address know.
+    """
+    after = replay_worst(finding, evaluator, change.settings)
+    changed = evaluator.build(Scenario(change.settings))
+    if finding.harm == "outage" or after is None or changed is None:
+        return change
+    if (row := fault_row(after)).worst.ends != PERSON or row.share:
+        return change
+    for second in list_candidates(finding._replace(harm="outage"), changed)[:MAX_SECOND_CHANGES]:
+        both = combine(change, second)
+        after = replay_worst(finding, evaluator, both.settings)
+        if after and fault_row(after).worst.is_brief and _helps_worst(finding, evaluator, both):
+            return both
+    return change
 
 
 def propose_pairs(

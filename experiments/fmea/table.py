@@ -50,13 +50,12 @@ def format_finding(number: int, finding: Finding) -> list[str]:
 
 
 def format_fix(finding: Finding, earlier: Sequence[Finding] = ()) -> list[str]:
-    """Return the fix of a finding, if it has one. A change is spelled out only once."""
-    if (remedy := finding.remedy) is None:
-        return []
+    """Return the fix of a finding, or say that none was found. A change is spelled out once."""
+    remedy = finding.remedy
     for number, other in enumerate(earlier, 1):
-        if other.remedy and other.remedy.change == remedy.change:
+        if remedy and other.remedy and other.remedy.change == remedy.change:
             return [_wrap_item(f"   Fix: As for {number}. Then {remedy.result}.")]
-    return [_wrap_item(f"   Fix: {remedy.text}")]
+    return [_wrap_item(f"   Fix: {finding.advice}")]
 
 
 def format_other_findings(findings: Sequence[Finding]) -> Iterator[str]:

@@ -1,6 +1,6 @@
-"""Proposed changes for calls: address fallback, its timeouts, and DNS caching.
+"""Proposed changes for calls: address fallback, its timeouts, health checks and DNS caching.
 
-Each was tried on the real clients (``tests/fidelity/data/hosts-real``).
+The client options were tried on the real clients (``tests/fidelity/data/hosts-real``).
 """
 
 from __future__ import annotations
@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
+from sengu.models.base.changes import remove_static_name, require_consul
 from sengu.models.base.system import ProposedChange, System
 from sengu.sim.clock import NS_PER_S
 
@@ -17,6 +18,10 @@ if TYPE_CHECKING:
 
 _MAX_READ_TIMEOUT_S: Final = 5
 """Heuristic: the read timeout for nginx, unless its clients give up too early for that."""
+
+_NAMES: Final = (
+    "names={consul-template: {restart: 100ms}, dnsmasq: {init: systemd, restart: 100ms}}"
+)
 
 
 def propose_next_address(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -46,6 +51,25 @@ def propose_next_address(design: DesignSpec, system: System) -> Iterator[Propose
                 if skips_hung
                 else "a silent host delays new connections, and a hung instance is not skipped",
             )
+
+
+def propose_generated_names(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose replacing hand-written lines of the hosts file with health-checked ones."""
+    static = {
+        callee: removal
+        for _, _, callee, call in _calls_by_name(design)
+        if call.resolver == "system" and len(design.applications[callee].instances) > 1
+        if (removal := remove_static_name(design, callee))
+    }
+    for callee, removal in static.items():
+        check = f"{{name: {callee}, interval: 5s, timeout: 2s, latency: 10ms}}"
+        service = f"consul.services.{callee}={{of: {callee}, http-check: {check}}}"
+        text = (
+            f"Generate the lines for {callee} in the hosts file with consul-template, "
+            "from an HTTP check every 5 s with a timeout of 2 s"
+        )
+        settings = (service, *[_NAMES] * (design.names is None), *removal)
+        yield from require_consul(design, ProposedChange(text, settings))
 
 
 def propose_no_dns_cache(design: DesignSpec, system: System) -> Iterator[ProposedChange]:

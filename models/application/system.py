@@ -5,7 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.application.call_advice import propose_next_address, propose_no_dns_cache
+from sengu.models.application.call_advice import (
+    propose_generated_names,
+    propose_next_address,
+    propose_no_dns_cache,
+)
 from sengu.models.application.connections.driver import KERNEL, READ_TIMEOUT_KEYS, Driver
 from sengu.models.application.connections.drivers import DRIVERS, find_driver_name
 from sengu.models.application.log_lines import APPLICATION_LOG
@@ -36,10 +40,11 @@ def propose_master_discovery(design: DesignSpec, system: System) -> Iterator[Pro
             path = f"applications.{name}.stores.{store}.resolver"
             if use.resolver not in ("fixed", "consul", "system") or use.haproxy is not None:
                 continue
-            if store in design.sentinel and use.runtime == "libc":
+            if store in design.sentinel and use.runtime != "nginx":
                 text = f"Make the clients of {name} ask the Sentinels for the master"
                 lookup = [f"{path.removesuffix('resolver')}lookup=null"] * bool(use.lookup)
-                yield ProposedChange(text, (*lookup, f"{path}=sentinel"))
+                runtime = [f"{path.removesuffix('resolver')}runtime=libc"] * (use.runtime != "libc")
+                yield ProposedChange(text, (*lookup, *runtime, f"{path}=sentinel"))
             elif (
                 use.resolver == "fixed"
                 and store in design.postgresql
@@ -101,19 +106,21 @@ def propose_reconnect(design: DesignSpec, system: System) -> Iterator[ProposedCh
         yield ProposedChange("Make the clients reconnect after a read-only error", tuple(paths))
 
 
-def propose_second_instance(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose a second instance of an application that serves users from a single host."""
+def propose_instance(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose one more instance of an application that has only one, or a limited capacity."""
     for name, application in design.applications.items():
-        (instance, host), *others = application.instances.items()
-        if others or application.traffic != "public" or host in design.assumed_hosts:
+        hosts = [*application.instances.values()]
+        if (len(hosts) > 1 and application.capacity is None) or hosts[0] in design.assumed_hosts:
             continue
-        current = design.hosts[host].site
-        site = next((other for other in design.sites if other != current), current)
+        sites = [design.hosts[host].site for host in hosts]
+        site = min(design.sites, key=sites.count)
         added, setting = new_host(site)
+        instances = {**application.instances, f"{name}-new": added}
+        listed = ", ".join(f"{instance}: {host}" for instance, host in instances.items())
         yield ProposedChange(
             f"Add an instance of {name} on a new host {describe_location(design, site)}",
-            (setting, f"applications.{name}.instances={{{instance}: {host}, {name}-new: {added}}}"),
-            struck=(host, current),
+            (setting, f"applications.{name}.instances={{{listed}}}"),
+            struck=(*hosts, *sites),
         )
 
 
@@ -197,8 +204,9 @@ APPLICATION: Final = System(
         propose_fresh_lookups,
         propose_reconnect,
         propose_next_address,
+        propose_generated_names,
         propose_no_dns_cache,
         propose_supervisor,
-        propose_second_instance,
+        propose_instance,
     ),
 )

@@ -21,12 +21,16 @@ _NEW_SITES: Final = {1: "second-site", 2: "third-site"}
 _ANOTHER_SITE: Final = "another-site"
 _ZONE_LABEL: Final = "topology.kubernetes.io/zone"
 
+_SLOW_RESTART_S: Final = 60.0
+"""Heuristic: a faster restart is proposed from this delay on."""
+
 
 def combine(first: ProposedChange, second: ProposedChange) -> ProposedChange:
     """Merge two changes into one."""
     listed = first.text.replace(", and ", ", ")
+    link = ", " if ", and " in second.text else ", and "
     return first._replace(
-        text=f"{listed}, and {second.text[:1].lower()}{second.text[1:]}",
+        text=f"{listed}{link}{second.text[:1].lower()}{second.text[1:]}",
         settings=tuple(dict.fromkeys((*first.settings, *second.settings))),
         slower_ns=first.slower_ns + second.slower_ns,
         price="; ".join(filter(None, (first.price, second.price))),
@@ -63,6 +67,56 @@ def list_spare_hosts(design: DesignSpec, taken: Collection[str]) -> list[str]:
     return sorted(spare, key=lambda host: (design.hosts[host].site in sites, load[host]))
 
 
+def choose_voters(design: DesignSpec, avoid: Collection[str] = ()) -> tuple[list[str], list[str]]:
+    """Return three hosts for a new quorum, spread over the sites, and the settings for new ones."""
+    hosts: list[str] = []
+    for _ in range(3):
+        hosts += [host for host in list_spare_hosts(design, hosts) if host not in avoid][:1]
+    sites, settings = [design.hosts[host].site for host in hosts], list[str]()
+    while len(hosts) < 3:
+        sites.append(min(design.sites, key=sites.count))
+        hosts.append(f"new-host{len(settings) + 1}")
+        settings.append(f"hosts.{hosts[-1]}={{site: {sites[-1]}}}")
+    return hosts, settings
+
+
+def require_consul(design: DesignSpec, change: ProposedChange) -> Iterator[ProposedChange]:
+    """Yield a change that needs Consul, with three new servers if the design has none."""
+    if design.consul is not None:
+        yield change
+    else:
+        # A hook cannot register the new master if Consul's leader has died with the old one.
+        stores = {program.host for program in design.programs() if program.system.stores_data}
+        servers, added = choose_voters(design, avoid=stores)
+        hosts = ", ".join(servers)
+        yield change._replace(
+            text=f"{change.text} (new Consul servers: {hosts})",
+            settings=(*added, f"consul={{servers: [{hosts}], restart: 100ms}}", *change.settings),
+            price="Consul is one more system to operate",
+        )
+
+
+def remove_static_name(design: DesignSpec, name: str) -> tuple[str, ...]:
+    """Return the settings that remove a name from the hand-written hosts file, if it is there."""
+    entries = dict(design.hosts_file.entries) if design.hosts_file else {}
+    if entries.pop(name, None) is None:
+        return ()
+    others = ", ".join(f"{other}: [{', '.join(hosts)}]" for other, hosts in entries.items())
+    return (f"hosts-file.entries={{{others}}}" if others else "hosts-file=null",)
+
+
+def reroute_clients(
+    design: DesignSpec, store: str, resolver: str, lookup: str = "null"
+) -> Iterator[str]:
+    """Yield the settings that give all direct clients of a store another resolver."""
+    for name, application in design.applications.items():
+        if (use := application.stores.get(store)) and use.haproxy is None:
+            path = f"applications.{name}.stores.{store}"
+            yield f"{path}.resolver={resolver}"
+            if lookup != (use.lookup or "null"):
+                yield f"{path}.lookup={lookup}"
+
+
 def round_trip_ns(design: DesignSpec, source: str, target: str) -> int:
     """Return the round-trip time between two hosts."""
     network = design.network
@@ -81,7 +135,9 @@ def groups_of(design: DesignSpec, system: System) -> Iterator[tuple[str, str, An
     Servers that are declared in another system's block, such as a cluster's shards, are skipped.
     """
     programs = (
-        program for program in programs_of(design, system) if program.place[0] == system.name
+        program
+        for program in programs_of(design, system)
+        if program.place[0] in (system.name, system.selector)
     )
     places = {program.place[: 1 + bool(program.group)] for program in programs}
     for place, name, block in design.blocks():
@@ -339,6 +395,8 @@ def _choose_replica_host(design: DesignSpec, site: str) -> tuple[str, str, tuple
         if spec.site == site and host not in busy_hosts:
             return host, f"on {host}", ()
     host, setting = new_host(site)
+    if host in busy_hosts:  # An earlier change has added it.
+        host, setting = f"{host}-2", setting.replace(host, f"{host}-2", 1)
     return host, f"on a new host {describe_location(design, site)}", (setting,)
 
 
@@ -349,10 +407,12 @@ def propose_supervisor(design: DesignSpec, system: System) -> Iterator[ProposedC
     """
     managed_stores = design.endpoint if system.stores_data else ()
     for path, name, block in groups_of(design, system):
-        if getattr(block, "restart", "") is None and name not in managed_stores:
+        delay = getattr(block, "restart", "")
+        is_slow = getattr(delay, "mean_s", 0.0) >= _SLOW_RESTART_S
+        if (delay is None or is_slow) and name not in managed_stores:
             programs = (program for program in programs_of(design, system) if program.group == name)
             targets = tuple(f"{program.process}@{program.host}" for program in programs)
-            text = f"Let a supervisor restart {system.plural} after a crash"
+            text = f"Let a supervisor restart {system.plural} {'at once ' * is_slow}after a crash"
             yield ProposedChange(text, (f"{path}.restart=100ms",), "down_s", targets)
 
 

@@ -35,7 +35,7 @@ def propose_orchestrator(design: DesignSpec, system: System) -> Iterator[Propose
     monitored = (monitor.of for monitor in design.mysqlfailover.values())
     watched = {*design.orchestrator, *design.endpoint, *monitored}
     for name, group in design.mysql.items():
-        if group.slaves and name not in watched and group.version.startswith("8"):
+        if group.slaves and name not in watched:
             site = design.hosts[group.slaves[0]].site
             host, host_setting = new_host(site)
             block = f"{{hosts: [{host}], recover-non-writeable-master: yes, restart: 100ms}}"
@@ -109,6 +109,18 @@ def propose_lossless_semi_sync(design: DesignSpec, system: System) -> Iterator[P
         )
 
 
+def propose_semi_sync_timeout(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose MySQL's default timeout for a master that would wait for a replica for ever."""
+    for name, group in design.mysql.items():
+        if group.semi_sync != "off" and group.semi_sync_never_times_out:
+            option = f"rpl-semi-sync-{group.roles[0]}-timeout"
+            yield ProposedChange(
+                f"Set {option} to 10s in MySQL {name}",
+                (f"mysql.{name}.{option}=10s",),
+                price="after the timeout, a failover can lose acknowledged writes",
+            )
+
+
 def propose_durable_logs(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose flushing both logs on commit, so that a power loss loses no commit."""
     for name, group in design.mysql.items():
@@ -159,12 +171,15 @@ MYSQL: Final = System(
             **HALTED,
         }
     },
+    # Semi-sync states a requirement for durability, so turning it off is not a fix.
+    facts=("rpl-semi-sync-master-enabled", "rpl-semi-sync-slave-enabled"),
     changes=(
         propose_orchestrator,
         propose_monitored_replica,
         propose_fewer_replicas,
         propose_semi_sync,
         propose_lossless_semi_sync,
+        propose_semi_sync_timeout,
         propose_durable_logs,
         propose_supervisor,
     ),

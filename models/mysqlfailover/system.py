@@ -12,7 +12,13 @@ from sengu.models.base.changes import (
     propose_supervisor,
 )
 from sengu.models.base.evidence import Evidence, Level
-from sengu.models.base.fencing.changes import HookSetting, propose_address_move, propose_power_off
+from sengu.models.base.fencing.changes import (
+    HookSetting,
+    has_static_clients,
+    propose_address_move,
+    propose_master_name,
+    propose_power_off,
+)
 from sengu.models.base.fencing.names import ACTIONS, MAKE_WRITABLE, MOVE_ADDRESS
 from sengu.models.base.system import Fields, ProposedChange, System, label_by_name
 from sengu.models.mysqlfailover.log_lines import MYSQLFAILOVER_LOG
@@ -108,6 +114,8 @@ def propose_hooks(design: DesignSpec, system: System) -> Iterator[ProposedChange
             )
         if MOVE_ADDRESS not in spec.actions:
             yield from propose_address_move(design, spec.of, after)
+            if has_static_clients(design, spec.of):
+                yield from propose_master_name(design, spec.of, after)
 
 
 MYSQLFAILOVER: Final = System(

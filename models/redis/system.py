@@ -5,7 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.changes import propose_fewer_replicas, propose_replica, propose_supervisor
+from sengu.models.base.changes import (
+    choose_voters,
+    propose_fewer_replicas,
+    propose_replica,
+    propose_supervisor,
+    reroute_clients,
+)
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, ProposedChange, System, label_lost_writes
 from sengu.models.redis.log_lines import REDIS_LOG
@@ -31,6 +37,36 @@ def propose_append_only(design: DesignSpec, system: System) -> Iterator[Proposed
             note = "on a running server, use CONFIG SET first, or the server restarts without data"
             text = f"Set appendonly to yes in Redis {name}"
             yield ProposedChange(text, (path,), "writes_lost", note=note)
+
+
+def propose_fsync(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose syncing the append-only file on each write, where no failover hides a power loss."""
+    for name, group in design.redis.items():
+        if group.appendonly and group.appendfsync == "everysec" and not group.replicas:
+            text, path = f"Set appendfsync to always in Redis {name}", f"redis.{name}.appendfsync"
+            yield ProposedChange(
+                text, (f"{path}=always",), "writes_lost", price="writes wait for the disk"
+            )
+
+
+def propose_sentinels(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose three Sentinels for a group with manual failover.
+
+    The quorum and the timeout are those of the tutorial in Sentinel's manual.
+    """
+    hosts, added = choose_voters(design)
+    processes = ", ".join(f"s{number}: {host}" for number, host in enumerate(hosts, 1))
+    block = (
+        f"{{processes: {{{processes}}}, quorum: 2, down-after-milliseconds: 5s, restart: 100ms}}"
+    )
+    for name, group in design.redis.items():
+        if group.replicas and name not in {*design.sentinel, *design.endpoint}:
+            clients = tuple(reroute_clients(design, name, "sentinel"))
+            yield ProposedChange(
+                f"Monitor {name} with three Sentinels ({', '.join(hosts)}; down after 5 s)"
+                + ", and make the clients ask them for the master" * bool(clients),
+                (*added, f"sentinel.{name}={block}", *clients),
+            )
 
 
 def propose_promotable_replicas(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -91,10 +127,12 @@ REDIS: Final = System(
     log=REDIS_LOG,
     facts=("dataset",),
     changes=(
+        propose_sentinels,
         propose_replica,
         propose_fewer_replicas,
         propose_min_replicas,
         propose_append_only,
+        propose_fsync,
         propose_promotable_replicas,
         propose_supervisor,
         propose_shard_spread,

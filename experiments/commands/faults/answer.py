@@ -405,7 +405,8 @@ class Faults(Rows):
         )
         for index, finding in enumerate(self.findings[:count]):
             yield from format_finding(index + 1, finding)
-            yield from format_fix(finding, self.findings[:index])
+            if index < SHOWN:
+                yield from format_fix(finding, self.findings[:index])
 
     def table_parts(self) -> Iterable[Table | str]:
         """Yield the full table of harmful faults, and the number of harmless ones."""

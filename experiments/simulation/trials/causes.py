@@ -33,7 +33,7 @@ HarmKind = Literal["split brain", "lost writes", "outage"]
 REPLICATION_LAG: Final = "the promoted replica had not received the last writes"
 """The cause of the few writes that any asynchronous failover loses."""
 
-EMPTY_RESTART: Final = "the master restarts without data, and its replicas copy the empty data set"
+EMPTY_RESTART: Final = "the master restarts without data"
 """The cause of the loss of all data, in a store that writes nothing to disk."""
 
 _DETECTION: Final = "clients wait for {manager} to detect the failure"
@@ -203,7 +203,7 @@ class CauseRecorder:
         if stage in ("detect", "agree", "elect", "promote"):
             is_gone = stage == "detect" and not (first.is_master and first.process.running)
             obstacle = stalled or _describe_hung_manager(manager) or manager.partition_note
-            if stage == "detect" and first.process.alive and not first.process.running:
+            if stage in ("detect", "agree") and first.process.alive and not first.process.running:
                 obstacle = obstacle or (
                     f"{manager.title} does not detect that the master on {_host(first)} hangs"
                 )
@@ -414,8 +414,11 @@ class CauseRecorder:
         for manager in self._world.managers.values():
             if manager.needs_bootstrap:
                 return f"members diverge, and one side's writes are dropped: {manager.fencing_gap}"
+        is_copied = any(len(store.servers) > 1 and store.lost_writes for store in stores)
         if any(store.is_volatile and store.lost_writes for store in stores):
-            return EMPTY_RESTART
+            return EMPTY_RESTART + ", and its replicas copy the empty data set" * is_copied
+        if all(len(store.servers) == 1 for store in stores):
+            return "the server restarts without the writes that it had not saved to disk"
         return "the master restarts with stale or no data, and its replicas resynchronise from it"
 
 
@@ -490,6 +493,11 @@ def _describe_obstacle(manager: Manager, stage: Stage, stalled: str) -> str:
         return ""
     if not any(server.process.host.running for server in store.servers.values()):
         return f"all hosts of {store.name} are down"
+    has_replica = any(
+        each.process.running and not each.is_master for each in store.servers.values()
+    )
+    if has_replica and manager.has_manual_failover and not manager.programs:
+        return manager.obstacle
     return f"no replica of {store.name} can be promoted"
 
 

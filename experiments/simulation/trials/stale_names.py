@@ -40,6 +40,8 @@ def describe_stale_master_name(world: World, pool: Pool) -> str:
     name = f"the name of {pool.store}"
     if pool.spec.runtime == "nginx":
         return f"clients resolve {name} only at start-up, and keep the old master's address"
+    if _uses_static_hosts_file(world, pool):
+        return f"the hosts file still lists the old master of {pool.store}"
     text = f"{name} {'still points to the old master' if servers else 'does not resolve'}"
     if agent := describe_halted_agent(world, pool.process):
         return f"a master accepts writes, but {text}, because {agent}"
@@ -55,10 +57,12 @@ def describe_halted_agent(world: World, client: Process) -> str:
     return f"the local Consul agent {'hangs' if agent.process.alive else 'is down'}"
 
 
-def _uses_static_hosts_file(world: World, call: Call) -> bool:
+def _uses_static_hosts_file(world: World, client: Call | Pool) -> bool:
     hosts_file = world.service.design.hosts_file
-    is_listed = hosts_file is not None and (call.spec.lookup or call.callee) in hosts_file.entries
-    return is_listed and call.spec.resolver == "system"
+    name = client.spec.lookup or (client.store if isinstance(client, Pool) else client.callee)
+    return (
+        hosts_file is not None and name in hosts_file.entries and client.spec.resolver == "system"
+    )
 
 
 def _describe_consul_gap(world: World, client: Process) -> str:

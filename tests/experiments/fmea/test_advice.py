@@ -13,10 +13,10 @@ from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.commands.faults.answer import Faults
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.candidates import candidate_fixes, guessed_fixes, select_involved
-from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.findings import build_finding, rank_findings
-from sengu.experiments.fmea.remedies import complete_findings
-from sengu.experiments.fmea.screening import list_candidates
+from sengu.experiments.fmea.remedies import complete_findings, verify_cause
+from sengu.experiments.fmea.screening import list_candidates, select_helpful
 from sengu.experiments.fmea.verdict import design_verdict
 from tests.support.single_faults import HOST_CRASHES, survey
 
@@ -61,6 +61,20 @@ SHARED_HOST = Design.of(
     SENTINEL, ["sentinel.shop.processes={s1: a, s2: a, s3: b}", "hosts.web=dmz"]
 )
 SLOW_SENTINEL = Design.of(SENTINEL, ["sentinel.shop.down-after-milliseconds=90s"])
+UNPROMOTABLE = Design.of(SENTINEL, ["redis.shop.replica-priorities={b: 0, c: 0}"])
+STATIC_MYSQL = Design.of(
+    MYSQL,
+    [
+        "consul=null",
+        "hosts-file.entries={orders: [db1]}",
+        "applications.web.stores.orders={resolver: system, lookup: orders}",
+    ],
+)
+STATIC_API = parse_design("""
+hosts: [api1, api2, web]
+applications: {web: {instances: [web], calls: [api]}, api: [api1, api2]}
+""")
+MANUAL_MYSQL = parse_design("{hosts: [a, b], mysql: [a, b], applications: {web: b}}")
 
 
 def complete(design, fault, harm):
@@ -108,6 +122,77 @@ def test_an_outage_gets_its_setting_and_the_standard_fix(design, fault, cause, s
     finding = complete(design, fault, "outage")
     assert cause in finding.cause
     assert setting in " ".join(finding.remedy.change.settings)
+
+
+@pytest.mark.parametrize(
+    ("design", "fault", "harm", "cause", "setting"),
+    [
+        (UNPROMOTABLE, "down a", "outage", "(replica-priorities.b: 0)", "priorities.b=100"),
+        (Design.of(SENTINEL, ["sentinel={}"]), "down a", "outage", "no automatic", "quorum: 2"),
+        (MANUAL_MYSQL, "down a", "outage", "no automatic", "orchestrator"),
+        (STATIC_API, "hang api1@api1", "outage", "hosts file", "consul-template"),
+        (STATIC_MYSQL, "down db1", "outage", "hosts file still lists", "move-address"),
+        (STATIC_MYSQL, "down db1", "split brain", "nothing fences", "move-address"),
+    ],
+)
+def test_a_missing_part_is_named_and_added(design, fault, harm, cause, setting):
+    """A design that cannot fail over would get no fix, or fencing that strands its clients."""
+    outcomes = survey(design, fault, trials=1)
+    evaluator = FixEvaluator(design, map, outcomes)
+    finding = verify_cause(build_finding(outcomes[0], design.spec, harm), evaluator)
+    assert cause in finding.cause
+    change = next(select_helpful(finding, evaluator, list_candidates(finding, design.spec)))
+    assert setting in " ".join(change.settings)
+
+
+@pytest.mark.parametrize(
+    ("design", "settings", "text"),
+    [
+        (STATIC_MYSQL, ["hosts={db1: east, db2: west, mon: west}"], "a Consul name"),
+        (API, ["applications.api.capacity=60/s"], "Add an instance of api"),
+        (API, ["applications.api.instances=[api1]"], "Add an instance of api"),
+        (API, [], "at once after a crash"),
+    ],
+)
+def test_a_proposal_is_a_valid_design(design, settings, text):
+    """An invalid proposal would be skipped silently, and its finding would have no fix."""
+    design = Design.of(design, settings)
+    (change,) = (change for change in candidate_fixes(design.spec, ()) if text in change.text)
+    assert FixEvaluator(design, map).build(Scenario(change.settings))
+
+
+def test_semi_sync_gets_a_timeout_and_stays_on():
+    """A blocked master would be fixed by giving up durability, with no mention of the cost."""
+    options = ("master-enabled=master", "slave-enabled=yes", "master-timeout=infinite")
+    design = Design.of(MYSQL, [f"mysql.orders.rpl-semi-sync-{option}" for option in options])
+    (change,) = (each for each in candidate_fixes(design.spec, ()) if "semi-sync" in each.text)
+    assert change.settings == ("mysql.orders.rpl-semi-sync-master-timeout=10s",) and change.price
+
+
+def test_a_single_instance_is_one_root_cause():
+    """Three faults of one host would fill the list, and hide every other weakness."""
+    outcomes = survey(STATIC_API, "down web", "hang web", "isolate web", "hang api1@api1", trials=1)
+    findings = rank_findings(STATIC_API.spec, Profile.of("evidence-2026").spec, outcomes)
+    assert "hosts file" in " ".join(finding.cause for finding in findings[:3])
+
+
+def test_estimates_may_finish_in_any_order(monkeypatch):
+    """With several workers, a fix would be judged by the annual figures of another."""
+    monkeypatch.setattr(
+        "sengu.experiments.fmea.evaluator.estimate_year", lambda design, *_, **__: design
+    )
+    evaluator = FixEvaluator(SENTINEL, lambda work, jobs: map(work, reversed(jobs)))
+    assert evaluator.estimate_years((), ("sentinel.shop.quorum=3",))[0] is SENTINEL.spec
+
+
+def test_a_client_partition_does_not_hide_a_mistake():
+    """The first finding would be one that no setting fixes, and it would have no advice."""
+    settings = ["hosts={a: east, b: west, c: north}", "applications.web.instances=[a, b]"]
+    design = Design.of(SENTINEL, [*settings, "redis.shop={master: a, replicas: [b, c], save: ''}"])
+    outcomes = survey(design, "cut east-west", "kill redis@a", trials=1)
+    first, second = rank_findings(design.spec, Profile.of("two-regions").spec, outcomes)
+    assert first.effect == "all data is lost"
+    assert "redundant link" in second.advice
 
 
 @pytest.mark.slow

@@ -396,7 +396,7 @@ def test_the_worst_case_is_among_the_printed_findings():
     rare_crashes = Profile.of("two-regions", ["faults.data-store-crash.every=100000d"]).spec
     findings = rank_findings(design.spec, rare_crashes, survey(design, *faults))
     assert len(findings) > SHOWN
-    assert findings[SHOWN - 1].loses_all_data
+    assert findings[0].loses_all_data
 
 
 def test_a_planned_stop_is_not_the_worst_case():
