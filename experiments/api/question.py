@@ -22,6 +22,7 @@ from sengu.experiments.api.argument_types import (
     analyse_annotation,
 )
 from sengu.experiments.spec.phrases import capitalise_first
+from sengu.models.base.aliases import keep_released_signature
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -201,12 +202,15 @@ class Question(NamedTuple):
         from sengu.experiments.api.arguments import as_list
         from sengu.experiments.api.outputs import guard_outputs
         from sengu.models.base.overwrite_guard import protect_input
+        from sengu.models.base.spec.quantities import did_you_mean
         from sengu.sim.process_lock import PROCESS_LOCK
 
         try:
             bound = inspect.signature(self.function).bind(*args, **kwargs)
         except TypeError as error:
-            raise TypeError(f"{self.function.__name__}() {error}") from None
+            known = [*inspect.signature(self.function).parameters]
+            hints = (did_you_mean(name, known) for name in kwargs if name not in known)
+            raise TypeError(f"{self.function.__name__}() {error}{next(hints, '')}") from None
         bound.apply_defaults()
         values = {name: as_list(value) for name, value in bound.arguments.items()}
         targets = [
@@ -269,6 +273,7 @@ def question(
             return answer
 
         vars(call)["question"] = declared
+        keep_released_signature(call)
         return call
 
     return decorate

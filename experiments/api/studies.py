@@ -92,10 +92,8 @@ def simulate_study(
     An unsaved study that uses the annual model simulates its whole years only on demand.
     """
     if out is None and study.estimator == "annual":
-        simulate = expose_to_python(_simulate_years)
-        result: StudyResult = DeferredResult(
-            study, partial(simulate, study, execution, None, force)
-        )
+        options = {name: value for name, value in vars(execution).items() if not callable(value)}
+        result: StudyResult = DeferredResult(study, partial(_simulate_on_demand, study, **options))
     else:
         result = _simulate_years(study, execution, None if out is None else Path(out), force)
     if study.estimator == "annual":
@@ -116,6 +114,12 @@ def add_estimates(result: StudyResult, execution: Execution, directory: Path | N
     pool = worker_map(workers, execution.dask, long=True)
     with show_annual_progress(tables) as progress, pool as map_over:
         result.estimates = result.estimate(study, directory, map_over, progress)
+
+
+@expose_to_python
+def _simulate_on_demand(study: Study, **options: Any) -> StudyResult:
+    """Simulate deferred years. The options of `Execution` exclude callbacks, for `pickle`."""
+    return _simulate_years(study, Execution(**options), None, force=False)
 
 
 def _simulate_years(

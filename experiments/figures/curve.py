@@ -2,22 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.labels import (
     add_legend_below,
+    apply_layout,
     describe_summaries,
     finish_axis_labels,
     format_tick,
     mark_clipped,
-    name_in_words,
     set_footnote,
     set_heading,
 )
 from sengu.experiments.figures.picture import NotDrawable, add_panel_below
-from sengu.experiments.figures.size import em
+from sengu.experiments.figures.size import em, is_narrow
 from sengu.experiments.figures.style import figure_style, harm_colour, series_style
+from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.results.metrics import DETECTION_TIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.analysis.sweep import (
     group_into_lines,
@@ -42,8 +44,31 @@ _LOG_FROM_RATIO: Final = 10.0
 _MAX_HEADROOM: Final = 2.0
 """Heuristic: the y-axis ends at this multiple of the largest mean, however wide an interval is."""
 
+_TIME_UNITS: Final = {("hours", 3600): 18_000, ("minutes", 60): 120, ("seconds", 1): 0}
+"""The units of a y-axis, each with the seconds from which it is used."""
+
 _SHIFT_EMS: Final = 0.45
 """The horizontal offset between lines, which keeps their error bars apart."""
+
+
+class CurveText(NamedTuple):
+    """The wording of a curve.
+
+    Attributes:
+        title: the result.
+        subject: what was simulated.
+        names: each parameter in words.
+        current: each parameter's value in the unchanged design; empty if that is not a point.
+    """
+
+    title: str
+    subject: str
+    names: Mapping[str, str]
+    current: Mapping[str, str]
+
+    def mark_current(self, parameter: str, value: str) -> str:
+        """Return the value, with a remark if the design has it now."""
+        return value + " (current)" * (self.current.get(parameter) == value)
 
 
 def plot_curve(
@@ -51,9 +76,8 @@ def plot_curve(
     ax: Axes,
     metrics: Sequence[Metric],
     x_parameter: str,
+    text: CurveText,
     *,
-    title: str,
-    x_label: str = "",
     seed: int | None = None,
 ) -> Axes:
     """Draw a metric against a parameter, with one line for each value of the other parameters.
@@ -65,26 +89,19 @@ def plot_curve(
         ax: the axes to draw on, which are also returned.
         metrics: one metric, or two for a trade-off; the second is drawn in a panel below.
         x_parameter: the parameter on the x-axis.
-        title: the title, which should state the result.
-        x_label: the label of the x-axis; by default ``x_parameter``.
-        seed: the seed of the study, for the subtitle.
+        text: the title and the labels.
+        seed: the seed of the study, for the footnote.
 
     Raises NotDrawable if no point has a value for a metric, or there are too many lines.
     """
     lines = group_into_lines(summaries, x_parameter)
-    if len(lines) > len(MARKERS):
-        raise NotDrawable(
-            f"the plot would have {len(lines)} lines, but the limit is "
-            f"{len(MARKERS)}. Select points with --design, or another axis with --by"
-        )
-    for metric in metrics:
-        if not any(display_value(point, metric) for point in summaries):
-            raise NotDrawable(f"no point of the sweep has a value for {metric.word}")
+    _require_drawable(lines, metrics)
     with figure_style(em(ax)):
         panels = [ax, add_panel_below(ax)] if len(metrics) > 1 else [ax]
         texts = [*dict.fromkeys(swept_values(point.design)[x_parameter] for point in summaries)]
-        positions, is_numeric = _set_x_axis(panels, texts, x_label or x_parameter)
+        positions, is_numeric = _set_x_axis(panels, texts, x_parameter, text)
         values: list[Interval] = []
+        drawn = []
         for panel, metric in zip(panels, metrics, strict=True):
             curves = [
                 {
@@ -95,21 +112,37 @@ def plot_curve(
                 for line in lines
             ]
             panel_values = [value for curve in curves for value in curve.values()]
-            _set_y_axis(panel, panel_values, display_label(summaries[0], metric))
+            _set_y_axis(panel, panel_values, summaries[0], metric)
             handles = _draw_lines(panel, curves, metric, is_joined=is_numeric)
             for handle, line in zip(handles, lines, strict=True):
-                handle.set_label(_legend_label(line[0], x_parameter))
+                handle.set_label(_legend_label(line[0], x_parameter, text))
             values += panel_values
+            drawn.append((panel, curves, metric))
         finish_axis_labels(panels[-1])
         if len(handles) > 1:
             add_legend_below(panels[-1], handles)
-        set_heading(ax, title, describe_summaries(summaries, seed))
-        set_footnote(panels[-1], _footnote(values, panels))
+        set_heading(ax, text.title, text.subject)
+        notes = [*_define_metrics(summaries[0], metrics), _footnote(values, panels)]
+        set_footnote(panels[-1], " ".join([*notes, f"From {describe_summaries(summaries, seed)}."]))
+        apply_layout(ax)
+        for panel, curves, metric in drawn:
+            _label_points(panel, curves, metric)
     return ax
 
 
+def _require_drawable(lines: Sequence[Sequence[DesignSummary]], metrics: Sequence[Metric]) -> None:
+    if len(lines) > len(MARKERS):
+        raise NotDrawable(
+            f"the plot would have {len(lines)} lines, but the limit is "
+            f"{len(MARKERS)}. Select points with --design, or another axis with --by"
+        )
+    for metric in metrics:
+        if not any(display_value(point, metric) for line in lines for point in line):
+            raise NotDrawable(f"no point of the sweep has a value for {metric.word}")
+
+
 def _set_x_axis(
-    panels: Sequence[Axes], texts: Sequence[str], label: str
+    panels: Sequence[Axes], texts: Sequence[str], parameter: str, wording: CurveText
 ) -> tuple[dict[str, float], bool]:
     """Set up the shared x-axis; return each value's position, and whether all are numbers."""
     ax = panels[-1]
@@ -119,20 +152,36 @@ def _set_x_axis(
     if is_numeric and 0 < _LOG_FROM_RATIO * min(positions) < max(positions):
         ax.set_xscale("log")
         ax.minorticks_off()
-    ax.set_xticks(positions, [text.replace(", ", ",\n") for text in texts])
+    ticks = [wording.mark_current(parameter, text).replace(" (", "\n(") for text in texts]
+    ax.set_xticks(positions, [tick.replace(", ", ",\n") for tick in ticks])
     ax.tick_params(axis="x", labelsize=em(ax))
-    ax.set_xlabel(label)
+    ax.set_xlabel(wording.names[parameter])
     for panel in panels:
         panel.update_datalim([(position, 0) for position in positions])
         panel.margins(x=0.06 if is_numeric else 0.5 / max(1, len(texts) - 1))
     return dict(zip(texts, positions, strict=True)), is_numeric
 
 
-def _set_y_axis(ax: Axes, values: Sequence[Interval], label: str) -> None:
+def _set_y_axis(ax: Axes, values: Sequence[Interval], point: DesignSummary, metric: Metric) -> None:
+    from matplotlib.ticker import MaxNLocator
+
     largest = max(value.estimate for value in values)
     highest = max(largest, *(value.high or 0.0 for value in values))
-    ax.set_ylim(0, 1.06 * min(highest, _MAX_HEADROOM * largest or highest) or 1.0)
-    ax.yaxis.set_major_formatter(format_tick)
+    top = 1.25 * min(highest, _MAX_HEADROOM * largest or highest) or 1.0
+    scale = 1.0
+    if metric.unit_s:
+        longest_s = largest * metric.unit_s
+        unit, unit_s = next(pair for pair, from_s in _TIME_UNITS.items() if longest_s >= from_s)
+        scale = metric.unit_s / unit_s
+        label = display_label(point, metric).replace("\n", " ")
+        label = label.replace(f",{metric.unit}", f",\n{unit}")
+    elif metric == SPLIT_BRAIN_RISK:
+        label = "split-brain\nrisk, %"
+    else:
+        label = display_label(point, metric)
+    ticks = MaxNLocator(6, steps=[1, 2, 5, 10]).tick_values(0, top * scale)
+    ax.set_yticks([tick / scale for tick in ticks], [*map(format_tick, ticks)])
+    ax.set_ylim(0, top)
     ax.set_ylabel(label)
     ax.grid(True, axis="y")
 
@@ -158,6 +207,9 @@ def _draw_lines(
             "markersize": size,
         }
         xs = sorted(curve)
+        if not is_joined and len(curves) == 1:
+            ax.bar(xs, [curve[x].estimate for x in xs], 0.45, color=colour, alpha=0.3)
+            ax.set_xlim(-0.6, ax.get_xticks()[-1] + 0.6)
         handles += ax.plot(xs, [curve[x].estimate for x in xs], linewidth=size / 4,
                            linestyle=dashes if is_joined else "none", clip_on=False, gid="curve",
                            **style)  # type: ignore[arg-type]  # fmt: skip
@@ -173,10 +225,48 @@ def _draw_lines(
     return handles
 
 
-def _legend_label(point: DesignSummary, x_parameter: str) -> str:
-    values = swept_values(point.design)
-    others = ((key, text) for key, text in values.items() if key != x_parameter)
-    return ", ".join(f"{name_in_words(key)}: {text}" for key, text in others)
+def _label_points(ax: Axes, curves: Sequence[dict[float, Interval]], metric: Metric) -> None:
+    """Print each estimate beyond its error bar, unless the labels would be crowded."""
+    if len(curves) > 2:
+        return
+    labels = []
+    for number, curve in enumerate(curves):
+        colour = series_style(number)[0] if len(curves) > 1 else harm_colour(metric.number)
+        for x, value in curve.items():
+            other = curves[number - 1].get(x, value)
+            is_below = (value.estimate, number) < (other.estimate, len(curves) - 1 - number)
+            y = (value.low if is_below else value.high) or value.estimate
+            top = ax.get_ylim()[1]
+            if value.needed or y > 0.9 * top or (is_below and y < 0.15 * top):
+                continue
+            text = metric.format(value.estimate) + " %" * (metric == SPLIT_BRAIN_RISK)
+            label = ax.annotate(text if value.estimate else "none", (x, y),
+                                (0, (-0.4 if is_below else 0.25) * em(ax)), color=colour,
+                                textcoords="offset points", ha="center", weight="bold",
+                                va="top" if is_below else "bottom", in_layout=False)  # fmt: skip
+            labels.append(label)
+    boxes = [label.get_window_extent() for label in labels]
+    if is_narrow(ax) or any(box.count_overlaps(boxes) > 1 for box in boxes):
+        for label in labels:
+            label.remove()
+
+
+def _legend_label(point: DesignSummary, x_parameter: str, text: CurveText) -> str:
+    return ", ".join(
+        f"{text.names[key]}: {text.mark_current(key, value)}"
+        for key, value in swept_values(point.design).items()
+        if key != x_parameter
+    )
+
+
+def _define_metrics(point: DesignSummary, metrics: Sequence[Metric]) -> list[str]:
+    limit = format_seconds(point.long_split_brain_s)
+    definitions = {
+        DETECTION_TIME: "Detection time: the mean over all failovers.",
+        SPLIT_BRAIN: "Split brain: two masters accept writes.",
+        SPLIT_BRAIN_RISK: f"Risk: the chance of two masters for over {limit} in a {point.period}.",
+    }
+    return [definitions[metric] for metric in metrics if metric in definitions]
 
 
 def _is_rough(value: Interval) -> bool:
@@ -186,7 +276,7 @@ def _is_rough(value: Interval) -> bool:
 def _footnote(values: Sequence[Interval], panels: Sequence[Axes]) -> str:
     is_clipped = any(line.get_gid() == "clipped" for panel in panels for line in panel.lines)
     notes = {
-        "Bars: 95 % CI.": True,
+        "Error bars: 95 % CI.": True,
         "Arrow: the interval extends beyond the axis.": is_clipped,
         "Hollow: a rough estimate, from few events.": any(map(_is_rough, values)),
     }

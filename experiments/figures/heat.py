@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import numpy as np
@@ -48,6 +48,7 @@ def plot_heat(
     *,
     title: str,
     metric: str = "unserved_minutes_per_year",
+    names: Mapping[str, str] | None = None,
     seed: int | None = None,
 ) -> Axes:
     """Draw a cell for each point of a sweep over two parameters; darker is worse.
@@ -59,6 +60,7 @@ def plot_heat(
         ax: the axes to draw on, which are also returned.
         title: the title, which should state the result.
         metric: a key of `DesignSummary.numbers`.
+        names: the parameters in words.
         seed: the seed of the study, for the subtitle.
 
     Raises:
@@ -70,8 +72,8 @@ def plot_heat(
         ax.set_xticks(range(len(grid.columns)), grid.columns)
         ax.set_yticks(range(len(grid.rows)), grid.rows)
         ax.tick_params(length=0, labelsize=em(ax))
-        ax.set_xlabel(grid.x)
-        ax.set_ylabel(grid.y)
+        ax.set_xlabel(names[grid.x] if names else grid.x)
+        ax.set_ylabel(names[grid.y] if names else grid.y)
         ax.spines[:].set_visible(False)
         set_heading(ax, title, describe_summaries(summaries, seed))
         note = interval_note("Below each estimate", grid.cells.values())

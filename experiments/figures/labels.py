@@ -41,6 +41,9 @@ _LOG_SCALE = re.compile(r"\blog(arithmic)?\s+scale", re.IGNORECASE)
 _DURATIONS_S = (0.01, 0.1, 1, 3, 10, 30, 60, 180, 600, 1800, 3600, 10_800, 36_000, 86_400, 864_000)
 """Tick positions for a logarithmic time axis."""
 
+_CLOSE_DURATIONS_S = (1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1200, 1800, 3600, 7200, 18_000)
+"""The same for an axis that is too short for two of those."""
+
 PADDING_EMS = 0.4
 """The padding around a label, in ems."""
 
@@ -208,11 +211,6 @@ def add_legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> N
     apply_layout(ax)
 
 
-def name_in_words(setting: str) -> str:
-    """Return the name of a setting without its punctuation: ``leaves on read only``."""
-    return setting.replace(".", " ").replace("-", " ")
-
-
 def describe_runs(runs: pd.DataFrame, seed: int | None = None) -> str:
     """Describe the sample size, profiles and seed of the finished rows of `results.RUNS`.
 
@@ -291,8 +289,9 @@ def ensure_height(ax: Axes, ems: float = MIN_HEIGHT_EMS, *, exactly: bool = Fals
 
 def log_tick_values(low: float, high: float, unit_s: float | None, limit: int = 9) -> list[float]:
     """Return ticks for a log axis at round numbers, or at round durations if ``unit_s`` is set."""
-    if unit_s and (ticks := [s / unit_s for s in _DURATIONS_S if low <= s / unit_s <= high])[1:]:
-        return ticks[:: math.ceil(len(ticks) / limit)]
+    for times_s in (_DURATIONS_S, _CLOSE_DURATIONS_S):
+        if unit_s and (ticks := [s / unit_s for s in times_s if low <= s / unit_s <= high])[1:]:
+            return ticks[:: math.ceil(len(ticks) / limit)]
     decades = range(math.floor(math.log10(low)), math.ceil(math.log10(high)) + 1)
     for steps in ((1, 2, 5), (1,)):
         ticks = [tick for n in decades for step in steps if low <= (tick := step * 10.0**n) <= high]

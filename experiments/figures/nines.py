@@ -15,7 +15,7 @@ from sengu.experiments.figures.labels import (
 )
 from sengu.experiments.figures.metrics_table import collect_intervals
 from sengu.experiments.figures.size import em
-from sengu.experiments.figures.style import figure_style
+from sengu.experiments.figures.style import figure_style, harm_colour
 from sengu.experiments.figures.text_table import Column, draw_table
 from sengu.experiments.results.formatting import format_minutes, format_range
 from sengu.experiments.results.metrics import DOWNTIME
@@ -35,7 +35,7 @@ _HEADINGS: Final = {
     "unserved_minutes_per_year": "downtime\na year",
     "unserved_minutes_p95": "downtime in a\nbad {period} (p95)",
     "split_brain_s_per_year": "split brain\na year",
-    "writes_lost_per_year": "acked writes\nlost a year",
+    "writes_lost_per_year": "lost writes\na year",
 }
 
 
@@ -65,18 +65,27 @@ def plot_nines(
         [value.text_parts(choose_formatter(metric), brief=True) for value in values[metric]]
         for metric in _HEADINGS
     ]
+    bars = [_scale_bars(metric, [*map(float, values[metric])]) for metric in _HEADINGS]
     names = summary_names(summaries)
     if len(names) <= _MAX_DESIGN_COLUMNS:
         names, headings = headings, [wrap_name(name, ax) for name in names]
         cells = [[*column] for column in zip(*cells, strict=True)]
-    columns = [Column(*column) for column in zip(headings, cells, strict=True)]
+        bars = [[*column] for column in zip(*bars, strict=True)]
+    columns = [Column(*column) for column in zip(headings, cells, bars, strict=True)]
     with figure_style(em(ax)):
         ax.set_axis_off()
         set_heading(ax, title or _describe_downtime(summaries), describe_summaries(summaries, seed))
         all_values = [value for column in values.values() for value in column]
-        set_footnote(ax, interval_note("Below each estimate", all_values))
+        bar_note = " Bars: relative to the worst design." * (len(summaries) > 1)
+        set_footnote(ax, interval_note("Below each estimate", all_values) + bar_note)
         draw_table(ax, names, columns, grow=grow)
     return ax
+
+
+def _scale_bars(metric: str, estimates: Sequence[float]) -> list[tuple[str, float]]:
+    """Return bars relative to the worst design; availability and a single design have none."""
+    worst = max(estimates) if len(estimates) > 1 and not metric.startswith("uptime") else 0.0
+    return [(harm_colour(metric), worst and estimate / worst) for estimate in estimates]
 
 
 def _describe_downtime(summaries: Sequence[DesignSummary]) -> str:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
@@ -33,6 +33,7 @@ class PlotOptions:
         long_split_brain_s: the threshold of the split-brain risk.
         rows: the maximum number of rows of a timeline; None means eight.
         title, x_label, y_labels: replacements for the generated texts; one y label for each panel.
+        current: the point of a sweep that equals the unchanged design, if that is known.
     """
 
     designs: tuple[str, ...] = ()
@@ -45,6 +46,7 @@ class PlotOptions:
     title: str = ""
     x_label: str = ""
     y_labels: tuple[str, ...] = ()
+    current: str = ""
 
 
 class StoredStudy:
@@ -203,25 +205,10 @@ def read_downtime_parts(study: StoredStudy) -> tuple[By, pd.DataFrame]:
         raise NotDrawable(str(error)) from None
 
 
-def label_parameter(document: Mapping[str, Any], name: str) -> str:
-    """Name a sweep's parameter in words, with its block if that is known: ``sentinel quorum``."""
-    from sengu.experiments.figures.labels import name_in_words
-
-    first, *others = (dict(_flatten(spec)) for spec in document["designs"].values())
-    varied = [
-        path
-        for path, value in first.items()
-        if f".{path}".endswith(f".{name}") and any(other.get(path) != value for other in others)
-    ]
-    block = varied[0].partition(".")[0] if len(varied) == 1 else ""
-    return f"{block} {name_in_words(name)}".strip()
-
-
-def _flatten(tree: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, object]]:
-    for key, value in tree.items():
-        yield prefix + key, value
-        if isinstance(value, dict):
-            yield from _flatten(value, f"{prefix}{key}.")
+def describe_subject(document: Mapping[str, Any]) -> str:
+    """Return the title of a sweep's design, for a subtitle; empty if it has none."""
+    title, *others = {spec.get("title") for spec in document["designs"].values()}
+    return f"Design: {title}" if title and not others else ""
 
 
 def count_hosts(document: Mapping[str, Any]) -> dict[str, int]:

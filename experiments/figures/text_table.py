@@ -38,10 +38,14 @@ Lines = Sequence[str]
 
 
 class Column(NamedTuple):
-    """A column heading and its cells, each an estimate with its interval."""
+    """A column heading and its cells, each an estimate with its interval.
+
+    ``bars`` has the colour and the length (0 to 1) of the bar above each estimate.
+    """
 
     heading: str
     cells: Sequence[tuple[str, str]]
+    bars: Sequence[tuple[str, float]]
 
 
 def draw_table(
@@ -93,13 +97,15 @@ def draw_table(
     for column, end in zip(columns, ends, strict=True):
         ax.text(end / em_px, header_ems - ROW_PADDING_EMS / 2, column.heading, ha="right",
                 va="bottom", fontsize="small", weight="bold")  # fmt: skip
-    top = header_ems
-    for (name, row), height in zip(rows, heights, strict=True):
+    top, bar_ems = header_ems, (min(widths) + 0.7 * gap) / em_px
+    for index, ((name, row), height) in enumerate(zip(rows, heights, strict=True)):
         ax.axhline(top, color="#D0D0D0", linewidth=0.8)
         top += spare_ems / 2
         bottom = top + ROW_PADDING_EMS / 2 + ESTIMATE_EMS
         ax.text(0, bottom - 1.0, "\n".join(name), va="top", weight="bold")
-        for lines, end in zip(row, ends, strict=True):
+        for lines, end, column in zip(row, ends, columns, strict=True):
+            colour, share = column.bars[index]
+            ax.barh(bottom - 1.75, -share * bar_ems, 0.45, end / em_px, color=colour)
             _draw_cell(ax, lines, end / em_px, bottom - 0.25)
         top += height + spare_ems / 2
 

@@ -15,6 +15,7 @@ from sengu.experiments.figures.labels import (
     wrap_name,
 )
 from sengu.experiments.figures.palette import MUTED
+from sengu.experiments.figures.parameter_names import name_distinctly
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour
@@ -72,7 +73,7 @@ def plot_tornado(
                     va="bottom", fontsize="small")  # fmt: skip
         ax.set_yticks(
             range(len(top_rows)),
-            [wrap_name(format_parameter_name(str(name)), ax, 34) for name in top_rows["parameter"]],
+            [wrap_name(name, ax, 34) for name in name_distinctly(top_rows["parameter"])],
         )
         ax.set_ylim(len(top_rows) - 0.4, -0.6)
         ax.tick_params(axis="y", length=0, labelsize=em(ax))
@@ -152,13 +153,8 @@ def tornado_title(table: pd.DataFrame, metric: str) -> str:
         for end in sorted(("low", "high"), key=lambda end: row[f"at_{end}"])
     )
     most = " most" * all(effects[other][1] < effects[first][0] for other in others)
-    return f"{format_parameter_name(first)} matters{most}: {name} goes from {least} to {greatest}"
-
-
-def format_parameter_name(path: str) -> str:
-    """Return a readable parameter name, such as ``MTBF of vpn-flap``."""
-    path = path.removeprefix("profile.").removeprefix("faults.").removesuffix(".mean")
-    return f"MTBF of {path.removesuffix('.every')}" if path.endswith(".every") else path
+    parameter = name_distinctly([first, *others])[0]
+    return f"{parameter} matters{most}: {name} goes from {least} to {greatest}"
 
 
 def _effect_bounds(record: Mapping[Hashable, object]) -> tuple[float, float]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from functools import wraps
-from inspect import getattr_static, isfunction
+from inspect import Parameter, getattr_static, getdoc, isfunction, signature
 from operator import attrgetter
 from typing import Any, Final, TypeVar
 
@@ -23,6 +23,29 @@ ARGUMENT_ALIASES: Final[Mapping[str, str]] = {
     "promise": "slo",
 }
 """The released keyword arguments of public functions, with their current names."""
+
+_RELEASED_PARAMETERS: Final[Mapping[str, str]] = {
+    **dict.fromkeys(("faults", "improve"), "of"),
+    **dict.fromkeys(("sensitivity", "sweep"), "base"),
+    **dict.fromkeys(("resume", "review", "run"), "promise"),
+    "inject": "into",
+}
+"""The old keyword in the released signature of each public function."""
+
+
+def keep_released_signature(function: Callable[..., Any]) -> None:
+    """Show a function's old keyword to `inspect`, which `mock.create_autospec` relies on.
+
+    A positional parameter has room for only one name, and keeps the released one.
+    """
+    if (old := _RELEASED_PARAMETERS.get(function.__name__)) is None:
+        return
+    declared, name = signature(function), ARGUMENT_ALIASES[old]
+    parameters = dict(declared.parameters)
+    is_positional = parameters[name].kind is not Parameter.KEYWORD_ONLY
+    parameters[name if is_positional else old] = parameters[name].replace(name=old)
+    vars(function)["__signature__"] = declared.replace(parameters=[*parameters.values()])
+    function.__doc__ = f"{getdoc(function)}\n\n``{old}`` is the old name of ``{name}``; both work."
 
 
 def aliases(**current_names: str) -> Callable[[C], C]:

@@ -10,7 +10,7 @@ from shlex import quote
 from typing import TYPE_CHECKING, Any, Final, NoReturn, Union
 
 from sengu.experiments.api.annual_notes import describe_estimates, estimates_to_json
-from sengu.experiments.api.annual_results import AnnualResults, Estimates
+from sengu.experiments.api.annual_results import AnnualResults
 from sengu.experiments.api.answer import ExitStatus
 from sengu.experiments.api.argument_types import Script
 from sengu.experiments.api.arguments import (
@@ -25,7 +25,7 @@ from sengu.experiments.api.designs import load_scripts
 from sengu.experiments.api.display import Renderable, Verbatim, format_notes, format_paragraph
 from sengu.experiments.api.studies import add_estimates, continue_study, derive_exit_status
 from sengu.experiments.commands.compare.answer import Comparison
-from sengu.experiments.commands.run.callable_risk import make_callable
+from sengu.experiments.commands.run.callable_risk import RiskAttribute
 from sengu.experiments.commands.run.data_frames import (
     add_swept_columns,
     add_total_downtime,
@@ -40,7 +40,7 @@ from sengu.experiments.commands.run.promises import (
 )
 from sengu.experiments.figures.metrics_table import metrics_table
 from sengu.experiments.results.metrics import DOWNTIME, HARM_COLUMNS, SPLIT_BRAIN_RISK, WRITES_LOST
-from sengu.experiments.results.statistics.interval import INCIDENT, Interval
+from sengu.experiments.results.statistics.interval import INCIDENT
 from sengu.experiments.results.summary import DesignSummary, summarise_stored
 from sengu.experiments.results.summary_table import render_summary, to_json
 from sengu.experiments.results.tables import Tables
@@ -58,7 +58,8 @@ from sengu.experiments.study.analysis.periods import (
 )
 from sengu.experiments.study.analysis.promise import AT_MOST, Promise, check_slo
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
-from sengu.experiments.study.analysis.sweep import render_sweep
+from sengu.experiments.study.analysis.sweep import render_sweep, swept_values
+from sengu.experiments.study.analysis.sweep_conclusion import CONCLUSION_METRICS, conclude
 from sengu.experiments.study.analysis.sweep_metrics import read_sweep_points
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.execution import Execution, end_study
@@ -107,6 +108,8 @@ class Results(AnnualResults):
     Attributes:
         notes: warnings about the designs and profiles, one sentence each.
     """
+
+    _current = ""
 
     def __init__(
         self,
@@ -247,13 +250,12 @@ class Results(AnnualResults):
             raise ArgumentError("period", f"no run is as long as a {period}")
         return periods
 
-    @property
-    def split_brain_risk(self) -> Interval | Estimates:
-        """The probability that a year has a split brain longer than ``long_split_brain``."""
-        return make_callable(super().split_brain_risk, self._count_long_split_brains)
+    @RiskAttribute
+    def split_brain_risk(self, longer_than: str | None = None) -> pd.DataFrame:  # type: ignore[override]
+        """The probability that a year has a split brain longer than ``long_split_brain``.
 
-    def _count_long_split_brains(self, longer_than: str | None) -> pd.DataFrame:
-        """Return the share of whole years with a long split brain, in the form of `exceeds`."""
+        If called, it returns the share of such whole years, in the form of `exceeds`.
+        """
         import pandas as pd
 
         limit_s = self._stored.long_split_brain_s
@@ -410,13 +412,31 @@ class Results(AnnualResults):
         threshold_s = self._stored.long_split_brain_s
         rows = None if rows is None else read_integer("rows", rows, 1, 1000)
         selection = tuple(as_list(designs)), profile, by, metric, incident_id, threshold_s, rows
-        options = PlotOptions(*selection, title, xlabel, tuple(as_list(ylabel)))
+        options = PlotOptions(*selection, title, xlabel, tuple(as_list(ylabel)), self._current)
         target = make_target(ax, size)
         return Picture(draw_figure(kind, self._stored, options, target), KINDS[kind].description)
 
     @property
     def _default_figure(self) -> str:
+        if self._is_sweep:
+            return "curve"
         return "pareto" if len(self._list_points()) > 1 else "ccdf"
+
+    @property
+    def _is_sweep(self) -> bool:
+        points = self._list_points()
+        keys, *others = {(point.profile, *swept_values(point.design)) for point in points}
+        return len(points) > 1 and len(keys) > 1 and not others
+
+    @cached_property
+    def _points(self) -> list[DesignSummary]:
+        return read_sweep_points(self._stored)
+
+    @cached_property
+    def conclusion(self) -> str:
+        """One sentence on the significant effects in a sweep; empty if there are none."""
+        columns = [metric.column for metric in CONCLUSION_METRICS if metric.column]
+        return conclude(self._stored.paired_runs(columns), self._points) if self._is_sweep else ""
 
     def __repr__(self) -> str:
         summaries = self._stored.headline_summaries()

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING
+from functools import partial
+from typing import TYPE_CHECKING, Any
 
-from sengu.experiments.api.annual_results import Estimates
+from sengu.experiments.api.annual_results import AnnualResults, Estimates
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.sim.process_lock import exclusive
 
@@ -30,12 +31,14 @@ class _CallableEstimates(_Method, Estimates):
     pass
 
 
-def make_callable(
-    risk: Interval | Estimates, method: Callable[[str | None], pd.DataFrame]
-) -> Interval | Estimates:
-    """Return a copy of the estimate that calls ``method`` when it is called."""
-    copy = (
-        _CallableInterval(**vars(risk)) if isinstance(risk, Interval) else _CallableEstimates(risk)
-    )
-    copy._method = method
-    return copy
+class RiskAttribute(staticmethod):  # type: ignore[type-arg]
+    """The released function on the class, and a callable estimate on an instance."""
+
+    def __get__(self, instance: Any, owner: type | None = None) -> Any:
+        if instance is None:
+            return self.__func__
+        risk = vars(AnnualResults)["split_brain_risk"].fget(instance)
+        is_single = isinstance(risk, Interval)
+        copy = _CallableInterval(**vars(risk)) if is_single else _CallableEstimates(risk)
+        copy._method = partial(self.__func__, instance)
+        return copy

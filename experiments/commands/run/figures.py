@@ -25,6 +25,7 @@ from sengu.experiments.results.metrics import (
     Metric,
     canonical_spelling,
 )
+from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.sweep_metrics import LOAD_METRICS, SWEPT
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.precision import PRECISION_ESTIMATORS, Precision
@@ -110,7 +111,13 @@ def _describe_leaders(study: StoredStudy, metrics: Sequence[Metric]) -> str:
     if len(summaries) < 2 or len({summary.profile for summary in summaries}) > 1:
         return ""
     advice = recommend_by_years(study.paired_runs(*(metric.column for metric in HARM)), summaries)
-    return describe_leaders(advice, summaries, metrics)
+    title = describe_leaders(advice, summaries, metrics)
+    for (other, leader), wins in advice.decisive.items():
+        is_pair = title.startswith(f"{leader} has ") and title.endswith(f" than {other}")
+        costs = [f"more {metric.name}" for metric in metrics if metric in wins]
+        if is_pair and costs and ";" not in title:
+            return f"{title}, but {join_words(costs)}"
+    return title
 
 
 def _draw_nines(study: StoredStudy, target: PlotTarget) -> Axes:
@@ -158,8 +165,9 @@ def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
 
 
 def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
-    from sengu.experiments.figures.curve import plot_curve
-    from sengu.experiments.figures.stored_study import label_parameter
+    from sengu.experiments.figures.curve import CurveText, plot_curve
+    from sengu.experiments.figures.parameter_names import name_swept, reword_title
+    from sengu.experiments.figures.stored_study import describe_subject
     from sengu.experiments.study.analysis.sweep import swept_values
     from sengu.experiments.study.analysis.sweep_conclusion import format_conclusion_title
     from sengu.experiments.study.analysis.sweep_metrics import read_sweep_points
@@ -184,13 +192,11 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
         raise NotDrawable("a curve has one metric, or two for a trade-off")
     metrics = [_find_swept_metric(metric_name, numbers) for metric_name in metric_names]
     runs = study.paired_runs(*(metric.column for metric in metrics if metric.column))
-    title, label = (
-        format_conclusion_title(runs, summaries, metrics, [x_parameter]),
-        label_parameter(study.document, x_parameter),
-    )
-    return plot_curve(
-        summaries, target.axes(), metrics, x_parameter, title=title, x_label=label, seed=study.seed
-    )
+    words = name_swept(study.document, names)
+    title = reword_title(format_conclusion_title(runs, summaries, metrics, [x_parameter]), words)
+    current = swept_values(study.choice.current)
+    text = CurveText(title, describe_subject(study.document), words, current)
+    return plot_curve(summaries, target.axes(), metrics, x_parameter, text, seed=study.seed)
 
 
 def _find_swept_metric(metric_name: str, numbers: Collection[str]) -> Metric:
@@ -204,13 +210,18 @@ def _find_swept_metric(metric_name: str, numbers: Collection[str]) -> Metric:
 
 def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.heat import plot_heat
+    from sengu.experiments.figures.parameter_names import name_swept, reword_title
+    from sengu.experiments.study.analysis.sweep import swept_values
     from sengu.experiments.study.analysis.sweep_conclusion import format_conclusion_title
 
     summaries, number = study.finished_summaries, _resolve_metric(study, "heat")
     metric = _find_swept_metric(number, [number])
     runs = study.paired_runs(*filter(None, [metric.column]))
-    title = format_conclusion_title(runs, summaries, [metric])
-    return plot_heat(summaries, target.axes(), title=title, metric=number, seed=study.seed)
+    names = name_swept(study.document, swept_values(summaries[0].design))
+    title = reword_title(format_conclusion_title(runs, summaries, [metric]), names)
+    return plot_heat(
+        summaries, target.axes(), title=title, metric=number, names=names, seed=study.seed
+    )
 
 
 def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:

@@ -47,7 +47,8 @@ def require_shares(promise: float, at_most: float) -> None:
             message = (
                 f"expected a share between 0 % and 100 %, such as 99.95%, not {100 * value:g} %"
             )
-            raise ArgumentError(name, message)
+            hint = f"; did you mean {value / 100:.10g}?" * (1 < value < 100)
+            raise ArgumentError(name, message + hint)
 
 
 def derive_slo_exit_code(verdicts: Sequence[Promise]) -> int:

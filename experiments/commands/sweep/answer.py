@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
-from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -30,18 +29,12 @@ from sengu.experiments.study.analysis.loads import (
 from sengu.experiments.study.analysis.no_effect import describe_ineffective
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
 from sengu.experiments.study.analysis.sweep import combinations, label, render_sweep
-from sengu.experiments.study.analysis.sweep_conclusion import (
-    CONCLUSION_METRICS,
-    conclude,
-)
-from sengu.experiments.study.analysis.sweep_metrics import add_sweep_metrics, read_sweep_points
+from sengu.experiments.study.analysis.sweep_metrics import add_sweep_metrics
 from sengu.experiments.study.execution import Execution
 from sengu.sim.clock import YEAR_NS
 
 if TYPE_CHECKING:
     from rich.table import Table
-
-    from sengu.experiments.results.summary import DesignSummary
 
 
 def run_sweep(
@@ -81,6 +74,9 @@ def run_sweep(
         notes.add(warning)
     sweep = Sweep(result, notes)
     sweep.base, sweep.paths = design.name, paths
+    if not settings and not any(path.startswith("profile.") for path in paths):
+        unchanged = (point.design_name for point in study.points if point.design == design.spec)
+        sweep._current = next(unchanged, "")
     return sweep
 
 
@@ -94,20 +90,6 @@ class Sweep(Results):
 
     base: str
     paths: Sequence[str]
-
-    @property
-    def _default_figure(self) -> str:
-        return "curve"
-
-    @cached_property
-    def _points(self) -> list[DesignSummary]:
-        return read_sweep_points(self._stored)
-
-    @cached_property
-    def conclusion(self) -> str:
-        """One sentence on the significant effects of a varied value; empty if there are none."""
-        columns = [metric.column for metric in CONCLUSION_METRICS if metric.column]
-        return conclude(self._stored.paired_runs(columns), self._points)
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the table, the conclusion, and explanatory notes."""

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import inspect
+import pickle
 import re
 from collections.abc import Callable, Iterator
 from datetime import timedelta
@@ -122,3 +124,30 @@ def test_the_python_guide_runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) 
         result = eval(call.replace("trials=100", "trials=2"), names)
         assert {*re.findall(r"`([a-z]\w*)`", described)} <= {*result.frame}, call
         assert all(hasattr(result, name) for name in re.findall(r"`\.(\w+)`", described))
+
+
+def test_unsaved_results_can_be_pickled(sweep: Any) -> None:
+    """If this fails, results could not be cached, or returned from another process."""
+    assert pickle.loads(pickle.dumps(sweep)).frame.equals(sweep.frame)
+
+
+def test_a_reopened_sweep_has_its_conclusion_and_curve(sweep: Any) -> None:
+    """If this fails, `open_study` would lose what the sweep showed."""
+    reopened = sengu.Results(sweep._stored)
+    assert reopened.conclusion == sweep.conclusion != ""
+    assert reopened.figure().figure.axes[0].get_xlabel().startswith("Sentinel down-after")
+
+
+def test_released_signatures_still_bind() -> None:
+    """If this fails, a mock with autospec would reject calls that work."""
+    inspect.signature(sengu.sweep).bind(base=DESIGN, profile=PROFILE, vary={})
+    assert {"promise", "slo"} <= {*inspect.signature(sengu.review).parameters}
+    inspect.signature(sengu.Results.split_brain_risk).bind(None, longer_than="5min")
+
+
+def test_likely_mistakes_get_a_suggestion(sweep: Any) -> None:
+    """If this fails, a typo or a percentage would send the user to the reference."""
+    with pytest.raises(TypeError, match="did you mean 'years'"):
+        sengu.run(DESIGN, PROFILE, yeers=3)  # type: ignore[call-arg]
+    with pytest.raises(ValueError, match=r"did you mean 0\.9999\?"):
+        sweep.check_slo(99.99)

@@ -143,9 +143,11 @@ def test_a_curve_has_one_line_per_value_of_the_second_parameter(pings: sengu.Res
     frame = pings.overview().frame
     slow = frame[(frame["metric"] == "detection_time_s") & (frame["ping-wait"] == 3)]
     (ax,) = pings.figure("curve", metric="detection-time").figure.axes
-    assert ax.get_ylabel() == "detection time, s"
+    assert ax.get_ylabel() == "detection time,\nseconds"
     lines = [line for line in ax.lines if line.get_gid() == "curve"]
-    assert [line.get_label() for line in lines] == ["ping wait: 1s", "ping wait: 3s"]
+    assert [line.get_label() for line in lines] == [
+        f"mysqlfailover ping wait: {n}s" for n in (1, 3)
+    ]
     assert lines[1].get_xydata().tolist() == slow[["pings", "estimate"]].to_numpy().tolist()
     bars = [[*line.get_ydata()] for line in ax.lines if line.get_gid() == "interval"]
     assert bars[3:] == slow[["low", "high"]].to_numpy().tolist()

@@ -1,0 +1,85 @@
+"""The names of settings in words, for titles, axes and legends."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any, Final
+
+from sengu.experiments.results.wording import cause_label
+from sengu.models.assembly.systems import SYSTEMS
+
+_OF_FAULT: Final = re.compile(r"([^.]+)\.(every|mtbf|lasts|mttr)(?:\.(\w+))?")
+
+_PHRASES: Final = {
+    "leaves-on-read-only": "clients leave a read-only server",
+    "consul-template.order": "order of the /etc/hosts lines",
+    "people.crew": "number of operators",
+}
+"""Whole names for the paths with these endings, whose keys mean little on their own."""
+
+_KEYS: Final = {"pings": "ping count", "ping-wait": "ping wait", "http-check": "HTTP check"}
+
+
+def name_in_words(path: str) -> str:
+    """Name a setting: ``Sentinel quorum``, ``MTBF of host crash``.
+
+    An option keeps the spelling of its program, so that a reader can look it up.
+    """
+    for ending, phrase in _PHRASES.items():
+        if f".{path}".endswith(f".{ending}"):
+            return phrase
+    path = path.removeprefix("profile.").removeprefix("faults.").removesuffix(".mean")
+    if match := _OF_FAULT.fullmatch(path):
+        fault, key, parameter = match.groups()
+        if key in ("lasts", "mttr"):
+            return f"duration of {cause_label(fault)}" + f" ({parameter})" * bool(parameter)
+        if parameter:
+            return f"{parameter} of the {fault} distribution"
+        return f"MTBF of {cause_label(fault)}"
+    block, *keys = path.split(".")
+    programs = {system.name: system.evidence.program for system in SYSTEMS if system.evidence}
+    if block in programs and keys:
+        groups = 2 if keys[0] == "services" else 1
+        block, keys = programs[block], keys[groups:] or keys
+    return " ".join(_KEYS.get(word, word) for word in (block, *keys))
+
+
+def name_distinctly(paths: Iterable[str]) -> list[str]:
+    """Name several settings; those that would share a name are spelled out in full."""
+    pairs = [(path, name_in_words(path)) for path in paths]
+    names = [name for _, name in pairs]
+    return [name if names.count(name) == 1 else path.replace(".", " ") for path, name in pairs]
+
+
+def name_swept(document: Mapping[str, Any], keys: Iterable[str]) -> dict[str, str]:
+    """Name the parameters of a sweep, given its ``spec.json`` and the ends of their paths."""
+    first, *others = (dict(_flatten(spec)) for spec in document["designs"].values())
+    varied = [path for path in first if any(other.get(path) != first[path] for other in others)]
+    paths = {}
+    for key in keys:
+        matches = [path for path in varied if f".{path}".endswith(f".{key}")]
+        paths[key] = matches[0] if len(matches) == 1 else key
+    return dict(zip(paths, name_distinctly(paths.values()), strict=True))
+
+
+def reword_title(title: str, names: Mapping[str, str]) -> str:
+    """Replace the keys in the conclusion of a sweep by their names."""
+    if not names:
+        return title
+    key = "|".join(map(re.escape, names))
+    pattern = rf"(?:with |(?<=, ))({key})=|(\b(?:as|with|of|or) |, )({key})(?=[ ,]|$)"
+    return re.sub(
+        pattern, lambda m: f"{names[m[1]]}: " if m[1] else f"{m[2]}{_as_noun(names[m[3]])}", title
+    )
+
+
+def _as_noun(name: str) -> str:
+    return f"“{name}”" if name == _PHRASES["leaves-on-read-only"] else f"the {name}"
+
+
+def _flatten(tree: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, object]]:
+    for key, value in tree.items():
+        yield prefix + key, value
+        if isinstance(value, dict):
+            yield from _flatten(value, f"{prefix}{key}.")
