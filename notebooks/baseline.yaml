@@ -1,4 +1,4 @@
-title: The baseline of the five experiments
+title: Redis Sentinel, mysqlfailover and Consul on two sites
 description: >-
   The system of the talk with one of each part: Redis with Sentinel, MySQL with mysqlfailover,
   Consul, and three API servers that the web servers find in their hosts files.
