@@ -262,7 +262,7 @@ def _legend_label(point: DesignSummary, x_parameter: str, text: CurveText) -> st
 def _define_metrics(point: DesignSummary, metrics: Sequence[Metric]) -> list[str]:
     limit = format_seconds(point.long_split_brain_s)
     definitions = {
-        DETECTION_TIME: "Detection time: the mean over all failovers.",
+        DETECTION_TIME: "Detection time: from a master's failure until its failover begins.",
         SPLIT_BRAIN: "Split brain: two masters accept writes.",
         SPLIT_BRAIN_RISK: f"Risk: the chance of two masters for over {limit} in a {point.period}.",
     }

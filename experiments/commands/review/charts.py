@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
 
 WIDTH, HEIGHT = 480, 215
-LEFT, RIGHT, TOP, BOTTOM = 70, 462, 20, 175
+LEFT, RIGHT, TOP, BOTTOM = 80, 462, 20, 175
 """The edges of the plotting area."""
 
 _RAREST: Final = 100
@@ -104,8 +104,10 @@ def plot_exceedance(years: Mapping[str, YearlyTotal], slo: float | None) -> Char
     low_s, high_s = min(ends_s) / 1.3, max(ends_s) * 1.6
     ticks = log_tick_values(low_s, high_s, 1.0, limit=6)
     x = _make_axis("downtime in a year", low_s, high_s, ticks, format_seconds, is_log=True)
-    odds = {1.0: "every", **{1 / count: f"1 in {count}" for count in (2, 5, 10, 20, _RAREST)}}
-    y = _make_axis("years that are worse", 1 / _RAREST, 1, [*odds], odds.__getitem__, True, True)
+    odds = {1.0: "all", **{1 / count: f"1 in {count}" for count in (2, 5, 10, 20, _RAREST)}}
+    y = _make_axis(
+        "years with more downtime", 1 / _RAREST, 1, [*odds], odds.__getitem__, True, True
+    )
     series = [
         Series(
             choose_colour(index), [[*zip(map(x.locate, curve), map(y.locate, shares), strict=True)]]
@@ -126,7 +128,7 @@ def _describe_bad_year(years: Sequence[YearlyTotal]) -> str:
         return "Downtime in a bad year"
     amount = format_range(min(bad_s), max(bad_s), format_seconds)
     if len(bad_s) > 1:
-        return f"1 year in 20 exceeds {amount}"
+        return f"A bad year (1 in 20): {amount}"
     return f"1 year in 20 has over {amount} of downtime"
 
 
@@ -152,7 +154,7 @@ def plot_trade_off(years: Mapping[str, YearlyTotal], long_s: float) -> Chart | N
             [(centre[0], y.locate(end or 0.0)) for end in (up.low, up.high)],
         )
         series.append(Series(choose_colour(index), bars, centre, design))
-    return Chart(f"Downtime against {name} (lower left is better)", x, y, series, {})
+    return Chart(f"Downtime against {name}", x, y, series, {})
 
 
 def place_labels(series: Sequence[Series]) -> list[tuple[Series, Point, str]]:

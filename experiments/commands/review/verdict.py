@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import format_mean
@@ -16,7 +16,7 @@ from sengu.experiments.results.formatting import (
     format_range,
     format_seconds,
 )
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK
+from sengu.experiments.results.metrics import DOWNTIME, HARM, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.spec.phrases import capitalise_first, join_words
 from sengu.experiments.study.analysis.promise import error_budget_s, format_exact_percent
@@ -41,6 +41,9 @@ def build_verdict(review: Review) -> Verdict:
     """Return the verdict on a single design or, for several designs, the recommendation."""
     is_comparison = len(review.designs) > 1
     title, lines = _compare_designs(review) if is_comparison else _judge_design(review)
+    if is_comparison and review.findings and len(review.profiles) == 1:
+        subject = QUOTED.format(review.subject)
+        lines += [(f"{label} for {subject}", text) for label, text in _find_fix(review)]
     slos = [
         ("SLO", describe_slo(slo)) for slo in review.results.slo_results if len(review.annual) == 1
     ]
@@ -52,19 +55,22 @@ def describe_slo(slo: Promise) -> str:
     budget = format_elapsed(error_budget_s("month", slo.share))
     target = f"the monthly SLO of {format_exact_percent(slo.share)} ({budget} of downtime)"
     limit = f"the limit of {format_odds(slo.at_most, 'month')}"
-    doubt = (
-        f"depends on the rate of {cause_label(slo.to_count)}" if slo.to_count else "is uncertain"
-    )
-    verdicts = {"yes": f"That is within {limit}", "no": f"That exceeds {limit}"}
-    verdict = verdicts.get(slo.answer, f"Whether it stays within {limit} {doubt}")
-    return f"{capitalise_first(slo.rate)} misses {target}. {verdict}."
+    rate = f"{capitalise_first(slo.rate)} misses {target}"
+    if slo.answer == "yes":
+        return f"Met. {rate}. That is within {limit}."
+    if slo.answer == "no":
+        return f"Not met. {rate}. That exceeds {limit}."
+    if slo.to_count:
+        doubt = f"depends on one uncertain failure rate: {cause_label(slo.to_count)}"
+        return f"Undecided. {rate}. Whether it stays within {limit} {doubt}."
+    return f"Undecided. {rate}, which is too close to {limit} for this sample."
 
 
-def describe_contrast(review: Review) -> str:
+def describe_contrast(review: Review) -> list[str]:
     """Describe the single faults that distinguish the designs."""
     specs = {name: design.spec for name, design in review.designs.items()}
     outcomes = {name: design.outcomes for name, design in review.designs.items()}
-    return " ".join(sentence.text for sentence in contrast_designs(specs, outcomes))
+    return [sentence.text for sentence in contrast_designs(specs, outcomes)]
 
 
 def _judge_design(review: Review) -> Verdict:
@@ -122,7 +128,12 @@ def _compare_designs(review: Review) -> Verdict:
         rest = "the others are a trade-off" if is_trade_off else "no other design is clearly best"
         title = f"Rule out {join_words(beaten)}; {rest}"
     elif is_trade_off:
-        title = "No design is better in every respect: it is a trade-off"
+        leads = _find_leads(review)
+        sides = ", or ".join(metrics[0].less for metrics in leads.values())
+        title = f"A trade-off: {sides if len(leads) == 2 else 'no design is best in every respect'}"
+        if len(leads) == len(names):
+            choices = [_describe_choice(review, *lead) for lead in leads.items()]
+            return Verdict(title, choices)
     else:
         title = "The simulation does not show that one design is better"
     lines = [
@@ -132,6 +143,29 @@ def _compare_designs(review: Review) -> Verdict:
         for profile, advice in recommendations.items()
     ]
     return Verdict(title, lines)
+
+
+def _find_leads(review: Review) -> dict[str, list[Metric]]:
+    """Return the metrics in which each design beats all others; nothing for several profiles."""
+    advice, *other_profiles = review.recommendations.values()
+    names = [QUOTED.format(name) for name in review.designs]
+    leads = {
+        name: [
+            metric
+            for metric in HARM
+            if all(metric in advice.decisive[name, other] for other in names if other != name)
+        ]
+        for name in names
+    }
+    return {name: metrics for name, metrics in leads.items() if metrics and not other_profiles}
+
+
+def _describe_choice(review: Review, name: str, metrics: Sequence[Metric]) -> tuple[str, str]:
+    """Say what speaks for one side of a trade-off, and what must be accepted with it."""
+    design = next(item for key, item in review.designs.items() if QUOTED.format(key) == name)
+    priority = "availability" if DOWNTIME in metrics else "data integrity"
+    gains = join_words([metric.less for metric in metrics])
+    return f"For {priority}", f"Take {name}, with significantly {gains}. {design.verdict.worst}"
 
 
 def _describe_lead(review: Review, name: str) -> str:

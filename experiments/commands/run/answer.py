@@ -251,7 +251,7 @@ class Results(AnnualResults):
         return periods
 
     @RiskAttribute
-    def split_brain_risk(self, longer_than: str | None = None) -> pd.DataFrame:  # type: ignore[override]
+    def split_brain_risk(self, longer_than: str | None = None) -> pd.DataFrame:
         """The probability that a year has a split brain longer than ``long_split_brain``.
 
         If called, it returns the share of such whole years, in the form of `exceeds`.

@@ -144,8 +144,8 @@ def test_several_designs_get_a_recommendation(text: str) -> None:
     front = extract_main_text(text)
     assert front.count("availability downtime a year split-brain risk lost writes a year") == 1
     assert "deck-redis 5 hosts; Redis with Sentinel and Consul" in front
-    assert "Downtime against split-brain risk" in front and "1 year in 20 exceeds" in front
-    assert "Difference: " in front and "What breaks in “deck-redis" in front
+    assert "Downtime against split-brain risk" in front and "A bad year (1 in 20)" in front
+    assert "Where the designs differ" in front and "What breaks in “deck-redis" in front
 
 
 def test_every_source_is_quoted(text: str) -> None:
@@ -219,7 +219,10 @@ applications: {web: [a, b]}
     title = " ".join(title.split())
     assert re.fullmatch(r"Expect .+ of downtime a year, and a split brain .*year.*", title)
     assert len(title) < 75, "one line"
-    assert re.search(r"split-brain risk \d+ %.* SLO: \d+ months? in \d+ misses the monthly", front)
+    assert re.search(
+        r"split-brain risk \d+ %.* SLO: (Met|Not met|Undecided) \d+ months? in \d+ misses the monthly",
+        front,
+    )
     assert "99.99 % SLO, as an annual budget" in " ".join(read(text).words("svg").split())
     assert "whole simulated" not in text
     assert re.search(r"Why: Sentinel.* promote.* Fix: \w.* Then .* Cost: \w", front)

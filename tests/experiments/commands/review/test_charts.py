@@ -62,6 +62,7 @@ def test_the_title_rules_out_a_design_that_another_beats() -> None:
     decisive |= {(a, b): (DOWNTIME,), (b, a): (WRITES_LOST,), (a, c): (DOWNTIME,)}
     review: Any = SimpleNamespace(
         designs=dict.fromkeys("abc"),
+        findings=[],
         recommendations={"any": Recommendation("", "trade-off", "why.", {}, (), decisive)},
         results=SimpleNamespace(slo_results=[], decisions=()),
     )
