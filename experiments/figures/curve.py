@@ -122,8 +122,8 @@ def plot_curve(
         if len(handles) > 1:
             add_legend_below(panels[-1], handles)
         set_heading(ax, text.title, text.subject)
-        notes = [*_define_metrics(summaries[0], metrics), _footnote(values, panels)]
-        set_footnote(panels[-1], " ".join([*notes, f"From {describe_summaries(summaries, seed)}."]))
+        method = f"{_footnote(values, panels)} Sample: {describe_summaries(summaries, seed)}."
+        set_footnote(panels[-1], f"{' '.join(_define_metrics(summaries[0], metrics))}\n{method}")
         apply_layout(ax)
         for panel, curves, metric in drawn:
             _label_points(panel, curves, metric)
@@ -241,7 +241,7 @@ def _label_points(ax: Axes, curves: Sequence[dict[float, Interval]], metric: Met
                 continue
             text = metric.format(value.estimate) + " %" * (metric == SPLIT_BRAIN_RISK)
             label = ax.annotate(text if value.estimate else "none", (x, y),
-                                (0, (-0.4 if is_below else 0.25) * em(ax)), color=colour,
+                                (0, (-0.4 if is_below else 0.4) * em(ax)), color=colour,
                                 textcoords="offset points", ha="center", weight="bold",
                                 va="top" if is_below else "bottom", in_layout=False)  # fmt: skip
             labels.append(label)

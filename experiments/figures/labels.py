@@ -172,7 +172,8 @@ def set_footnote(ax: Axes, note: str) -> None:
     """Add a footnote below the axis labels and the legend. Call this after `set_heading`."""
     apply_layout(ax)
     left, available_px = _text_column(ax)
-    if lines := wrap_text(note, available_px, ax, SMALL):
+    paragraphs = (wrap_text(text, available_px, ax, SMALL) for text in note.splitlines())
+    if lines := [*chain.from_iterable(paragraphs)]:
         ax.annotate("\n".join(lines), (0, 0), xycoords="axes fraction", ha="left",
                     xytext=(left, -_height_below(ax) - 0.6 * em(ax)), textcoords="offset points",
                     va="top", fontsize="small", color=SECONDARY_TEXT, annotation_clip=False,

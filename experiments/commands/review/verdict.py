@@ -47,7 +47,7 @@ def build_verdict(review: Review) -> Verdict:
     slos = [
         ("SLO", describe_slo(slo)) for slo in review.results.slo_results if len(review.annual) == 1
     ]
-    return Verdict(title, slos + lines + [("Decision", text) for text in review.results.decisions])
+    return Verdict(title, slos + lines)
 
 
 def describe_slo(slo: Promise) -> str:

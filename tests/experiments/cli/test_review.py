@@ -220,7 +220,8 @@ applications: {web: [a, b]}
     assert re.fullmatch(r"Expect .+ of downtime a year, and a split brain .*year.*", title)
     assert len(title) < 75, "one line"
     assert re.search(
-        r"split-brain risk \d+ %.* SLO: (Met|Not met|Undecided) \d+ months? in \d+ misses the monthly",
+        r"split-brain risk \d+ %.* SLO: (Met|Not met|Undecided) "
+        r"\d+ months? in \d+ misses the monthly",
         front,
     )
     assert "99.99 % SLO, as an annual budget" in " ".join(read(text).words("svg").split())
