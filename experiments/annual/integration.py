@@ -111,7 +111,7 @@ class Integration:
         self._histories = defaultdict[RestState, list[History]](list)
         self._origins: set[tuple[RestState, RestState, int]] = set()
         self._overlaps: Overlaps | None = None
-        self._incidents = self.planned_cost = 0
+        self._incidents = self._refinement_cost = self.planned_cost = 0
 
     @property
     def cost(self) -> int:
@@ -271,7 +271,9 @@ class Integration:
         goals = (effort.error_share * _TOLERANCES * _levels(model)) ** 2
         budget = effort.max_events
         if start >= budget and variances[DOWN] > 2 * goals[DOWN]:
-            budget, goals[DOWN + 1 :] = budget * effort.overtime, np.inf
+            # A few costly probes must not leave every sample at its first size.
+            budget = max(budget, start - self._refinement_cost) + budget * (effort.overtime - 1)
+            goals[DOWN + 1 :] = np.inf
         self.planned_cost = max(self.planned_cost, budget)
         # Every harm that is not precise enough has the same priority.
         priorities = (variances > goals) / np.maximum(variances, goals)
@@ -283,6 +285,7 @@ class Integration:
             if self.cost + cost <= 1.2 * budget and own @ priorities > 1e-4:
                 refine()
                 variances -= own / 2
+        self._refinement_cost += self.cost - start
         return self.cost > start
 
     def _candidates(self, model: AnnualModel) -> Iterator[_Candidate]:
