@@ -139,7 +139,7 @@ class Dnsmasq(Entity):
             # Stopped manually, but still enabled for the next boot.
             self.process.enabled = True
         if self.spec.init == "systemd" and not self.process.may_start:
-            self.process.record("start-limit-hit")
+            self.process.give_up()
             self._finish_restart(1)
             return
         gap = GAPS[self.spec.init]

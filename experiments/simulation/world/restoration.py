@@ -36,6 +36,9 @@ def restore_service(world: World, team: Escalation) -> None:
     for process in (*(_intermediaries(world) if team.attempts and failing else ()), *failing):
         if process.running:
             team.restart(process)
+        elif process.enabled and not process.alive and team.attempts:
+            team.record("starts", program=process.path)  # Its supervisor has not done so.
+            process.start()
 
 
 def _assign_addresses(world: World) -> None:

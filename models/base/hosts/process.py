@@ -201,8 +201,12 @@ class Process(Entity):
         if self.may_start:
             self.start()
         else:
-            self.given_up = True
-            self.record("start-limit-hit")
+            self.give_up()
+
+    def give_up(self) -> None:
+        """Refuse a start at the start limit; the process stays dead until somebody starts it."""
+        self.given_up = True
+        self.record("start-limit-hit")
 
     def restart_in_place(self) -> None:
         """Restart at once after the crash of a child process, losing memory and connections.

@@ -96,6 +96,7 @@ def test_systemd_refuses_the_sixth_start_in_10_s() -> None:
     world.run(3600.0)
     # Neither program is restarted.
     assert not world.process("dnsmasq@a").alive
+    assert world.process("dnsmasq@a").given_up  # so operators start it, even if it is supervised
     assert not world.process("consul-template@a").alive
     assert world.names.resolver("a").answer("master.x.service.dc1.consul").status == "try-again"
     assert world.names.resolver("a").answer("foo-db-master").addresses == ("db01",)
