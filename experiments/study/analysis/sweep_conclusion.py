@@ -313,7 +313,8 @@ def _describe_ratio(effect: Effect) -> str:
         return _describe_change(effect)
     before, after = effect.before.estimate, effect.after.estimate
     low, high = sorted((before, after))
-    if high > _MAX_FACTOR * low:
+    # A percentage of a percentage would be ambiguous.
+    if high > _MAX_FACTOR * low or effect.metric == SPLIT_BRAIN_RISK:
         return f"{_describe_direction(effect)} {_describe_levels(effect)}"
     roughly = "roughly " * (effect.before.is_rough or effect.after.is_rough)
     if high >= 2 * low:
