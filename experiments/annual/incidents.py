@@ -140,6 +140,8 @@ class IncidentRunner:
 
     def _replay(self, history: History) -> DrivenWorld:
         run = build_run(self._order(history.replication), driven=True)
+        for store in run.world.stores.values():
+            store.use_mean_lag()  # Rare long lags cause most of the loss, and a sample misses them.
         _run_to_rest(run)
         for injection in history.injections:
             _wait(run, injection)

@@ -106,6 +106,11 @@ class MySqlStore(StoreOf[MySqlServer]):
         """The name under which the case study's scripts publish the master in Consul."""
         return self.spec.published.master_name if self.spec.published is not None else None
 
+    def use_mean_lag(self) -> None:
+        """Apply the mean to a sole replica. Of several, the one with the least lag counts."""
+        for server in self.servers.values():
+            server.uses_mean_lag = len(self.servers) == 2
+
     def in_sync_replicas(self, master: Server) -> list[MySqlServer]:
         """Return the replicas that are receiving this master's writes."""
         servers = self.servers.values()

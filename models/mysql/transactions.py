@@ -50,6 +50,7 @@ class Transactions(Server):
     skipped: tuple[tuple[Stream, float], ...] = hidden(())
     receiving: bool = hidden(False)
     received_until_ns: int = hidden(-1)
+    uses_mean_lag: bool = hidden(False)
 
     def __init__(
         self, process: Process, spec: MySqlSpec, acked_writes: AckedWrites, network: Network
@@ -134,7 +135,12 @@ class Transactions(Server):
         master, now = self.master, self.kernel.now
         if not self.receiving or master is None:
             return
-        io_ns = 0 if master.semisync.fastest_replica() is self else self.io_lag_ns()
+        if master.semisync.fastest_replica() is self:
+            io_ns = 0
+        elif self.uses_mean_lag:
+            io_ns = from_seconds(self.spec.io_thread_lag.mean_s)
+        else:
+            io_ns = self.io_lag_ns()
         sql_ns = self.sql_lag_ns()
         executed = self.sql_thread.executed_gtids(self.received, now)
         if self._applies_immediately:

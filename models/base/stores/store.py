@@ -79,6 +79,9 @@ class StoreOf(Entity, Generic[S_co]):
     def redraw_tiebreakers(self) -> None:
         """Redraw any random per-installation constants that break ties in elections."""
 
+    def use_mean_lag(self) -> None:
+        """Replace a random replication lag by its mean where lost writes are proportional to it."""
+
     def write_block_ns(self, every_ns: int) -> int:
         """Return how long a demoted master blocks a client that writes once per ``every_ns``."""
         return 0

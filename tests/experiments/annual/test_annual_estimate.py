@@ -15,6 +15,7 @@ from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.api.annual_table import describe_first_year, describe_method, format_estimate
 from sengu.experiments.results.statistics.markov_chain import occupancy, occupancy_gradient
 from sengu.experiments.simulation.recording import driven_world
+from sengu.models.mysql.spec import THREAD_LAG
 from sengu.sim.checkpoint import SnapshotError
 from sengu.sim.clock import YEAR_S
 from tests.experiments.annual.small_cases import ALONE, ONE_WAY, estimate, fault, profile
@@ -190,6 +191,21 @@ def test_a_rare_fault_with_memory_is_integrated() -> None:
     year = estimate(ALONE, profile(flood=flood))
     assert year.mean_of("down_s") == pytest.approx(360, rel=0.02)
     assert year.distribution.exceedance(3600).estimate == pytest.approx(1 / 50, rel=0.02)
+
+
+def test_a_rare_long_replication_lag_counts_in_the_lost_writes() -> None:
+    """A sample without the one long lag in 200 would report a hundredth of the loss."""
+    design = {
+        "hosts": ["a", "b", "web"],
+        "mysql": {"shop": ["a", "b"]},
+        "mysqlfailover": {"monitor": "web"},
+        "applications": {"site": {"instances": ["web"], "stores": {"shop": {"write-rate": "9/s"}}}},
+    }
+    people = dict.fromkeys(("acknowledge", "fix", "restart", "manual-failover"), "5min")
+    rates = profile(crash=fault("down", ["a", "b"], "5y", "5h")) | {"people": {"crew": 1, **people}}
+    year = estimate(design, rates, rough=True)
+    each = year.mean_of("writes_lost") / year.mean_of("failovers_true")
+    assert each == pytest.approx(9 * THREAD_LAG.mean_s, rel=0.02)
 
 
 def test_equal_designs_do_not_differ() -> None:
