@@ -35,9 +35,10 @@ CASES: Final = {
     **dict.fromkeys(("sessions", "fenced", "gateway", "two-stores"), "quick-repairs"),
     **dict.fromkeys(("quotes", "billing", "tokens"), "slow-repairs"),
     "queue": "patch-days",
+    **dict.fromkeys(("stock", "scores", "search", "wiki"), "quick-repairs"),
     **dict.fromkeys(("patroni", "orders", "keepalived-pair", "innodb-cluster"), "quick-repairs"),
 }
-"""The profile of each design. The first twelve use the programs of the talk."""
+"""The profile of each design. All but the last four use the programs of the talk."""
 
 METRICS: Final = ("downtime, s", "split brain, s", "risk, %", "p95, s", "lost writes")
 STEP_YEARS: Final = 500
