@@ -202,7 +202,7 @@ def test_a_rare_long_replication_lag_counts_in_the_lost_writes() -> None:
         "applications": {"site": {"instances": ["web"], "stores": {"shop": {"write-rate": "9/s"}}}},
     }
     people = dict.fromkeys(("acknowledge", "fix", "restart", "manual-failover"), "5min")
-    rates = profile(crash=fault("down", ["a", "b"], "5y", "5h")) | {"people": {"crew": 1, **people}}
+    rates = profile(crash=fault("down", ["a"], "5y", "5h")) | {"people": {"crew": 1, **people}}
     year = estimate(design, rates, rough=True)
     each = year.mean_of("writes_lost") / year.mean_of("failovers_true")
     assert each == pytest.approx(9 * THREAD_LAG.mean_s, rel=0.02)
