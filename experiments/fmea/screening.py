@@ -134,7 +134,9 @@ def _restore_service(
         return change
     if (row := fault_row(after)).worst.ends != PERSON or row.share:
         return change
-    for second in list_candidates(finding._replace(harm="outage"), changed)[:MAX_SECOND_CHANGES]:
+    seconds = list_candidates(finding._replace(harm="outage"), changed)
+    # The failover has succeeded, so more replicas would not help.
+    for second in [each for each in seconds if not each.struck][:MAX_SECOND_CHANGES]:
         both = combine(change, second)
         after = replay_worst(finding, evaluator, both.settings)
         if after and fault_row(after).worst.is_brief and _helps_worst(finding, evaluator, both):

@@ -133,6 +133,14 @@ def test_an_outage_gets_its_setting_and_the_standard_fix(design, fault, cause, s
         (STATIC_API, "hang api1@api1", "outage", "hosts file", "consul-template"),
         (STATIC_MYSQL, "down db1", "outage", "hosts file still lists", "move-address"),
         (STATIC_MYSQL, "down db1", "split brain", "nothing fences", "move-address"),
+        pytest.param(
+            Design.of(STATIC_MYSQL, ["hosts={db1: east, db2: west, mon: north}"]),
+            "down db1",
+            "split brain",
+            "nothing fences",
+            "register-master-db.sh",
+            marks=pytest.mark.slow,
+        ),
     ],
 )
 def test_a_missing_part_is_named_and_added(design, fault, harm, cause, setting):
