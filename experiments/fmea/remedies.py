@@ -48,10 +48,7 @@ from sengu.experiments.fmea.wording import LONG, fault_row
 from sengu.experiments.spec.phrases import join_words
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.designs import Design
     from sengu.experiments.fmea.survey import FaultOutcome
-    from sengu.experiments.spec.profile import ProfileSpec
-    from sengu.experiments.study.workers import MapInOrder
     from sengu.models.base.system import ProposedChange
 
 MAX_EVALUATED: Final = 3
@@ -136,17 +133,6 @@ def find_weaknesses(evaluator: FixEvaluator, outcomes: Iterable[FaultOutcome]) -
     """Return the ranked findings of a table of single faults, for all master placements."""
     moved = survey_placements(evaluator)
     return rank_findings(evaluator.design.spec, evaluator.profile, outcomes, moved)
-
-
-def add_remedies(
-    findings: Sequence[Finding],
-    design: Design,
-    outcomes: Sequence[FaultOutcome],
-    map_over: MapInOrder,
-    profile: ProfileSpec | None = None,
-) -> list[Finding]:
-    """Apply `complete_findings`. ``outcomes`` is the design's table of single faults."""
-    return [*complete_findings(findings, FixEvaluator(design, map_over, outcomes, profile=profile))]
 
 
 def complete_findings(

@@ -12,7 +12,7 @@ from sengu.experiments.fmea.candidates import candidate_fixes, guessed_fixes
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.findings import SHOWN, build_finding, rank_findings
-from sengu.experiments.fmea.remedies import add_remedies, survey_placements, verify_cause
+from sengu.experiments.fmea.remedies import complete_findings, survey_placements, verify_cause
 from sengu.experiments.fmea.survey import survey_faults
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.base.system import ProposedChange
@@ -116,6 +116,10 @@ consul: {servers: [api1], services: {api: {}}}
 names: {hosts: [web], consul-template: {order: by-name}}
 applications: {web: {instances: [web], calls: {api: system}}, api: [api1, api2]}
 """)
+
+
+def add_remedies(findings, design, outcomes, map_over, profile=None):
+    return [*complete_findings(findings, FixEvaluator(design, map_over, outcomes, profile=profile))]
 
 
 def ranked(design, outcomes, profile="two-regions"):
