@@ -12,7 +12,8 @@ class RestState(NamedTuple):
     """The quiescent state of a world, on which the next incident depends.
 
     It omits details that were found to matter little but would multiply the number of states: the
-    leaders of Consul and etcd, and errant GTIDs.
+    leaders of Consul and etcd, and errant GTIDs. Consul's leader is included if there is no data
+    store: its elections are then a large part of the downtime, and there are no other states.
 
     Attributes:
         masters: the addresses of the masters of all data stores, such as ``redis@b``; sorted.
@@ -44,6 +45,8 @@ def read_rest_state(world: World) -> RestState:
     for name, process in world.processes.items():
         if not process.alive and process.path not in monitored:
             details.append(f"dead {name}")
+    if world.consul and not world.stores and (leader := world.consul.leader):
+        details.append(f"leader {leader.path}")
     details += (f"dormant {fault.cause}/{fault.target}" for fault in world.board.faults)
     return RestState(read_masters(world), tuple(sorted(details)))
 

@@ -146,6 +146,25 @@ def test_promotions_do_not_depend_on_the_run_ids_of_one_world() -> None:
     assert {outcome.state.masters for outcome in outcomes} == {("redis@b",), ("redis@web",)}
 
 
+def test_the_first_consul_leader_does_not_lead_for_ever() -> None:
+    """Each crash of its host would cost an election, although only the first one does."""
+    check = {"name": "api", "interval": "5s", "timeout": "2s"}
+    design = {
+        "hosts": ["a", "b", "c", "web"],
+        "consul": {
+            "servers": ["a", "b", "c"],
+            "services": {"api": {"of": "api", "http-check": check}},
+        },
+        "applications": {
+            "site": {"instances": ["web"], "calls": {"api": {"resolver": "consul"}}},
+            "api": {"instances": ["web"], "traffic": "internal"},
+        },
+    }
+    year = estimate(design, profile(crash=fault("down", ["a"], "1y", "5min")), rough=True)
+    ratio = year.mean_of("down_s") / year.first_year_down_s
+    assert ratio == pytest.approx(0.1 / (1 - np.exp(-1)), rel=0.02)
+
+
 def test_the_full_estimate_does_not_depend_on_an_earlier_rough_one() -> None:
     """`sengu FILE`, which needs both, would print another figure than other commands."""
     rates = profile(crash=fault("down", ["a", "b"], "2y", {"law": "exponential", "mean": "1h"}))
