@@ -21,7 +21,7 @@ def figures() -> dict[Path, bytes]:
 
 def _extract_image(notebook: Path) -> bytes:
     for cell in json.loads(notebook.read_text(encoding="utf-8"))["cells"]:
-        if '.figure("' in "".join(cell["source"]):
+        if ".figure(" in "".join(cell["source"]):
             for output in cell.get("outputs", ()):
                 if "image/png" in output.get("data", ()):
                     return b64decode("".join(output["data"]["image/png"]))
