@@ -26,6 +26,9 @@ if TYPE_CHECKING:
     from sengu.experiments.study.plan import StudyPoint
 
 _COLUMNS: Final = ("application", "backend", "share", "takeover_per_s", "overloaded_s")
+_WORLDS: Final = 8
+"""Heuristic: the worlds whose loads are compared. In one, a shuffled order may equal the sorted."""
+
 _HEADINGS: Final = (
     "mean share of\neach instance",
     "share of the\nbusiest instance",
@@ -103,16 +106,20 @@ def _mean_level(values: NDArray[np.float64], period: str, largest: float = math.
 def has_uneven_loads(points: Sequence[StudyPoint], seed: int) -> bool:
     """Return whether the points spread their requests differently even without a fault."""
 
-    def read_shares(point: StudyPoint) -> dict[str, float]:
-        world = build_world(
-            point.design, point.profile, Kernel(seed=seed), traced=False, driven=True
-        )
+    def read_shares(point: StudyPoint, replication: int) -> dict[str, float]:
+        kernel = Kernel(seed=seed, replication=replication)
+        world = build_world(point.design, point.profile, kernel, traced=False, driven=True)
         world.kernel.settle()
         loads = {app.process.path: app.load_per_s for app in world.instances if app.callers}
         return {path: round(load / (sum(loads.values()) or 1.0), 2) for path, load in loads.items()}
 
-    first, *others = map(read_shares, points)
-    return any(shares != first for shares in others)
+    for replication in range(_WORLDS):
+        first, *others = (read_shares(point, replication) for point in points)
+        if any(shares != first for shares in others):
+            return True
+        if not first:
+            break
+    return False
 
 
 def is_load_notable(balances: Sequence[Balance]) -> bool:
