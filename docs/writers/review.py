@@ -30,7 +30,7 @@ def write() -> None:
     with TemporaryDirectory() as name:
         design, out = Path(name) / "my-design.yaml", Path(name) / "page.html"
         design.write_text(DESIGN)
-        _capture(sengu.review(design, years=30, incidents=0, out=out), Path(name) / "profile")
+        _capture(sengu.review(design, incidents=0, out=out), Path(name) / "profile")
 
 
 def _capture(page: Path, profile: Path) -> None:

@@ -47,6 +47,13 @@ def _failure(
                 f"{name} cannot write to {pool.store}: {reason}",
                 path or ("applications", name, "stores", pool.store),
             )
+    calls = (spec.calls[name] for spec in design.applications.values() if name in spec.calls)
+    has_idle_peer = any(not peer.load_per_s for peer in world.applications[name])
+    if instance.is_overloaded and has_idle_peer and any(c.resolver == "system" for c in calls):
+        reason = (
+            f"one instance {reason} while another is idle, because callers use the first address "
+            "of a name. Spread them with a load balancer or 'resolver: consul'"
+        )
     return Failure(f"{name} cannot serve requests: {reason}", ("applications", name))
 
 

@@ -45,8 +45,14 @@ def describe_stale_master_name(world: World, pool: Pool) -> str:
     text = f"{name} {'still points to the old master' if servers else 'does not resolve'}"
     if agent := describe_halted_agent(world, pool.process):
         return f"a master accepts writes, but {text}, because {agent}"
-    gap = _describe_consul_gap(world, pool.process)
-    return f"a master accepts writes, but {text}" + f", because its clients {gap}" * bool(gap)
+    gap, group = (
+        _describe_consul_gap(world, pool.process),
+        world.service.design.mysql.get(pool.store),
+    )
+    # Without any leader, the one attempt to register the new master fails too.
+    has_hook = group and group.published and world.consul and world.consul.leader is None
+    who = "its clients" + " and the scripts that register it" * bool(has_hook)
+    return f"a master accepts writes, but {text}" + f", because {who} {gap}" * bool(gap)
 
 
 def describe_halted_agent(world: World, client: Process) -> str:

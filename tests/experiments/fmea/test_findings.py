@@ -110,6 +110,24 @@ etcd: [a, b, c]
 haproxy: {front: {hosts: [web1, web2], restart: 100ms, listen: {db: {on-marked-down: null}}}}
 applications: {web: {instances: [web1, web2], stores: {db: {client: activerecord, workers: 5}}}}
 """)
+CONSUL_ON_MASTER = {
+    "hosts": ["a", "b", "c"],
+    "mysql": {
+        "db": {
+            "master": "a",
+            "slaves": ["b"],
+            "published": {"master-name": "rw", "slave-name": "ro"},
+        }
+    },
+    "mysqlfailover": {"monitor": {"host": "c", "exec-after": "register-master-db.sh"}},
+    "consul": {"servers": ["a", "b"], "external-nodes": {"rw": "a", "ro": "b"}},
+    "applications": {
+        "web": {
+            "instances": ["c"],
+            "stores": {"db": {"resolver": "consul", "lookup": "rw.node.dc1.consul"}},
+        }
+    },
+}
 ONE_CONSUL_SERVER = parse_design("""
 hosts: [web, api1, api2]
 consul: {servers: [api1], services: {api: {}}}
@@ -151,6 +169,7 @@ def ranked(design, outcomes, profile="two-regions"):
         ("patroni-haproxy", "logins postgresql@a", "refuses logins, and Patroni considers it"),
         (MONITOR_ON_MASTER, "down db01", "mysqlfailover on db01 is not running"),
         (SHORT_SESSIONS, "logins mysql@a", "the master on a refuses logins"),
+        (CONSUL_ON_MASTER, "down a", "the scripts that register it cannot reach a Consul leader"),
         (ONE_CONSUL_SERVER, "hang api1", "its callers cannot reach a Consul leader"),
         (ONE_CONSUL_SERVER, "isolate api1", "its callers cannot reach a Consul leader"),
     ],
@@ -159,7 +178,8 @@ def test_the_cause_comes_from_the_trial(design, fault, cause):
     """A reader would learn what breaks, but not why, or be sent to the wrong setting."""
     design = Design.of(design)
     (outcome,) = survey(design, fault)
-    harm = "split brain" if "resumes" in cause else "outage" if "detect" in cause else None
+    is_outage = "detect" in cause or "scripts" in cause
+    harm = "split brain" if "resumes" in cause else "outage" if is_outage else None
     finding = build_finding(outcome, design.spec, harm)
     assert "(" not in finding.cause
     assert cause in verify_cause(finding, FixEvaluator(design, map, [outcome])).cause

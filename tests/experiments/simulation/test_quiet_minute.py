@@ -91,3 +91,18 @@ def test_an_unresolvable_name_is_reported() -> None:
         "web cannot serve requests: the name api does not resolve; use api.service.dc1.consul"
     )
     assert failure.reason == expected
+
+
+def test_an_overloaded_first_hosts_line_is_explained() -> None:
+    """A user with twice the needed capacity would not see why it is too little."""
+    call = {"resolver": "system", "request-rate": "150/s"}
+    design = {
+        "hosts": ["web", "a", "b", "c"],
+        "hosts-file": {"entries": {"api": ["a", "b", "c"]}},
+        "applications": {
+            "site": {"instances": ["web"], "calls": {"api": call}},
+            "api": {"instances": ["a", "b", "c"], "traffic": "internal", "capacity": "100/s"},
+        },
+    }
+    with pytest.raises(sengu.SpecError, match="another is idle, because callers use the first"):
+        sengu.Design.of(design).require_service()
