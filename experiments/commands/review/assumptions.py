@@ -42,7 +42,7 @@ _EFFECTS: Final = {
 }
 """Verb phrases for the common fault kinds; other kinds are shown by name."""
 
-_RATE_STATUS: Final = {"sourced": "from a cited source", "as stated": "as given in the profile"}
+_RATE_STATUS: Final = {"sourced": "sourced in the appendix", "as stated": "as given in the profile"}
 
 
 class Assumption(NamedTuple):
@@ -79,7 +79,8 @@ def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
     for name, profile in review.profiles.items():
         yield "Failure rates", f"Profile {name}. {describe_assumed_sites(widest, name, profile)}"
         if cause := main_cause(review.annual[review.subject, name], profile):
-            yield "Main cause", capitalise_first(cause)
+            subject = f"In “{review.subject}”: " * (len(review.designs) > 1)
+            yield "Main cause", capitalise_first(subject + cause)
     if not review.stored.estimates and any(round(s.years) < FEW_YEARS for s in review.summaries):
         yield "Small sample", "The appendix and any SLO are based on few simulated years."
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.api.annual_table import format_mean
+from sengu.experiments.annual.estimate import HARM_OF
+from sengu.experiments.api.annual_table import HEADLINE, format_mean
 from sengu.experiments.commands.review.annual_figures import format_risk, list_effects
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
@@ -43,7 +44,7 @@ def build_verdict(review: Review) -> Verdict:
     title, lines = _compare_designs(review) if is_comparison else _judge_design(review)
     if is_comparison and review.findings and len(review.profiles) == 1:
         subject = QUOTED.format(review.subject)
-        lines += [(f"{label} for {subject}", text) for label, text in _find_fix(review)]
+        lines += [(label, f"For {subject}: {text}") for label, text in _find_fix(review)]
     slos = [
         ("SLO", describe_slo(slo)) for slo in review.results.slo_results if len(review.annual) == 1
     ]
@@ -91,6 +92,12 @@ def _judge_design(review: Review) -> Verdict:
         for finding in review.findings[:1]
         if finding.per_year and not finding.is_rare
     ]
+    outages = (finding for finding in design.findings if finding.harm == "outage")
+    outage = next(
+        (finding for finding in outages if finding.per_year and not finding.is_rare), None
+    )
+    if outage and all(finding.title != outage.title for finding in review.findings):
+        weaknesses.append(("Main outage", f"{outage.title} Cause: {outage.cause}"))
     return Verdict(
         title, [("Redundancy", design.verdict.survives), *weaknesses, *_find_fix(review)]
     )
@@ -117,7 +124,7 @@ def _compare_designs(review: Review) -> Verdict:
     beaten = [
         name
         for name in names
-        if all(_is_beaten(name, advice) for advice in recommendations.values())
+        if all(_list_winners(name, advice) for advice in recommendations.values())
     ]
     is_trade_off = any(advice.outcome == "trade-off" for advice in recommendations.values())
     if len(recommended) > 1:
@@ -127,13 +134,16 @@ def _compare_designs(review: Review) -> Verdict:
     elif 0 < len(beaten) < len(names):
         rest = "the others are a trade-off" if is_trade_off else "no other design is clearly best"
         title = f"Rule out {join_words(beaten)}; {rest}"
+        others = [name for name in names if name not in beaten]
+        if len(leads := _find_leads(review, others)) == len(others) > 1:
+            reasons = [("Ruled out", _describe_defeat(review, name)) for name in beaten]
+            return Verdict(title, [*reasons, *_describe_choices(review, leads)])
     elif is_trade_off:
-        leads = _find_leads(review)
+        leads = _find_leads(review, names)
         sides = ", or ".join(metrics[0].less for metrics in leads.values())
         title = f"A trade-off: {sides if len(leads) == 2 else 'no design is best in every respect'}"
         if len(leads) == len(names):
-            choices = [_describe_choice(review, *lead) for lead in leads.items()]
-            return Verdict(title, choices)
+            return Verdict(title, [*_describe_choices(review, leads)])
     else:
         title = "The simulation does not show that one design is better"
     lines = [
@@ -145,10 +155,9 @@ def _compare_designs(review: Review) -> Verdict:
     return Verdict(title, lines)
 
 
-def _find_leads(review: Review) -> dict[str, list[Metric]]:
+def _find_leads(review: Review, names: Sequence[str]) -> dict[str, list[Metric]]:
     """Return the metrics in which each design beats all others; nothing for several profiles."""
     advice, *other_profiles = review.recommendations.values()
-    names = [QUOTED.format(name) for name in review.designs]
     leads = {
         name: [
             metric
@@ -160,12 +169,40 @@ def _find_leads(review: Review) -> dict[str, list[Metric]]:
     return {name: metrics for name, metrics in leads.items() if metrics and not other_profiles}
 
 
-def _describe_choice(review: Review, name: str, metrics: Sequence[Metric]) -> tuple[str, str]:
-    """Say what speaks for one side of a trade-off, and what must be accepted with it."""
-    design = next(item for key, item in review.designs.items() if QUOTED.format(key) == name)
-    priority = "availability" if DOWNTIME in metrics else "data integrity"
-    gains = join_words([metric.less for metric in metrics])
-    return f"For {priority}", f"Take {name}, with significantly {gains}. {design.verdict.worst}"
+def _describe_choices(review: Review, leads: dict[str, list[Metric]]) -> Iterator[tuple[str, str]]:
+    """Say what speaks for each side of a trade-off."""
+    for name, metrics in leads.items():
+        priority = "availability" if DOWNTIME in metrics else "data integrity"
+        figures = _contrast_means(
+            review, name, [other for other in leads if other != name], metrics
+        )
+        yield f"For {priority}", f"Take {name}. Per year: {figures}."
+
+
+def _describe_defeat(review: Review, name: str) -> str:
+    """Say which design beats another, and by how much."""
+    (advice,) = review.recommendations.values()
+    winner = _list_winners(name, advice)[0]
+    metrics = [metric for metric in HARM if metric in advice.decisive[winner, name]]
+    figures = _contrast_means(review, name, [winner], metrics)
+    return f"{name} has no clear advantage over {winner}." + f" Per year: {figures}." * bool(
+        figures
+    )
+
+
+def _contrast_means(
+    review: Review, name: str, others: Sequence[str], metrics: Sequence[Metric]
+) -> str:
+    """Compare a design with the best of some others: ``downtime 27 s against 44 s``."""
+    years = {QUOTED.format(design): year for (design, _), year in review.annual.items()}
+
+    def contrast(harm: str) -> str:
+        best = min((years[other] for other in others), key=lambda year: year.mean_of(harm))
+        return (
+            f"{HEADLINE[harm]} {format_mean(years[name], harm)} against {format_mean(best, harm)}"
+        )
+
+    return "; ".join(contrast(HARM_OF[metric]) for metric in metrics)
 
 
 def _describe_lead(review: Review, name: str) -> str:
@@ -187,10 +224,10 @@ def _describe_lead(review: Review, name: str) -> str:
     return ""
 
 
-def _is_beaten(name: str, advice: Recommendation) -> bool:
-    """Return whether another design is decisively better in some metric, and worse in none."""
-    return any(
-        wins and not advice.decisive[name, other]
+def _list_winners(name: str, advice: Recommendation) -> list[str]:
+    """Return the designs that are decisively better in some metric, and worse in none."""
+    return [
+        other
         for (other, loser), wins in advice.decisive.items()
-        if loser == name
-    )
+        if loser == name and wins and not advice.decisive[name, other]
+    ]

@@ -63,7 +63,16 @@ def test_the_title_rules_out_a_design_that_another_beats() -> None:
     review: Any = SimpleNamespace(
         designs=dict.fromkeys("abc"),
         findings=[],
+        annual={
+            (name, "any"): SimpleNamespace(mean_of={"down_s": down_s, "writes_lost": lost}.get)
+            for name, down_s, lost in (("a", 20, 9), ("b", 40, 2), ("c", 50, 9))
+        },
         recommendations={"any": Recommendation("", "trade-off", "why.", {}, (), decisive)},
         results=SimpleNamespace(slo_results=[], decisions=()),
     )
     assert verdict.build_verdict(review).title == "Rule out “c”; the others are a trade-off"
+    assert dict(verdict.build_verdict(review).lines) == {
+        "Ruled out": "“c” has no clear advantage over “a”. Per year: downtime 50 s against 20 s.",
+        "For availability": "Take “a”. Per year: downtime 20 s against 40 s.",
+        "For data integrity": "Take “b”. Per year: lost writes 2 against 9.",
+    }
