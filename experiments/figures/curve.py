@@ -264,7 +264,7 @@ def _define_metrics(point: DesignSummary, metrics: Sequence[Metric]) -> list[str
     definitions = {
         DETECTION_TIME: "Detection time: from a master's failure until its failover begins.",
         SPLIT_BRAIN: "Split brain: two masters accept writes.",
-        SPLIT_BRAIN_RISK: f"Risk: the chance of two masters for over {limit} in a {point.period}.",
+        SPLIT_BRAIN_RISK: f"Risk: the chance that a {point.period} has a split brain over {limit}.",
     }
     return [definitions[metric] for metric in metrics if metric in definitions]
 

@@ -12,7 +12,7 @@ from sengu.models.assembly.systems import SYSTEMS
 _OF_FAULT: Final = re.compile(r"([^.]+)\.(every|mtbf|lasts|mttr)(?:\.(\w+))?")
 
 _PHRASES: Final = {
-    "leaves-on-read-only": "clients leave a read-only server",
+    "leaves-on-read-only": "clients reconnect after a read-only error",
     "consul-template.order": "order of the /etc/hosts lines",
     "people.crew": "number of operators",
 }
