@@ -28,6 +28,9 @@ FULL: Final = Effort(0.04, max_events=100_000, min_occupancy=0.005, overtime=3, 
 ROUGH: Final = Effort(0.15, max_events=12_000, min_occupancy=0.05)
 """Heuristic: the effort with which candidate designs are screened."""
 
+_MANY_FAULTS: Final = 1000
+"""Heuristic: with more faults a year, the fallback simulates proportionally fewer years."""
+
 OnProgress = Callable[[float], object]
 """Called with the share of the planned work that is done; it falls if the plan grows."""
 
@@ -76,6 +79,8 @@ class AnnualEstimator:
         except NotIntegrable as error:
             reason = str(error)
         years = (ROUGH if rough else FULL).years if sources else ROUGH.years
+        excess = max(1.0, sum(source.per_year for source in sources) / _MANY_FAULTS)
+        years = max(2, round(years / excess))
         return simulate_years(design, profile, sources, seed, years, reason, on_progress)
 
     def tabulate(

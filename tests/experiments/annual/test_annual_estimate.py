@@ -204,6 +204,13 @@ def test_checkpoints_give_the_same_estimate_as_new_worlds(monkeypatch: pytest.Mo
     assert estimate(ONE_WAY, rates).interval_of("down_s") == restored.interval_of("down_s")
 
 
+def test_the_fallback_takes_fewer_years_of_very_frequent_faults() -> None:
+    """Each fix of a review would cost many minutes."""
+    design = {**ALONE, "hosts": ["db", "web", "idle"]}
+    year = estimate(design, profile(blip=fault("hang", ["idle"], "1h", "1h")), rough=True)
+    assert year.fallback and year.sample_size == 5
+
+
 def test_a_rare_fault_with_memory_is_integrated() -> None:
     """The fallback would meet a fault that occurs every 50 years twice, or never."""
     flood = fault("isolate", ["db"], "1y", "5h") | {"every": "50y"}
