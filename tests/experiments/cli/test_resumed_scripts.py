@@ -85,9 +85,9 @@ def test_printed_commands_include_the_script(
     monkeypatch.chdir(tmp_path)
     Path("shop.yaml").write_text(DESIGN)
     Path("own.py").write_text(CODE)
-    frequent_fault = "{fault: down, on: hosts, every: 2h, lasts: 60s, source: x}"
+    frequent_fault = "{fault: down, on: hosts, every: 200d, lasts: 60s, source: x}"
     Path("often.yaml").write_text(f"title: often\nfaults: {{down: {frequent_fault}}}\n")
-    short = ["--profile", "often.yaml", "--years", "2", "--horizon", "5h", "--workers", "1"]
+    short = ["--profile", "often.yaml", "--years", "2", "--horizon", "500d", "--workers", "1"]
     study = ["shop.yaml", *short, "--script", "own.py"]
     assert main(["run", *study, "--out", "kept"]) == 0
     worst = str(sengu.open_study("kept").tables.incidents["id"][0])
