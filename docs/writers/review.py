@@ -22,7 +22,7 @@ applications: {web: [a, b]}
 """
 
 _SIZE: Final = "1060,1028"
-"""The window size in pixels; it shows the page down to the end of its first finding."""
+"""The window size in pixels; it shows the page down to its first finding."""
 
 
 def write() -> None:

@@ -155,7 +155,7 @@ def test_the_python_api_reports_the_same_range() -> None:
     summary = results.summary().of("sentinel-2-hosts")
     bounds = "8.5 min to 5 h 35 min"
     assert bounds in results.summary().of("sentinel-3-hosts").range_told
-    assert f"with uncertain rates - {bounds}" in " ".join(str(results).split())
+    assert f"with uncertain rates up to 1 year {bounds}" in " ".join(str(results).split())
     interval = summary.estimate("downtime_minutes_per_year")
     assert interval is not None and interval.needed is None
     (ranking, *_) = results.compare().rankings
