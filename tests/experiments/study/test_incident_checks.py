@@ -25,6 +25,7 @@ from sengu.experiments.study.precision import GoalDistance, IncidentMean, PointM
 from sengu.experiments.study.stopping import Costs, Look, Stopping
 from sengu.models.assembly.design.design import DesignSpec
 from tests.support.lone_design import LONE
+from tests.support.paths import ROOT
 from tests.support.shipped_specs import design_of, profile_of
 
 LAB = "clean-lab"
@@ -167,9 +168,10 @@ def test_a_decision_pairs_the_incidents(tmp_path: Path) -> None:
 @pytest.mark.slow
 def test_incidents_can_rank_designs() -> None:
     """Incident mode ranks designs for which rare long repairs would need over 1,000 years."""
-    designs = ["deck-redis", "deck-redis-never-moved"]
-    comparison = sengu.run(designs, "cloud-2015", years=20, decide="downtime").compare()
-    assert comparison.decisions[0].startswith("deck-redis has less downtime")
+    base = sengu.design(ROOT / "tests/validation/annual/designs/readme.yaml")
+    designs = [base.set("sentinel.shop.quorum", n, name=f"quorum-{n}") for n in (2, 3)]
+    comparison = sengu.run(designs, "two-regions", years=20, decide="downtime").compare()
+    assert comparison.decisions[0].startswith("quorum-2 has less downtime")
     match = re.match(
         r"Decided after (\d+) years and [\d,]+ single incidents", comparison.decisions[-1]
     )

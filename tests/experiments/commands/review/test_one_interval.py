@@ -11,7 +11,7 @@ from typing import Final
 import pytest
 
 import sengu
-from sengu.experiments.results.formatting import format_minutes
+from sengu.experiments.results.formatting import format_minutes, format_seconds
 from sengu.experiments.results.wording import choose_formatter
 from sengu.experiments.study.analysis.one_at_a_time import BASELINE, load_effects
 from sengu.experiments.study.result import StudyResult
@@ -111,6 +111,7 @@ def test_every_printed_number_has_its_interval(study: sengu.Results) -> None:
     for summary in study.summary().designs:
         values = [(choose_formatter(name), value) for name, value in summary.numbers.items()]
         values += [(format_minutes, value) for value in summary.unserved_minutes_by_cause.values()]
+        values += [(format_seconds, value) for value in summary.seconds_by_class.values()]
         for number, value in values:
             known.setdefault(number(value.estimate), set()).add(value.ci(number, brief=True))
     # Counts and shares of two digits are too often equal by chance.
