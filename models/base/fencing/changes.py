@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.models.base.changes import require_consul, reroute_clients
 from sengu.models.base.fencing.names import (
     MOVE_ADDRESS,
     POWER_OFF,
@@ -17,8 +16,6 @@ from sengu.models.base.system import ProposedChange
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.base.fencing.spec import FencingSpec
-
-_REGISTER: Final = "register-master-db.sh"
 
 
 class HookSetting(NamedTuple):
@@ -52,40 +49,6 @@ def propose_power_off(store: str, hook: HookSetting, spec: FencingSpec) -> Itera
     if is_present and spec.on_failure != "continue":
         text = f"Continue the failover of {store} if the old master cannot be fenced"
         yield ProposedChange(text, (f"{options}.on-failure=continue",))
-
-
-def propose_master_name(
-    design: DesignSpec, store: str, hook: HookSetting
-) -> Iterator[ProposedChange]:
-    """Propose an address that follows a MySQL master: a virtual IP, or a name across sites."""
-    group, name = design.mysql[store], f"{store}-master"
-    if len({design.hosts[host].site for host in group.hosts}) == 1:
-        address = f"address.{name}={{hosts: [{', '.join(group.hosts)}]}}"
-        yield ProposedChange(
-            f"Connect the clients of {store} to a virtual IP that {hook.key} moves",
-            (address, *reroute_clients(design, store, "address", name), hook.prepend(MOVE_ADDRESS)),
-        )
-        return
-    datacenter = design.consul.datacenter if design.consul else "dc1"
-    is_registered = _REGISTER in list_actions(hook.value)
-    settings = (
-        f"consul.external-nodes.{name}={group.master}",
-        f"mysql.{store}.published={{master-name: {name}, slave-name: {store}-slave}}",
-        *reroute_clients(design, store, "consul", f"{name}.node.{datacenter}.consul"),
-        *[hook.prepend(_REGISTER)] * (not is_registered),
-    )
-    text = f"Connect the clients of {store} to a Consul name that {hook.key} updates"
-    yield from require_consul(design, ProposedChange(text, settings))
-
-
-def has_static_clients(design: DesignSpec, store: str) -> bool:
-    """Return whether any client finds a store by a fixed address or a hand-written hosts file."""
-    static = design.hosts_file.entries if design.hosts_file else {}
-    return any(
-        use.resolver == "fixed" or (use.resolver == "system" and (use.lookup or store) in static)
-        for application in design.applications.values()
-        if (use := application.stores.get(store)) and use.haproxy is None
-    )
 
 
 def propose_address_move(
