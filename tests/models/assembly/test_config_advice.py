@@ -53,10 +53,10 @@ def test_every_remedy_is_tried(monkeypatch: pytest.MonkeyPatch) -> None:
     """If this fails, a rule could suggest a setting that the real program rejects."""
     covered = set()
 
-    def noted(*values: object) -> Breach:
+    def noted(*values: object, **options: object) -> Breach:
         frame = sys._getframe(1)
         covered.add((frame.f_globals["__name__"], frame.f_lineno))
-        return Breach(*values)
+        return Breach(*values, **options)
 
     for name in {rule.look.__module__ for rule in registry.RULES}:
         monkeypatch.setattr(sys.modules[name], "Breach", noted)
