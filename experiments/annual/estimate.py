@@ -103,6 +103,11 @@ class YearlyFault(NamedTuple):
         """The mean year alone."""
         return list_years([self])
 
+    @property
+    def unseen_variance_s2(self) -> float:
+        """The variance of the downtime that a small sample may hide."""
+        return float(self.unseen @ coefficients_of("down_s", self.stores)) ** 2
+
 
 def rank_by_harm(faults: Iterable[YearlyFault]) -> tuple[YearlyFault, ...]:
     """Sort faults, the most harmful first."""

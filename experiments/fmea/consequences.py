@@ -96,6 +96,10 @@ class Consequences:
     new_masters: Mapping[str, str] = field(default_factory=dict, compare=False)
 
     @property
+    def if_balanced(self) -> None:
+        """A released name; always None, since the load balancer removes hung instances."""
+
+    @property
     def down_s(self) -> float:
         """Downtime outside a split brain: the time in the availability class ``down``."""
         return self.unserved_s - self.both_s

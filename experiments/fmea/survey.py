@@ -86,6 +86,11 @@ class FaultOutcome:
         return self.fault.split(THEN)
 
     @property
+    def with_ideal_balancer(self) -> FaultOutcome:
+        """A released name; the same outcome, since the load balancer removes hung instances."""
+        return self
+
+    @property
     def down_median_s(self) -> float:
         """The median downtime."""
         return median(trial.unserved_s for trial in self.trials)

@@ -45,10 +45,8 @@ def describe_stale_master_name(world: World, pool: Pool) -> str:
     text = f"{name} {'still points to the old master' if servers else 'does not resolve'}"
     if agent := describe_halted_agent(world, pool.process):
         return f"a master accepts writes, but {text}, because {agent}"
-    gap, group = (
-        _describe_consul_gap(world, pool.process),
-        world.service.design.mysql.get(pool.store),
-    )
+    gap = _describe_consul_gap(world, pool.process)
+    group = world.service.design.mysql.get(pool.store)
     # Without any leader, the one attempt to register the new master fails too.
     has_hook = group and group.published and world.consul and world.consul.leader is None
     who = "its clients" + " and the scripts that register it" * bool(has_hook)

@@ -34,6 +34,9 @@ from sengu.models.assembly.design.design import DesignSpec
 _UNREACHABLE_ERROR: Final = 1e-9
 """A relative error that no sample reaches, so that only its size ends it."""
 
+_MAX_UNDERSAMPLED: Final = 0.5
+"""Heuristic: the share of faults that may be undersampled while the states count as known."""
+
 _MIN_CELL_SIZE: Final = 5
 """Heuristic: a fault with fewer incidents in some state is undersampled there."""
 
@@ -54,6 +57,11 @@ class IncidentConfig:
     streams: ClassVar[int] = 1
     """The number of tasks into which a design's incidents are divided; a released name."""
 
+    @property
+    def simulated(self) -> int:
+        """The planned number of incidents; `IncidentStudy.incidents` has the actual one."""
+        return self.incidents
+
 
 @dataclass(frozen=True)
 class Estimate:
@@ -65,6 +73,7 @@ class Estimate:
         standard_error: the standard error of the mean, in the same unit.
         effective: the effective sample size of those observations (L. Kish, "Survey Sampling",
             1965).
+        year_variance: the variance of whole years, in the unit squared.
         gathered_share: the share of a year's faults with an effect that are undersampled.
         best_factor: the variance reduction over whole years with as many incidents.
     """
@@ -72,8 +81,14 @@ class Estimate:
     interval: Interval
     standard_error: float
     effective: float
+    year_variance: float
     gathered_share: float = 0.0
     best_factor: float = 1.0
+
+    @property
+    def states_known(self) -> bool:
+        """Whether the states in which incidents begin have been sampled often enough."""
+        return self.gathered_share <= _MAX_UNDERSAMPLED
 
 
 @dataclass(frozen=True)
@@ -86,6 +101,8 @@ class IncidentStudy:
         incidents: the number of simulated incidents.
         states: the number of states in which they began; 0 if they come from whole years.
         events: the simulation cost, in kernel events.
+        values: the value of each weighted incident, or of each whole year, in the column's unit.
+        a_year: the annual rate that each value represents.
         year: all annual figures of the sample; None if it consists of whole years.
     """
 
@@ -94,7 +111,13 @@ class IncidentStudy:
     incidents: int
     states: int
     events: int
+    values: Floats = field(compare=False, repr=False)
+    a_year: Floats = field(compare=False, repr=False)
     year: YearlyTotal | None = field(default=None, compare=False, repr=False)
+
+    def yearly(self) -> Interval:
+        """Return the mean in the metric's unit."""
+        return self.estimate.interval.scaled(1 / self.order.metric.scale)
 
 
 def run_incident_study(
@@ -132,25 +155,33 @@ def _sample(config: IncidentConfig, on_progress: OnProgress) -> IncidentStudy:
     table = integration.table()
     year = summarise_table(table, sources, config.seed, config.life_years)
     estimate = estimate_metric(year, config.metric)
-    return IncidentStudy(
-        config, estimate, integration.size, len(table.masters), integration.cost, year
-    )
+    model, values = _read_values(year, config.metric)
+    sizes = integration.size, len(table.masters), integration.cost
+    return IncidentStudy(config, estimate, *sizes, values, model.frequencies, year)
+
+
+def _read_values(year: YearlyTotal, metric: Metric) -> tuple[AnnualModel, Floats]:
+    """Return the model of an estimate, and the value of a metric in each of its rows."""
+    assert isinstance(year.distribution, DrawnYears)
+    model = year.distribution.model
+    return model, model.harms @ coefficients_of(HARMS[metric.column], model.table.stores)
 
 
 def estimate_metric(year: YearlyTotal, metric: Metric) -> Estimate:
     """Return the mean of a metric in an estimate of the annual model."""
-    assert isinstance(year.distribution, DrawnYears)
-    model, harm = year.distribution.model, HARMS[metric.column]
-    values = model.harms @ coefficients_of(harm, model.table.stores)
+    model, values = _read_values(year, metric)
+    harm = HARMS[metric.column]
     terms = model.frequencies * values
     variance = float(np.mean(year.figure_of(harm).errors ** 2))
     size = year.sample_size + model.table.overlaps.weights.size
     # In whole years, incidents form a Poisson process, so each adds its square to the variance.
-    plain_variance = float(terms @ values * model.rates.sum()) / size
+    year_variance = float(terms @ values)
+    plain_variance = year_variance * float(model.rates.sum()) / size
     return Estimate(
         replace(year.interval_of(harm), n=size, events=int(np.count_nonzero(terms))),
         math.sqrt(variance),
         _count_effective(terms),
+        year_variance,
         _undersampled_share(model),
         plain_variance / variance if variance else math.inf,
     )
@@ -180,9 +211,10 @@ def summarise_whole_years(config: IncidentConfig, result: StudyResult) -> Incide
     variance = values.var(ddof=1) * design_effect(values, config.life_years) / values.size
     mean = summary.numbers[metric.number].scaled(metric.scale)
     mean = replace(mean, events=int(np.count_nonzero(values)))
-    estimate = Estimate(mean, math.sqrt(variance), _count_effective(values))
+    estimate = Estimate(mean, math.sqrt(variance), _count_effective(values), values.var(ddof=1))
     incidents = count_rows(result.directory, "incidents")
-    return IncidentStudy(config, estimate, incidents, 0, int(runs["kernel_events"].sum()))
+    events, weights = int(runs["kernel_events"].sum()), np.full(values.size, 1 / values.size)
+    return IncidentStudy(config, estimate, incidents, 0, events, values, weights)
 
 
 def _count_effective(terms: Floats) -> float:
