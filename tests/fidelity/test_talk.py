@@ -173,10 +173,10 @@ def test_detection_takes_minutes_for_dropped_packets_and_seconds_for_refused_one
         s: len(mysql.measure_detection_times(mysql.make_outage(s, "path"), 60)) / 60
         for s in (10, 30)
     }
-    # A refusal does not affect the health check's open connection, so there is no plateau at 8 to
-    # 20 s.
-    assert refused[10] == 0
-    assert refused[30] == pytest.approx(0.67, abs=0.19)
+    # A reset ends the connection that is open for 3 s of each 18 s cycle. The real tool then failed
+    # over after 10 s (cut-reset in data/mysqlfailover-failovers).
+    assert refused[10] == pytest.approx(1 / 6, abs=0.1)
+    assert refused[30] == pytest.approx(0.67 + 1 / 6, abs=0.1)
 
 
 def test_a_false_failover_moves_the_name_but_not_the_writes() -> None:
