@@ -69,6 +69,9 @@ _START: Final = {
 # A writer waits 50 ms plus the response time: ``acked_old_direct`` / ``old_last_write`` in the
 # partition trials.
 _RATE: Final = "applications.app.stores.pg.write-rate=18.6/s"
+# A direct writer reconnects to its own server after a timeout, whereas the design's client finds
+# the new primary. This matters if the old primary keeps running and later acknowledges again.
+_DIRECT_WRITER: Final = "applications.app.stores.pg.resolver=fixed"
 # Crash recovery of a killed PostgreSQL: ``first_write`` of postgres-killed, minus the wait for the
 # first cycle that could notice (from ``since_loop``), a second for the start, and the effect of
 # ``_SLOWNESS``.
@@ -132,7 +135,8 @@ def simulate_trials(
 ) -> list[Milestones]:
     """Simulate trials, and return a row with the measured columns for each replication."""
     rows = read_measurements()[setting, fault]
-    _, design = load_design("patroni-3-hosts", setting.overrides)
+    writer = (_DIRECT_WRITER,) if fault == "patroni-killed" else ()
+    _, design = load_design("patroni-3-hosts", (*setting.overrides, *writer))
     return [_simulate(design, fault, rows[n % len(rows)], n, seed) for n in replications]
 
 
