@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import redirect_stderr, redirect_stdout
 from pathlib import Path
 from random import Random
-from typing import Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple, get_args
 
 import sengu
 from sengu.experiments.annual.estimate import YearlyTotal
@@ -190,8 +190,8 @@ class Audit:
         """Check that a replay shows the stated harm, and that each named setting matters."""
         harms = _replay(command)
         yield Claim("replay", harms is not None and harms[harm] >= 0.9 * stated, command)
-        for path in self._named_settings(cause):
-            yield Claim("setting matters", _matters(command, harm, path), cause)
+        for alternatives in self._list_alternatives(cause):
+            yield Claim("setting matters", _matters(command, harm, alternatives), cause)
 
     def _check_costs(
         self,
@@ -242,18 +242,27 @@ class Audit:
         """Return the replay command of a finding."""
         return finding_command(finding, [str(self.path)])
 
-    def _named_settings(self, cause: str) -> Iterator[str]:
-        """Yield the path of each setting that a cause names in parentheses."""
+    def _list_alternatives(self, cause: str) -> Iterator[list[str]]:
+        """Yield the overrides to try for each setting that a cause names in parentheses."""
         words = {
             word.replace("_", "-")
             for hint in re.findall(r"\((.*?)\)", cause)
             for word in re.findall(r"[\w-]+", hint)
         }
         for path, block in iter_blocks(sengu.design(self.path).spec):
-            for key in map(file_key, type(block).model_fields):
-                if path and key in words - {"host"}:
+            for name, field in type(block).model_fields.items():
+                if path and (key := file_key(name)) in words - {"host"}:
                     words.discard(key)
-                    yield ".".join((*path, key))
+                    values = *_list_choices(field.annotation), *OTHER_VALUES
+                    setting = ".".join((*path, key))
+                    yield [f"{setting}={value}" for value in STRUCTURED_VALUES.get(key, values)]
+
+
+def _list_choices(annotation: object) -> list[str]:
+    """Return the words that an option of this type accepts."""
+    if isinstance(annotation, str):
+        return [annotation]
+    return [word for argument in get_args(annotation) for word in _list_choices(argument)]
 
 
 def _replay(command: str, *settings: str) -> dict[str, float] | None:
@@ -272,12 +281,12 @@ def _replay(command: str, *settings: str) -> dict[str, float] | None:
     }
 
 
-def _matters(command: str, harm: str, path: str) -> bool:
+def _matters(command: str, harm: str, alternatives: Iterable[str]) -> bool:
     """Return whether another value of a setting changes the harm of a replay by over 10 %."""
     before = _replay(command)
     assert before is not None
-    for value in STRUCTURED_VALUES.get(path.rpartition(".")[2], OTHER_VALUES):
-        after = _replay(command, f"{path}={value}")
+    for setting in alternatives:
+        after = _replay(command, setting)
         if after and abs(after[harm] - before[harm]) > before[harm] / 10:
             return True
     return False
