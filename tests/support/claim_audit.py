@@ -219,6 +219,7 @@ class Audit:
     def _faults_named_in(self, costs: Iterable[str], settings: tuple[str, ...]) -> set[str]:
         """Return the faults of a changed design that are mentioned in ``costs``."""
         design = self._table(settings).design.spec
+        costs = [cost.replace(" (a rare fault)", "") for cost in costs]
         return {
             outcome.fault
             for outcome in self._outcomes(settings).values()
