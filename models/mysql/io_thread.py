@@ -252,7 +252,8 @@ class IoThread(Entity):
         the new transactions with those numbers.
         """
         acked_writes, source = self.server.acked_writes, master.address
-        received, offered = self.server.received_gtids(), master.offered_gtids_at(self.kernel.now)
+        received = self.server.omit_unlogged(self.server.received_gtids())
+        offered = master.offered_gtids_at(self.kernel.now)
         highest = acked_writes.highest_number(received, source)
         if whole(highest) > whole(acked_writes.highest_number(offered, source)):
             return True

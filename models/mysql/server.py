@@ -281,9 +281,8 @@ class MySqlServer(Transactions):
         """Rebuild the server as a clone of ``master``, discarding any extra transactions."""
         self.stop_receiving()
         self.acked_writes.count_losses()
-        cloned = master.executed_gtids()
-        discarded = self.received_gtids().sources_ahead_of(cloned)
-        self.replace_all(cloned, master.skipped)
+        discarded = self.received_gtids().sources_ahead_of(master.executed_gtids())
+        self.restore_from(master)
         self.change_master(master)
         if self.is_fenced:
             self.set_read_only(self._configured_read_only)

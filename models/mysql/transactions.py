@@ -100,7 +100,10 @@ class Transactions(Server):
     def offered_gtids_at(self, at_ns: int) -> GtidSet:
         """Return the transactions that the binary log offered to replicas at a recent time."""
         gtids = self.received if self.master is None else self.executed_gtids()
-        gtids = self._add_own_stream(gtids, at_ns)
+        return self.omit_unlogged(self._add_own_stream(gtids, at_ns))
+
+    def omit_unlogged(self, gtids: GtidSet) -> GtidSet:
+        """Return ``gtids`` without the transactions that are only in the tables."""
         for stream, end in self.log_ends:
             gtids = gtids.with_count(stream, min(end, gtids.count(stream)))
         return gtids
@@ -160,10 +163,14 @@ class Transactions(Server):
         self.received = self.executed_gtids()
         self.sql_thread.clear_backlog()
 
-    def replace_all(self, gtids: GtidSet, skipped: tuple[tuple[Stream, float], ...]) -> None:
-        """Replace all data with ``gtids``, as a restore does, and continue numbering from there."""
+    def restore_from(self, source: Transactions) -> None:
+        """Replace all data with a copy of ``source``, and continue numbering from there.
+
+        Transactions that the source's binary log has lost are copied as rows, without their GTIDs.
+        """
+        gtids = source.executed_gtids()
         self._begin_stream(self.acked_writes.highest_number(gtids, self.address))
-        self.received, self.log_ends, self.skipped = gtids, (), skipped
+        self.received, self.log_ends, self.skipped = gtids, source.log_ends, source.skipped
         self.sql_thread.clear_backlog()
 
     def keep_unacked(self, count: float) -> None:

@@ -107,6 +107,18 @@ def test_an_unsynced_binlog_leaves_the_slaves_ahead() -> None:
     assert world.group.is_in_sync(world["db02"])
 
 
+def test_a_clone_of_an_idle_master_replicates_after_a_power_loss() -> None:
+    """If this fails, a master that waits for a semi-sync replica would never get one again."""
+    world = MySqlWorld(2, make_mysql_spec(version="5.6"), boot_s=10.0)
+    world.run(100.0)
+    world.do(world.hosts["db01"].power_off, lambda: world.write("db01", 0.0))
+    world.do(world.hosts["db01"].power_on)
+    world.run(60.0)
+    world.do(lambda: world["db02"].rebuild_from(world["db01"]))
+    assert world.events("log-ends-lost") and not world.events("numbers-skipped")
+    assert world["db02"].io_thread.running == "Yes"
+
+
 def test_reused_gtid_numbers_are_skipped_silently() -> None:
     """A replica that reconnects late never receives the writes whose numbers were reused."""
     world = power_loss(make_mysql_spec(version="5.6"), off_s=5.0)
