@@ -30,6 +30,13 @@ from sengu.sim.watch import Watch
 MIN_LATE_SHARE: Final = 0.001
 """Late replies are ignored if their share is below this (an assumption)."""
 
+MAX_FUTILE_TIMEOUTS: Final = 100
+"""After this many timeouts in a row, a pool stops reconnecting to its only, blocked server.
+
+This skips hours of identical retries. The timeout applies again as soon as a retry could end
+differently, so the error is at most one retry cycle: 1 % of the outage.
+"""
+
 
 class Pool(Entity):
     """The connection pool of one application instance to one data store.
@@ -40,6 +47,7 @@ class Pool(Entity):
             later requests use new ones.
         reads: The pool through which the same instance reads from replicas, if any.
         awaits_slots: Whether requests are blocked until a cluster client has its slot map.
+        blocked_timeouts: The consecutive timeouts on a server that blocks writes.
         held_ns: Returns how long the store blocks a request that arrives just before a planned
             swap.
         co_writers: Returns the servers that replicate the same writes as a given server.
@@ -61,6 +69,7 @@ class Pool(Entity):
     reads: Pool | None = state(None)
     abandoned: Connection | None = state(None)
     awaits_slots: bool = state(False)
+    blocked_timeouts: int = state(0)
     attempts: int = hidden(0)
     trying_since_ns: int = hidden(0)
     expiry_ticker: Ticker | None = hidden(None)
@@ -120,6 +129,7 @@ class Pool(Entity):
             self._reschedule,
             NextAttempt(),
         )
+        Watch(kernel, f"{self.path}/unblocked", self._is_unblocked, self._on_unblocked, False)
         Watch(kernel, f"{self.path}/broken", lambda: self.is_broken, self._on_broken, initial=False)
         Watch(
             kernel,
@@ -239,11 +249,19 @@ class Pool(Entity):
 
     @property
     def reply_timeout_ns(self) -> int:
-        """The timeout of the outstanding reply in ns, or 0 if no reply is outstanding."""
+        """The timeout of the outstanding reply in ns, or 0 if none is running."""
         connection, spec = self.connection, self.spec
-        if connection is None or not self.is_awaiting_reply:
+        if connection is None or not self.is_awaiting_reply or self._is_retry_futile():
             return 0
         return connection.reply_timeout_ns(self.end, spec.answer_timeout_ns, spec.tcp_user_timeout)
+
+    def _is_retry_futile(self) -> bool:
+        """Return whether yet another timeout would only reconnect to the same blocked server."""
+        return (
+            self.blocked_timeouts >= MAX_FUTILE_TIMEOUTS
+            and self.resolution.servers == (self.reached_server,)
+            and self._predict_best_attempt(self.resolution).succeeds
+        )
 
     @property
     def is_broken(self) -> bool:
@@ -496,6 +514,8 @@ class Pool(Entity):
     def _on_broken(self, broken: bool) -> None:
         if broken:
             reason = "read-only" if self._is_rejected else "closed"
+            if self.stalled.due and self.connection and self._is_blocked_by(self.connection):
+                self.blocked_timeouts += 1
             self.disconnect("timeout" if self.stalled.due else reason)
             # While a pool was trying its idle connections, it has already opened new ones.
             self.waited_for_silent = (self.spec.workers or self.spec.min_idle) < self.spec.min_idle
@@ -518,6 +538,13 @@ class Pool(Entity):
                 self.waiters.start(silence)
         else:
             self.stalled.disarm()
+
+    def _is_unblocked(self) -> bool:
+        return bool(self.blocked_timeouts) and self.write_target is not None
+
+    def _on_unblocked(self, is_unblocked: bool) -> None:
+        if is_unblocked:
+            self.blocked_timeouts = 0
 
     def disconnect(self, reason: str) -> None:
         """Drop the connection, and look up the master again after the retry interval."""

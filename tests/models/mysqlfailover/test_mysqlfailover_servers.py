@@ -6,6 +6,7 @@ import pytest
 
 from sengu.experiments.fmea.candidates import candidate_fixes
 from sengu.experiments.simulation.trials.trial import Trial
+from sengu.models.application import pool
 from tests.support.short_trials import downtime_s, parse_design, run_faults
 
 PAIR = """
@@ -53,6 +54,24 @@ def test_a_client_leaves_a_master_that_waits_for_a_replica() -> None:
     sets = (*semi_sync("master"), "endpoint.db={ttl: 1s}")
     trial = run_faults(PAIR, *faults, until_s=2000, sets=sets)
     assert trial.world.instances[0].pools[0].server is trial.world.stores["db"].servers["mysql@b"]
+
+
+@pytest.mark.parametrize(
+    "faults",
+    [("down b at 60s for 50min",), ("cut a-b at 60s", "cut a-mon at 40min refuse")],
+    ids=["replica returns", "failover"],
+)
+def test_futile_reconnections_are_skipped(faults, monkeypatch) -> None:
+    """If this fails, a long block is slow to simulate, or clients miss its end."""
+    sets = (*semi_sync("master"), "endpoint.db={ttl: 1s}")
+    skipping = run_faults(PAIR, *faults, until_s=5000, sets=sets)
+    monkeypatch.setattr(pool, "MAX_FUTILE_TIMEOUTS", 10**9)
+    exact = run_faults(PAIR, *faults, until_s=5000, sets=sets)
+    assert 2000 < downtime_s(exact) < 4500
+    assert downtime_s(skipping) == pytest.approx(downtime_s(exact), abs=2)
+    client, retrying = (trial.world.instances[0].pools[0] for trial in (skipping, exact))
+    assert client.attempts < retrying.attempts / 5
+    assert client.blocked_timeouts == 0
 
 
 def test_no_candidate_fix_blocks_the_replicas() -> None:
