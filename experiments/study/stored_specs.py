@@ -70,7 +70,9 @@ def _remove_additions(spec: M, stored: Any, shipped_spec: M) -> M:
 
 
 def _prune(requested: Any, stored: Any, current: Any) -> Any:
-    """Drop the keys of ``requested`` that ``stored`` lacks and that have their shipped value."""
+    """Remove from ``requested`` the shipped values that ``stored`` lacks or leaves unset."""
+    if stored is None and requested == current:
+        return None
     if not all(
         isinstance(side, dict) and DISTRIBUTION_KEY not in side
         for side in (requested, stored, current)

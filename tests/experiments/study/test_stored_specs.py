@@ -30,12 +30,17 @@ def _run(years: int, out: Path | None, *settings: str) -> sengu.Results:
 def stored(tmp_path: Path) -> Path:
     """A study from a release whose profile had no `felt-from`."""
     _run(1, tmp_path, f"{FELT_FROM}=null")
-    document = json.loads((tmp_path / SPEC).read_text()) | {"source": "0" * 12}
+    document = json.loads((tmp_path / SPEC).read_text())
     del document["profiles"]["evidence-2026"]["faults"]["live-migration"]["felt-from"]
-    (tmp_path / SPEC).write_bytes(encode_document(document))
-    marker = {"runs": 1, "failed": 0, "spec": digest(encode_document(document)), "years": 1}
-    (tmp_path / COMPLETE).write_text(json.dumps(marker))
+    _save_as_release(tmp_path, document)
     return tmp_path
+
+
+def _save_as_release(directory: Path, document: dict) -> None:
+    content = encode_document(document | {"source": "0" * 12})
+    (directory / SPEC).write_bytes(content)
+    marker = {"runs": 1, "failed": 0, "spec": digest(content), "years": 1}
+    (directory / COMPLETE).write_text(json.dumps(marker))
 
 
 def test_the_same_command_continues_with_the_stored_profile(stored: Path) -> None:
@@ -50,3 +55,12 @@ def test_a_value_that_the_user_sets_is_never_dropped(stored: Path, setting: str)
     """If this fails, a what-if would silently be answered with the years of another profile."""
     with pytest.raises(sengu.StudyRefused, match="contains another complete study"):
         _run(2, stored, setting)
+
+
+def test_a_shipped_value_that_was_unset_stays_unset(tmp_path: Path) -> None:
+    """If this fails, a released program that runs a shipped design again would be refused."""
+    study = {"profiles": "clean-lab", "horizon": "20d", "workers": 1, "out": tmp_path}
+    sengu.run("patroni-3-hosts", years=1, settings=["applications.app.restart=null"], **study)
+    _save_as_release(tmp_path, json.loads((tmp_path / SPEC).read_text()))
+    with pytest.warns(UserWarning, match="continuing with the stored design .*restart"):
+        assert len(sengu.run("patroni-3-hosts", years=2, **study).tables.runs) == 2
