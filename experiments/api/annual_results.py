@@ -8,10 +8,17 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.experiments.api.answer import Answer
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
+from sengu.experiments.results.metrics import (
+    DETECTION_TIME,
+    DOWNTIME,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WRITES_LOST,
+)
 from sengu.experiments.results.named_values import NamedValues
 from sengu.experiments.results.statistics.interval import PROBABILITY, Interval
 from sengu.experiments.study.analysis.sweep import parse_numeric_values, swept_values
+from sengu.experiments.study.analysis.sweep_metrics import FALSE_REMOVALS, LOAD_METRICS
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -33,6 +40,9 @@ _OTHER_COLUMNS: Final = {
     "failovers_needless_per_year": "failovers_needless_per_year",
     "pages_per_year": "pages_per_year",
 }
+
+_OPTIONAL: Final = (DETECTION_TIME, FALSE_REMOVALS, *LOAD_METRICS)
+"""The metrics that have a column only if they were measured."""
 
 
 class PointNumbers(NamedTuple):
@@ -146,6 +156,7 @@ def _build_row(numbers: Mapping[str, Interval]) -> dict[str, float | None]:
             **{f"{column}_{end}": read(name, end) for end in ("low", "high")},
         }
     row |= {column: read(name) for column, name in _OTHER_COLUMNS.items()}
+    row |= {metric.number: read(metric.number) for metric in _OPTIONAL if metric.number in numbers}
     for column, name in _BOUNDED_COLUMNS.items():
         if (ranged := f"{name}_with_unknown_rates") in numbers:
             row |= {f"{column}_rates_{end}": read(ranged, end) for end in ("low", "high")}

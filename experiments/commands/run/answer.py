@@ -142,7 +142,7 @@ class Results(AnnualResults):
             raise AttributeError(f"results have no '{name}'{hint}", name=name, obj=self)
 
     def _list_points(self) -> list[DesignSummary]:
-        return self._stored.headline_summaries()
+        return self._points if self._is_sweep else self._stored.headline_summaries()
 
     @property
     def frame(self) -> pd.DataFrame:
@@ -154,6 +154,8 @@ class Results(AnnualResults):
         failovers_needless_per_year; and pages_per_year. If the profile has uncertain rates,
         ``_rates_low`` and ``_rates_high`` also allow for them. A sweep has a column for each
         setting; a duration is text such as ``30s``, and in seconds in a column that ends in ``_s``.
+        Where measured: detection_time_s, false_removals_per_year and the load, such as
+        busiest_instance_percent.
         """
         return self._tabulate()
 
@@ -424,7 +426,7 @@ class Results(AnnualResults):
 
     @property
     def _is_sweep(self) -> bool:
-        points = self._list_points()
+        points = self._stored.headline_summaries()
         keys, *others = {(point.profile, *swept_values(point.design)) for point in points}
         return len(points) > 1 and len(keys) > 1 and not others
 

@@ -64,6 +64,14 @@ def test_a_swept_duration_states_its_unit(sweep: Any) -> None:
     assert sweep.frame["down-after-milliseconds_s"].tolist() == [5.0, 60.0]
 
 
+def test_a_sweep_has_a_column_for_the_detection_time() -> None:
+    """If this fails, a figure would show a metric that the data frame lacks."""
+    crashes = {"faults": {"crash": PROFILE["faults"]["split"] | {"fault": "down"}}}
+    sweep = sengu.sweep(DESIGN, crashes, {TIMEOUT: ["5s", "60s"]}, workers=1)
+    fast, slow = sweep.frame["detection_time_s"]
+    assert fast < 30 < slow
+
+
 def test_every_result_gives_the_same_estimates(sweep: Any) -> None:
     """If this fails, `run`, `compare`, `sweep` and `faults` would disagree about one design."""
     comparison = sweep.compare()
