@@ -16,7 +16,7 @@ from sengu.experiments.fmea.clauses import FaultClause, build_clause
 from sengu.experiments.fmea.consequences import LONG_S, Consequences
 from sengu.experiments.fmea.counterparts import MatchedFault, match_faults
 from sengu.experiments.fmea.findings import build_finding
-from sengu.experiments.fmea.wording import PERSON, SOME_TIME, fault_row
+from sengu.experiments.fmea.wording import PERSON, SOME_TIME, FaultRow, fault_row
 from sengu.experiments.spec.phrases import join_words
 from sengu.models.base.spec.host_ranges import compress_names
 
@@ -235,13 +235,7 @@ def _contrast_outages(sides: Sides, until: str, absent: Sequence[str]) -> FaultC
             groups.setdefault((row.down.ends, row.share), []).append(name)
     if not groups or len(groups) + bool(surviving) + bool(absent) < 2:
         return None
-    clauses = []
-    if surviving:
-        longest = max(rows[name].worst for name in surviving)
-        mostly = "mostly " * (longest.ends > SOME_TIME)
-        within = f" within {longest.text}" * (longest.seconds > 1 and not mostly)
-        verb = "recovers" if len(surviving) == 1 else "recover"
-        clauses.append(f"{join_words(surviving)} {mostly}{verb}{within}")
+    clauses = _describe_recoveries({name: rows[name] for name in surviving})
     for (ends, share), names in sorted(groups.items()):
         verbs = ("does not", "do not") if surviving else ("is down", "are down")
         clause = f"{join_words(names)} {verbs[len(names) > 1]}"
@@ -252,6 +246,19 @@ def _contrast_outages(sides: Sides, until: str, absent: Sequence[str]) -> FaultC
     return FaultContrast(
         join_words(clauses), frozenset(surviving or ([] if absent else groups[mildest]))
     )
+
+
+def _describe_recoveries(rows: Mapping[str, FaultRow]) -> list[str]:
+    """Say how soon designs recover; those that take over half the longest time share a clause."""
+    if not rows:
+        return []
+    longest = max(row.worst for row in rows.values())
+    faster = {name: row for name, row in rows.items() if row.worst.seconds < longest.seconds / 2}
+    names = [name for name in rows if name not in faster]
+    mostly = "mostly " * (longest.ends > SOME_TIME)
+    within = f" within {longest.text}" * (longest.seconds > 1 and not mostly)
+    verb = "recovers" if len(names) == 1 else "recover"
+    return [*_describe_recoveries(faster), f"{join_words(names)} {mostly}{verb}{within}"]
 
 
 def _contrast_split_brains(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:

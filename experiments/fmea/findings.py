@@ -312,12 +312,17 @@ def rank_findings(
 def _order_for_display(findings: Sequence[Finding], design: DesignSpec) -> list[Finding]:
     """Move the findings that must be shown to the front, and repeated root causes to the back.
 
+    The costliest outage is shown if there is room, because it explains the downtime.
+
     The worst finding leads if it loses all data, or if a client partition would lead: every design
     with one master and clients at several sites has that weakness.
     """
     splits = [finding for finding in findings if finding.harm == "split brain"]
     worst = worst_finding(omit_rare(findings))
     required = {findings.index(finding) for finding in (worst, *splits[:1])}
+    outage = next((finding for finding in findings if finding.harm == "outage"), worst)
+    if outage.per_year and not (outage.is_rare or outage.assumed) and len({0, *required}) < SHOWN:
+        required.add(findings.index(outage))
     by_need = sorted(range(len(findings)), key=lambda index: index not in required)
     firsts: dict[tuple[str, bool], int] = {}
     for index in by_need:

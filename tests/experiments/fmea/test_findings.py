@@ -276,6 +276,20 @@ def test_a_split_brain_of_an_assumed_host_is_still_printed(monkeypatch):
     assert [f.assumed for f in findings[:SHOWN] if f.harm == "split brain"] == [True]
 
 
+def test_the_costliest_outage_is_printed():
+    """If this fails, a second split brain would hide the main cause of downtime."""
+    design = parse_design("""
+hosts: [db1, db2, mon, app]
+mysql: {orders: [db1, db2]}
+mysqlfailover: {monitor: mon}
+applications: {web: [app]}
+""")
+    outcomes = survey(design, "kill mysql@db1", "isolate db1", "down db1", "hang mysql@db1")
+    findings = rank_findings(design.spec, Profile.of("evidence-2026").spec, outcomes)
+    assert len(findings) > SHOWN
+    assert ("outage", "down db1") in [(f.harm, f.outcome.fault) for f in findings[:SHOWN]]
+
+
 def test_the_verdict_says_if_a_loss_ends_in_a_split_brain():
     """If this fails, a design whose failover works would seem to have none."""
     design = Design.of(ORCHESTRATED, ["mysql.db.read-only=replicas"])
