@@ -54,22 +54,22 @@ def format_risk(risk: float) -> str:
     return format_percent(risk) if risk >= 0.001 else "under 0.1 %" if risk else "none seen"
 
 
-def list_headline_numbers(review: Review, design: str, profile: str) -> list[HeadlineNumber]:
+def list_headline_numbers(review: Review, year: YearlyTotal) -> list[HeadlineNumber]:
     """Return the availability, downtime, split-brain risk and lost writes of a design."""
-    year = review.annual[design, profile]
     downtime, lost = (_build_mean(year, harm) for harm in ("down_s", "writes_lost"))
     risks = year.risk(review.plan.long_split_brain_s)
     risk = _build_number("split-brain risk", risks, format_percent)
     risk = risk._replace(estimate=format_risk(risks.estimate))
     if year.mean_of("split_brain_s") >= NEGLIGIBLE["split_brain_s"]:
-        risk = risk._replace(remark=f"two masters: {format_mean(year, 'split_brain_s')} a year")
+        label = "time with two masters" if risks.estimate else "only brief ones"
+        risk = risk._replace(remark=f"{label}: {format_mean(year, 'split_brain_s')} a year")
     return [_build_availability(year), downtime, risk, lost]
 
 
 def _build_mean(year: YearlyTotal, harm: str) -> HeadlineNumber:
     number = _build_number(f"{HEADLINE[harm]} a year", year.interval_of(harm), formatter_for(harm))
     rates = format_rate_range(year, harm)
-    return number._replace(remark=rates and f"uncertain rates: {rates}")
+    return number._replace(remark=rates and f"with uncertain rates: {rates}")
 
 
 def _build_number(label: str, value: Interval, formatter: Formatter) -> HeadlineNumber:
@@ -94,7 +94,10 @@ def describe_sample(review: Review) -> str:
     """Describe how a single estimate was made, and what qualifies it; or else its period."""
     year, *others = review.annual.values()
     if others:
-        return f"Means over {SERVICE_LIFE_YEARS} years of service."
+        paired = " Differences are paired, so they can be significant where intervals overlap."
+        return f"Means over {SERVICE_LIFE_YEARS} years of service." + paired * (
+            len(review.designs) > 1
+        )
     describers = describe_method, describe_first_year, describe_escalation
     return " ".join(filter(None, (describe(year) for describe in describers)))
 

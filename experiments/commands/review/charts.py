@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
+from sengu.experiments.commands.review.best_fix import find_deciding_fix
 from sengu.experiments.figures.labels import log_tick_values
 from sengu.experiments.figures.palette import DESIGNS, DOWN
 from sengu.experiments.results.formatting import (
@@ -35,6 +36,9 @@ _RAREST: Final = 100
 """The exceedance curve ends at one year in this many; rarer years depend on overlapping faults."""
 
 _MAX_CAUSES: Final = 6
+
+_LOG_FROM_RATIO: Final = 8
+"""Heuristic: on a linear axis with a wider span, the best designs would be hard to tell apart."""
 
 Point = tuple[float, float]
 
@@ -84,7 +88,8 @@ def select_years(review: Review) -> dict[str, YearlyTotal]:
     """Return the estimates to draw: all designs under the first profile, or else all profiles."""
     if len(review.designs) == 1:
         return {profile: year for (_, profile), year in review.annual.items()}
-    return {name: review.annual[name, next(iter(review.profiles))] for name in review.designs}
+    years = {name: review.annual[name, next(iter(review.profiles))] for name in review.designs}
+    return years | ({fix.name: fix.effect.after} if (fix := find_deciding_fix(review)) else {})
 
 
 def plot_exceedance(years: Mapping[str, YearlyTotal], slo: float | None) -> Chart | None:
@@ -102,8 +107,7 @@ def plot_exceedance(years: Mapping[str, YearlyTotal], slo: float | None) -> Char
     budgets = {share: error_budget_s("year", share) for share in targets}
     ends_s = [shortest_s, longest_s, *([budgets[slo]] if slo else [])]
     low_s, high_s = min(ends_s) / 1.3, max(ends_s) * 1.6
-    ticks = log_tick_values(low_s, high_s, 1.0, limit=6)
-    x = _make_axis("downtime in a year", low_s, high_s, ticks, format_seconds, is_log=True)
+    x = _make_time_axis("downtime in a year", low_s, high_s)
     odds = {1.0: "all", **{1 / count: f"1 in {count}" for count in (2, 5, 10, 20, _RAREST)}}
     y = _make_axis(
         "years with more downtime", 1 / _RAREST, 1, [*odds], odds.__getitem__, True, True
@@ -145,6 +149,8 @@ def plot_trade_off(years: Mapping[str, YearlyTotal], long_s: float) -> Chart | N
         return None
     unit_s = max(unit_s for unit_s in (1e-9, 1, 60, 3600) if 2 * unit_s < _find_top(downtimes))
     x = _make_linear_axis("downtime a year", downtimes, format_seconds, max(1, unit_s))
+    if 1 <= (least_s := min(map(float, downtimes))) < _find_top(downtimes) / _LOG_FROM_RATIO:
+        x = _make_time_axis(x.title, least_s / 3, _find_top(downtimes))
     y = _make_linear_axis(title, harms, formatter, is_vertical=True)
     series = []
     for index, (design, across, up) in enumerate(zip(years, downtimes, harms, strict=True)):
@@ -153,18 +159,31 @@ def plot_trade_off(years: Mapping[str, YearlyTotal], long_s: float) -> Chart | N
             [(x.locate(end or 0.0), centre[1]) for end in (across.low, across.high)],
             [(centre[0], y.locate(end or 0.0)) for end in (up.low, up.high)],
         )
-        series.append(Series(choose_colour(index), bars, centre, design))
+        series.append(Series(choose_colour(index), _mark_clipped(*bars), centre, design))
     return Chart(f"Downtime against {name}", x, y, series, {})
+
+
+def _mark_clipped(across: list[Point], up: list[Point]) -> list[list[Point]]:
+    """Return two error bars, and an arrowhead for each one that extends beyond its axis."""
+    lines, (right, y), (x, top) = [across, up], across[-1], up[-1]
+    if right >= RIGHT:
+        lines.append([(right - 6, y - 4), (right, y), (right - 6, y + 4)])
+    if top <= TOP:
+        lines.append([(x - 4, top + 6), (x, top), (x + 4, top + 6)])
+    return lines
 
 
 def place_labels(series: Sequence[Series]) -> list[tuple[Series, Point, str]]:
     """Return each label's position and text anchor; a label that would overlap moves up."""
     placed: list[tuple[Series, Point, str]] = []
     boxes: list[tuple[float, float, float]] = []
-    points = ((item.point, item) for item in series if item.point)
+    points = [(item.point, item) for item in series if item.point]
     for (x, y), item in sorted(points, key=lambda pair: -pair[0][1]):
         width = 7.5 * len(item.label)
-        is_left = x + 8 + width > WIDTH
+        covers_point = any(
+            8 < at_x - x < 14 + width and 0 <= y - at_y < 24 for (at_x, at_y), _ in points
+        )
+        is_left = x + 8 + width > WIDTH or (covers_point and x - width > LEFT)
         left, baseline = x - 8 - width if is_left else x + 8, y - 7
         while any(
             abs(baseline - at) < 14 and left < end and start < left + width
@@ -194,6 +213,11 @@ def _find_top(values: Sequence[Interval]) -> float:
     """Return the end of a linear axis; a wide interval is clipped, so that points stay apart."""
     largest = max(map(float, values))
     return 1.1 * min(1.5 * largest, max(value.high or largest for value in values))
+
+
+def _make_time_axis(title: str, low_s: float, high_s: float) -> Axis:
+    ticks = log_tick_values(low_s, high_s, 1.0, limit=6)
+    return _make_axis(f"{title} (log scale)", low_s, high_s, ticks, format_seconds, is_log=True)
 
 
 def _make_linear_axis(

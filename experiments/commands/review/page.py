@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.api.evidence import list_systems_used
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.commands.review import annual_figures, appendix, assumptions, charts, verdict
+from sengu.experiments.commands.review.best_fix import find_deciding_fix
 from sengu.experiments.commands.review.differences import describe_differences
 from sengu.experiments.commands.review.fault_table import build_fault_rows
 from sengu.experiments.figures.drawings.drawing import draw
@@ -40,6 +41,7 @@ _HELPERS: Final = {
     "describe_differences": describe_differences,
     "draw": draw,
     "build_fault_rows": build_fault_rows,
+    "find_deciding_fix": find_deciding_fix,
     "format_odds": format_odds,
     "format_seconds": format_seconds,
     "format_assumptions": format_assumptions,

@@ -76,7 +76,8 @@ class Review:
         annual: the annual estimate, by (design, profile); the source of all headline means.
         recommendations: the recommendation under each profile; empty for a single design.
         subject: the design whose findings are shown: see `_choose_subject`.
-        findings: the subject's top findings, with their fixes.
+        findings: the subject's top findings, with their fixes. A rare partition between clients
+            and the master comes last, because it affects every design with one master.
         scenes: the scenes before, during and after each of these findings.
         changed: the subject with each fix applied, by the fix's settings.
         variations: the studies of ``--sensitivity``, by ``path=value``.
@@ -139,6 +140,7 @@ def run_review(
         evaluator.map_over = map_over
         evaluator.reuse_baseline(annual[subject, plan.study.points[0].profile_name])
         findings = [*complete_findings(designs[subject].findings[:SHOWN], evaluator)]
+        findings.sort(key=lambda finding: finding.is_rare and finding.is_client_partition)
         changed = _estimate_fixes(plan, evaluator, findings)
     return Review(
         plan=plan,

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.api.annual_table import HEADLINE, format_mean
 from sengu.experiments.commands.review.annual_figures import format_risk, list_effects
-from sengu.experiments.fmea.annual_effect import AnnualEffect
+from sengu.experiments.commands.review.best_fix import BestFix, find_deciding_fix, list_best_fixes
 from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
 from sengu.experiments.results.formatting import (
     format_elapsed,
@@ -24,6 +24,7 @@ from sengu.experiments.study.analysis.promise import error_budget_s, format_exac
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
+    from sengu.experiments.fmea.findings import Finding
     from sengu.experiments.study.analysis.promise import Promise
     from sengu.experiments.study.analysis.recommendation import Recommendation
 
@@ -40,31 +41,32 @@ class Verdict(NamedTuple):
 
 def build_verdict(review: Review) -> Verdict:
     """Return the verdict on a single design or, for several designs, the recommendation."""
-    is_comparison = len(review.designs) > 1
-    title, lines = _compare_designs(review) if is_comparison else _judge_design(review)
-    if is_comparison and review.findings and len(review.profiles) == 1:
+    if len(review.designs) == 1:
+        return _judge_design(review)
+    if fix := find_deciding_fix(review):
+        return _recommend_fixed_design(review, fix)
+    title, lines = _compare_designs(review)
+    if len(review.recommendations) == 1 and (fixes := list_best_fixes(review)):
         subject = QUOTED.format(review.subject)
-        lines += [(label, f"For {subject}: {text}") for label, text in _find_fix(review)]
-    slos = [
-        ("SLO", describe_slo(slo)) for slo in review.results.slo_results if len(review.annual) == 1
-    ]
-    return Verdict(title, slos + lines)
+        lines.append(("Best fix", f"For {subject}: {_describe_fix(review, fixes[0])}"))
+    return Verdict(title, lines)
 
 
 def describe_slo(slo: Promise) -> str:
     """Describe how often an SLO is missed, and whether that is acceptable."""
     budget = format_elapsed(error_budget_s("month", slo.share))
     target = f"the monthly SLO of {format_exact_percent(slo.share)} ({budget} of downtime)"
-    limit = f"the limit of {format_odds(slo.at_most, 'month')}"
+    limit = f"the tolerance of {format_odds(slo.at_most, 'month')}"
     rate = f"{capitalise_first(slo.rate)} misses {target}"
     if slo.answer == "yes":
         return f"Met. {rate}. That is within {limit}."
     if slo.answer == "no":
         return f"Not met. {rate}. That exceeds {limit}."
+    side = "is within" if slo.months.share <= slo.at_most else "exceeds"
+    doubt = "the sample is too small to be sure"
     if slo.to_count:
-        doubt = f"depends on one uncertain failure rate: {cause_label(slo.to_count)}"
-        return f"Undecided. {rate}. Whether it stays within {limit} {doubt}."
-    return f"Undecided. {rate}, which is too close to {limit} for this sample."
+        doubt = f"the answer depends on the uncertain rate of {cause_label(slo.to_count)}"
+    return f"Undecided. {rate}. That {side} {limit}, but {doubt}."
 
 
 def describe_contrast(review: Review) -> list[str]:
@@ -87,45 +89,61 @@ def _judge_design(review: Review) -> Verdict:
             title += f", and a split brain {format_odds(risk, 'year')}"
         elif not year.mean_of("down_s"):
             title = "No simulated fault of this profile causes downtime"
-    weaknesses = [
-        ("Main weakness", f"{finding.title} The fault occurs {finding.frequency}.")
-        for finding in review.findings[:1]
-        if finding.per_year and not finding.is_rare
+    lines = [("SLO", describe_slo(slo)) for slo in review.results.slo_results if len(years) == 1]
+    lines += [("Redundancy", design.verdict.survives), *_describe_weaknesses(review.findings)]
+    for label, fix in zip(("Best fix", "Second fix"), list_best_fixes(review), strict=False):
+        lines.append((label, _describe_fix(review, fix)))
+    return Verdict(title, lines)
+
+
+def _describe_weaknesses(findings: Sequence[Finding]) -> Iterator[tuple[str, str]]:
+    """Yield the first finding and the first outage, unless their faults are rare or unrated."""
+    outage = next((finding for finding in findings if finding.harm == "outage"), None)
+    for index, finding in enumerate(findings):
+        if (not index or finding is outage) and finding.per_year and not finding.is_rare:
+            label = "Main outage" if index else "Main weakness"
+            yield label, f"{finding.title} The fault occurs {finding.frequency}."
+
+
+def _describe_fix(review: Review, fix: BestFix) -> str:
+    effects = list_effects(fix.effect, review.plan.long_split_brain_s)
+    figures = "; ".join(f"{label} {old}\xa0→\xa0{new}" for label, old, new in effects)
+    cost = f" It has a cost: see finding\xa0{fix.number}." * bool(fix.remedy.cost)
+    return f"{fix.remedy.change.text}. Per year: {figures}.{cost}"
+
+
+def _recommend_fixed_design(review: Review, fix: BestFix) -> Verdict:
+    beaten, subject = _list_beaten(review), QUOTED.format(review.subject)
+    others = [name for name in map(QUOTED.format, review.designs) if name not in beaten]
+    sides = [
+        f"{name} has {join_words([metric.less for metric in metrics])}"
+        for name, metrics in _find_leads(review, others).items()
     ]
-    outages = (finding for finding in design.findings if finding.harm == "outage")
-    outage = next(
-        (finding for finding in outages if finding.per_year and not finding.is_rare), None
+    why = (
+        f"Unchanged, the designs are a trade-off{': ' * bool(sides)}{'; '.join(sides)}. "
+        f"With the fix, {subject} beats them all. The fix was tried only on {subject}."
     )
-    if outage and all(finding.title != outage.title for finding in review.findings):
-        weaknesses.append(("Main outage", f"{outage.title} Cause: {outage.cause}"))
-    return Verdict(
-        title, [("Redundancy", design.verdict.survives), *weaknesses, *_find_fix(review)]
-    )
+    defeats = [("Ruled out", _describe_defeat(review, name)) for name in beaten if name != subject]
+    title = f"Take {subject} with one fix"
+    if len(beaten) == len(defeats) == 1:
+        title += f", and rule out {beaten[0]}"
+    return Verdict(title, [("The fix", _describe_fix(review, fix)), ("Why", why), *defeats])
 
 
-def _find_fix(review: Review) -> Iterator[tuple[str, str]]:
-    """Yield the fix that leaves the least annual harm, if any of them reduces it."""
-    profile = next(iter(review.profiles))
-    before = review.annual[review.subject, profile]
-    changes = (finding.remedy.change for finding in review.findings if finding.remedy)
-    years = {change.text: review.changed[change.settings].annual[profile] for change in changes}
-    annual = {text: AnnualEffect(before, year) for text, year in years.items()}
-    for instruction, effect in sorted(annual.items(), key=lambda item: -item[1].net_gain_s)[:1]:
-        if effect.gains and effect.net_gain_s > 0:
-            effects = list_effects(effect, review.plan.long_split_brain_s)
-            figures = "; ".join(f"{label} {old}\xa0→\xa0{new}" for label, old, new in effects)
-            yield "Best fix", f"{instruction}. Per year: {figures}."
+def _list_beaten(review: Review) -> list[str]:
+    """Return the designs that another one beats under every profile."""
+    return [
+        name
+        for name in map(QUOTED.format, review.designs)
+        if all(_list_winners(name, advice) for advice in review.recommendations.values())
+    ]
 
 
 def _compare_designs(review: Review) -> Verdict:
     recommendations = review.recommendations
     recommended = {advice.design for advice in recommendations.values()}
     names = [QUOTED.format(name) for name in review.designs]
-    beaten = [
-        name
-        for name in names
-        if all(_list_winners(name, advice) for advice in recommendations.values())
-    ]
+    beaten = _list_beaten(review)
     is_trade_off = any(advice.outcome == "trade-off" for advice in recommendations.values())
     if len(recommended) > 1:
         title = "The better design depends on the failure profile"
@@ -185,9 +203,11 @@ def _describe_defeat(review: Review, name: str) -> str:
     winner = _list_winners(name, advice)[0]
     metrics = [metric for metric in HARM if metric in advice.decisive[winner, name]]
     figures = _contrast_means(review, name, [winner], metrics)
-    return f"{name} has no clear advantage over {winner}." + f" Per year: {figures}." * bool(
-        figures
-    )
+    text = f"{name} is worse than {winner}." + f" Per year: {figures}." * bool(figures)
+    findings = {QUOTED.format(key): design.findings for key, design in review.designs.items()}
+    shared = {finding.title for finding in findings[winner]}
+    own = [finding.title for finding in findings[name][:1] if finding.title not in shared]
+    return " ".join((text, *own))
 
 
 def _contrast_means(

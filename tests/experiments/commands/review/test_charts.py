@@ -55,13 +55,21 @@ def test_the_trade_off_shows_the_harm_that_occurs(risk: float, axis: str) -> Non
     assert abs(first[1] - second[1]) >= 14
 
 
+def test_a_clipped_interval_ends_in_an_arrow() -> None:
+    """If this fails, a very uncertain estimate would look as precise as the axis is long."""
+    vague = make_year(120)
+    vague.risk = lambda long_s: Interval(0.1, 0.05, 0.9, "given", 1, 1)
+    chart = charts.plot_trade_off({"vague": vague, "precise": make_year(60, 0.1)}, 60)
+    assert [len(series.lines) for series in chart.series] == [3, 2]
+
+
 def test_the_title_rules_out_a_design_that_another_beats() -> None:
     """If this fails, a trade-off between two designs would hide that the third is worse."""
     a, b, c = "“a”", "“b”", "“c”"
     decisive = {(x, y): () for x in (a, b, c) for y in (a, b, c) if x != y}
     decisive |= {(a, b): (DOWNTIME,), (b, a): (WRITES_LOST,), (a, c): (DOWNTIME,)}
     review: Any = SimpleNamespace(
-        designs=dict.fromkeys("abc"),
+        designs=dict.fromkeys("abc", SimpleNamespace(findings=[])),
         findings=[],
         annual={
             (name, "any"): SimpleNamespace(mean_of={"down_s": down_s, "writes_lost": lost}.get)
@@ -72,7 +80,7 @@ def test_the_title_rules_out_a_design_that_another_beats() -> None:
     )
     assert verdict.build_verdict(review).title == "Rule out “c”; the others are a trade-off"
     assert dict(verdict.build_verdict(review).lines) == {
-        "Ruled out": "“c” has no clear advantage over “a”. Per year: downtime 50 s against 20 s.",
+        "Ruled out": "“c” is worse than “a”. Per year: downtime 50 s against 20 s.",
         "For availability": "Take “a”. Per year: downtime 20 s against 40 s.",
         "For data integrity": "Take “b”. Per year: lost writes 2 against 9.",
     }

@@ -1,0 +1,52 @@
+"""The fixes that the top of the review page recommends, and whether one settles a trade-off."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+from sengu.experiments.fmea.annual_effect import AnnualEffect
+from sengu.experiments.study.analysis.recommendation import recommend_by_year
+
+if TYPE_CHECKING:
+    from sengu.experiments.commands.review.review import Review
+    from sengu.experiments.fmea.findings import Remedy
+
+
+class BestFix(NamedTuple):
+    """A fix, with the number of its first finding and the name of the changed design."""
+
+    number: int
+    name: str
+    remedy: Remedy
+    effect: AnnualEffect
+
+
+def list_best_fixes(review: Review) -> list[BestFix]:
+    """Return the fix that leaves the least annual harm under the first profile, if any helps.
+
+    It is followed by the fixes that reduce other harms, and increase none.
+    """
+    fixes = []
+    for number, finding in enumerate(review.findings, 1):
+        if remedy := finding.remedy:
+            profile, after = next(iter(review.changed[remedy.change.settings].annual.items()))
+            effect = AnnualEffect(review.annual[review.subject, profile], after)
+            fixes.append(BestFix(number, f"{review.subject} + fix", remedy, effect))
+    helpful = (fix for fix in fixes if fix.effect.gains and fix.effect.net_gain_s > 0)
+    best: list[BestFix] = []
+    for fix in sorted(helpful, key=lambda fix: -fix.effect.net_gain_s):
+        reduced = {harm for earlier in best for harm in earlier.effect.gains}
+        if not best or ({*fix.effect.gains} - reduced and not fix.effect.losses):
+            best.append(fix)
+    return best
+
+
+def find_deciding_fix(review: Review) -> BestFix | None:
+    """Return the best fix if the designs are a trade-off, and the changed design beats them all."""
+    outcomes = [advice.outcome for advice in review.recommendations.values()]
+    fix = next(iter(list_best_fixes(review)), None)
+    if outcomes != ["trade-off"] or review.results.decisions or not fix:
+        return None
+    years = {name: year for (name, _), year in review.annual.items()}
+    winner = recommend_by_year(years | {fix.name: fix.effect.after}).design
+    return fix if winner == fix.name and fix.name not in years else None
