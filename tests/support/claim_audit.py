@@ -10,6 +10,7 @@ import json
 import re
 import shlex
 import warnings
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import redirect_stderr, redirect_stdout
 from pathlib import Path
@@ -250,13 +251,14 @@ class Audit:
             for hint in re.findall(r"\((.*?)\)", cause)
             for word in re.findall(r"[\w-]+", hint)
         }
+        alternatives = defaultdict[str, list[str]](list)
         for path, block in iter_blocks(sengu.design(self.path).spec):
             for name, field in type(block).model_fields.items():
                 if path and (key := file_key(name)) in words - {"host"}:
-                    words.discard(key)
-                    values = *_list_choices(field.annotation), *OTHER_VALUES
-                    setting = ".".join((*path, key))
-                    yield [f"{setting}={value}" for value in STRUCTURED_VALUES.get(key, values)]
+                    choices = *_list_choices(field.annotation), *OTHER_VALUES
+                    setting, values = ".".join((*path, key)), STRUCTURED_VALUES.get(key, choices)
+                    alternatives[key] += [f"{setting}={value}" for value in values]
+        yield from alternatives.values()
 
 
 def _list_choices(annotation: object) -> list[str]:
