@@ -82,6 +82,10 @@ class FaultRates:
         )
         return Frequency(long, excludes_blips=long < total)
 
+    def covers(self, fault: str) -> bool:
+        """Return whether the profile has this fault or a similar one, however short."""
+        return fault in self._sources
+
     def is_rare(self, fault: str) -> bool:
         """Return whether a fault has a rate below `RARE_PER_YEAR`.
 

@@ -8,7 +8,7 @@ annual_figures  the tiles or the table, and the annual effect of each fix
 charts        the exceedance curve, downtime against risk, and downtime by cause
 assumptions   what a reader must check before trusting the result
 fault_table   the table of single faults, in plain words
-differences   how one design differs from another
+differences   a design's layout, and how it differs from another
 appendix      the collapsed sections: the tables and figures of the other commands
 page          renders the page from ``templates/``
 """

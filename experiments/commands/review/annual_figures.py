@@ -18,7 +18,9 @@ from sengu.experiments.api.annual_table import (
 )
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.results.formatting import format_percent
+from sengu.experiments.fmea.placements import INITIAL
+from sengu.experiments.results.formatting import format_percent, format_seconds
+from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.spec.phrases import join_words, pluralise
 from sengu.sim.clock import YEAR_S
@@ -27,6 +29,7 @@ if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.api.prices import Prices
     from sengu.experiments.commands.review.review import Review
+    from sengu.experiments.fmea.findings import Finding
     from sengu.experiments.results.formatting import Formatter
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.models.base.system import ProposedChange
@@ -60,9 +63,13 @@ def list_headline_numbers(review: Review, year: YearlyTotal) -> list[HeadlineNum
     risks = year.risk(review.plan.long_split_brain_s)
     risk = _build_number("split-brain risk", risks, format_percent)
     risk = risk._replace(estimate=format_risk(risks.estimate))
-    if year.mean_of("split_brain_s") >= NEGLIGIBLE["split_brain_s"]:
-        label = "time with two masters" if risks.estimate else "only brief ones"
-        risk = risk._replace(remark=f"{label}: {format_mean(year, 'split_brain_s')} a year")
+    if not risks.estimate:
+        risk = risk._replace(estimate=f"none over {format_seconds(review.plan.long_split_brain_s)}")
+    if (split_s := year.mean_of("split_brain_s")) >= NEGLIGIBLE["split_brain_s"]:
+        remark = f"two masters for {format_mean(year, 'split_brain_s')} a year"
+        if risks.estimate and (written_s := year.mean_of("split_written_s")) < split_s / 2:
+            remark += f", both used for {format_seconds(written_s)}"
+        risk = risk._replace(remark=remark)
     return [_build_availability(year), downtime, risk, lost]
 
 
@@ -76,7 +83,10 @@ def _build_number(label: str, value: Interval, formatter: Formatter) -> Headline
     if not value.estimate:
         bound = f"at most {formatter(value.high)}" if value.high else ""
         return HeadlineNumber(label, "none seen", bound)
-    return HeadlineNumber(label, *value.text_parts(formatter, brief=True))
+    estimate, interval = value.text_parts(formatter, brief=True)
+    if interval == "rough":
+        interval += f", {value.ci(formatter, brief=True)}"
+    return HeadlineNumber(label, estimate, interval)
 
 
 def _build_availability(year: YearlyTotal) -> HeadlineNumber:
@@ -94,10 +104,9 @@ def describe_sample(review: Review) -> str:
     """Describe how a single estimate was made, and what qualifies it; or else its period."""
     year, *others = review.annual.values()
     if others:
+        period = f"Means over {SERVICE_LIFE_YEARS} years of service."
         paired = " Differences are paired, so they can be significant where intervals overlap."
-        return f"Means over {SERVICE_LIFE_YEARS} years of service." + paired * (
-            len(review.designs) > 1
-        )
+        return period + paired * (len(review.designs) > 1)
     describers = describe_method, describe_first_year, describe_escalation
     return " ".join(filter(None, (describe(year) for describe in describers)))
 
@@ -145,7 +154,7 @@ def list_effects(effect: AnnualEffect, long_s: float) -> list[Effect]:
 
 
 def list_annual_effects(
-    review: Review, change: ProposedChange
+    review: Review, change: ProposedChange, *, with_source: bool
 ) -> Iterator[tuple[str, list[Effect], str]]:
     """Yield the effect of a fix under each profile: (profile, changed figures, remarks)."""
     changed = review.changed[change.settings]
@@ -157,4 +166,29 @@ def list_annual_effects(
         cost = describe_yearly_cost(after, hosts, review.plan.prices)
         trade_off = "This is a trade-off. " * bool(effect.losses)
         remarks = trade_off + hosts_note + (cost and f"Cost a year: {cost}.")
+        if with_source and effect.gains:
+            remarks = f"Main source of the gain: {_find_source_of_gain(effect)}. {remarks}"
         yield profile, list_effects(effect, review.plan.long_split_brain_s), remarks
+
+
+def _find_source_of_gain(effect: AnnualEffect) -> str:
+    """Return the cause whose harm a fix reduces most."""
+    before, after = (year.intervals_by_cause(effect.gains[-1]) for year in effect[:2])
+    gains = {cause: float(harm) - float(after.get(cause, 0)) for cause, harm in before.items()}
+    return cause_label(max(gains, key=gains.__getitem__))
+
+
+def describe_exposure(review: Review, finding: Finding) -> str:
+    """Say how often a finding's master placement applies, if any finding has a moved master."""
+    design = review.designs[review.subject].spec
+    shares = review.annual[review.subject, next(iter(review.profiles))].placements
+    if not (shares and any(other.placement != INITIAL for other in review.findings)):
+        return ""
+    masters, share = next(iter(shares.items()))
+    hosts = [*dict.fromkeys(address.rpartition("@")[2] for address in masters)]
+    if finding.placement != INITIAL:
+        hosts, share = [finding.placement.host], finding.placement.share_in(design, shares)
+    subject = "masters are" if len(masters) > 1 and finding.placement == INITIAL else "master is"
+    return (
+        f"The {subject} on {join_words(hosts)} for {format_percent(round(share, 2))} of the time."
+    )

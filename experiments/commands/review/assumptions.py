@@ -6,8 +6,16 @@ import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.fmea.changes import MANY_WRITES
+from sengu.experiments.fmea.clauses import describe_effect, describe_fault
+from sengu.experiments.fmea.exposure import FaultRates
 from sengu.experiments.results.estimates import FEW_YEARS
-from sengu.experiments.results.formatting import format_percent, format_rate, format_seconds
+from sengu.experiments.results.formatting import (
+    format_percent,
+    format_rate,
+    format_seconds,
+    short_number,
+)
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.phrases import capitalise_first, join_words, pluralise
@@ -81,8 +89,28 @@ def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
         if cause := main_cause(review.annual[review.subject, name], profile):
             subject = f"In “{review.subject}”: " * (len(review.designs) > 1)
             yield "Main cause", capitalise_first(subject + cause)
+    yield from _list_load_caveats(review)
     if not review.stored.estimates and any(round(s.years) < FEW_YEARS for s in review.summaries):
         yield "Small sample", "The appendix and any SLO are based on few simulated years."
+
+
+def _list_load_caveats(review: Review) -> Iterator[tuple[str, str]]:
+    """Yield the write rate, and the largest loss of writes that no annual figure includes."""
+    design, outcomes = review.designs[review.subject][:2]
+    per_s = sum(
+        use.write_rate * len(application.instances)
+        for application in design.applications.values()
+        for use in application.stores.values()
+    )
+    if per_s:
+        yield "Write rate", f"{short_number(per_s)} a second in all. Lost writes scale with it."
+    rates = [FaultRates(design, profile) for profile in review.profiles.values()]
+    unrated = (each for each in outcomes if not any(rate.covers(each.fault) for rate in rates))
+    worst = max(unrated, key=lambda outcome: outcome.writes_lost, default=None)
+    has_planned = any(profile.planned for profile in review.profiles.values())
+    if worst and worst.writes_lost >= MANY_WRITES and not has_planned:
+        example = f"when {describe_fault(worst, design)}, {describe_effect(worst, 'lost writes')}"
+        yield "Not counted", f"Faults that have no rate in the profile. The costliest: {example}."
 
 
 def _list_provenance_caveats(review: Review, name: str) -> Iterator[tuple[str, str]]:

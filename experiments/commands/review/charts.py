@@ -16,7 +16,6 @@ from sengu.experiments.figures.labels import log_tick_values
 from sengu.experiments.figures.palette import DESIGNS, DOWN
 from sengu.experiments.results.formatting import (
     format_percent,
-    format_range,
     format_seconds,
     short_number,
 )
@@ -127,13 +126,11 @@ def plot_exceedance(years: Mapping[str, YearlyTotal], slo: float | None) -> Char
 
 
 def _describe_bad_year(years: Sequence[YearlyTotal]) -> str:
-    bad_s = [year.distribution.quantile(0.95).estimate for year in years if year.distribution]
-    if not min(bad_s, default=0.0):
-        return "Downtime in a bad year"
-    amount = format_range(min(bad_s), max(bad_s), format_seconds)
-    if len(bad_s) > 1:
-        return f"A bad year (1 in 20): {amount}"
-    return f"1 year in 20 has over {amount} of downtime"
+    distribution = years[0].distribution if len(years) == 1 else None
+    if not distribution or not (bad_s := distribution.quantile(0.95).estimate):
+        return "Downtime in good and bad years"
+    typical = format_seconds(distribution.quantile(0.5).estimate)
+    return f"A typical year has {typical}; 1 in 20 has over {format_seconds(bad_s)}"
 
 
 def plot_trade_off(years: Mapping[str, YearlyTotal], long_s: float) -> Chart | None:
@@ -152,6 +149,12 @@ def plot_trade_off(years: Mapping[str, YearlyTotal], long_s: float) -> Chart | N
     if 1 <= (least_s := min(map(float, downtimes))) < _find_top(downtimes) / _LOG_FROM_RATIO:
         x = _make_time_axis(x.title, least_s / 3, _find_top(downtimes))
     y = _make_linear_axis(title, harms, formatter, is_vertical=True)
+    least, highest = min(map(float, harms)), max(harm.high or 0.0 for harm in harms)
+    if highest > _LOG_FROM_RATIO * least > 0 and highest > _find_top(harms):
+        low = min(max(harm.low or 0.0, least / 10) for harm in harms) / 1.5
+        powers = range(math.ceil(math.log10(low)), math.floor(math.log10(1.5 * highest)) + 1)
+        ticks = [10.0**power for power in powers]
+        y = _make_axis(f"{title} (log)", low, 1.5 * highest, ticks, formatter, True, True)
     series = []
     for index, (design, across, up) in enumerate(zip(years, downtimes, harms, strict=True)):
         centre = x.locate(across.estimate), y.locate(up.estimate)

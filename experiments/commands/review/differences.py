@@ -1,10 +1,11 @@
-"""Describe the differences between two designs."""
+"""Describe a design, and the differences between two designs."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any, Final
 
+from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.spec.resolved import resolved_tree
 
 if TYPE_CHECKING:
@@ -14,9 +15,28 @@ if TYPE_CHECKING:
 MAX_DIFFERENCES: Final = 4
 """The maximum number of differences in a sentence; more are easier to see in the drawings."""
 
+_MAX_NAMED: Final = 4
 _ORDINALS: Final = ("", "", "second", "third", "fourth", "fifth")
 
 Path = tuple[str, ...]
+
+
+def describe_layout(design: DesignSpec) -> str:
+    """Describe where a design's hosts and programs are; long lists are only counted."""
+
+    def name(hosts: Iterable[str]) -> str:
+        unique = [*dict.fromkeys(hosts)]
+        return join_words(unique) if len(unique) <= _MAX_NAMED else f"{len(unique)} hosts"
+
+    sites = (
+        f"{name(key for key, host in design.hosts.items() if host.site == site)} at {site}"
+        for site in design.sites
+    )
+    programs = (
+        f"{system.plural if len(hosts) > 1 else system.singular} on {name(hosts)}"
+        for system, hosts in _group_hosts_by_system(design).items()
+    )
+    return f"{'; '.join(programs)}. Sites: {'; '.join(sites)}."
 
 
 def describe_differences(first: DesignSpec, other: DesignSpec) -> str:

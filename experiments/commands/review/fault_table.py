@@ -6,12 +6,14 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.clauses import build_clause
+from sengu.experiments.fmea.exposure import FaultRates
 from sengu.experiments.fmea.table import group_equal_outcomes
 from sengu.experiments.fmea.wording import fault_row
-from sengu.experiments.results.formatting import short_number
+from sengu.experiments.results.formatting import format_rate, short_number
 from sengu.experiments.spec.phrases import capitalise_first, join_words
 
 if TYPE_CHECKING:
+    from sengu.experiments.commands.review.review import Review
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.models.assembly.design.design import DesignSpec
 
@@ -20,23 +22,33 @@ MAX_TARGETS: Final = 3
 
 
 class Cell(NamedTuple):
-    """A cell's text, and the CSS class of its colour; either may be empty."""
+    """A cell's text, and its CSS class; either may be empty."""
 
     text: str
     colour: str = ""
 
 
-def build_fault_rows(outcomes: Sequence[FaultOutcome], design: DesignSpec) -> Iterator[list[Cell]]:
-    """Yield a row for each group of harmful faults with equal effects, the worst first.
+def build_fault_rows(review: Review, name: str) -> Iterator[list[Cell]]:
+    """Yield a row for each group of harmful faults with equal effects.
 
-    The cells are the fault, the outage, the split brain, the lost writes and the recovery.
+    The faults of the printed findings come first, and then the worst. The cells are the fault, its
+    rate under the first profile, the outage, the split brain, the lost writes and the recovery.
     """
+    design, outcomes = review.designs[name][:2]
+    rates = FaultRates(design, next(iter(review.profiles.values())))
+    printed = {finding.outcome.fault for finding in review.findings if not finding.settings}
+
+    def rank(group: Sequence[FaultOutcome]) -> tuple[object, ...]:
+        is_printed = name == review.subject and any(each.fault in printed for each in group)
+        return is_printed, group[0].severity
+
     groups = group_equal_outcomes(outcome for outcome in outcomes if not outcome.harmless)
-    for group in sorted(groups, key=lambda group: group[0].severity, reverse=True):
+    for group in sorted(groups, key=rank, reverse=True):
         row = fault_row(group[0])
         outage = row.downtime_cell + f" ({row.affected_users})" * bool(row.share_suffix)
         yield [
             Cell(_describe_group(group, design)),
+            Cell(_describe_rate(group, rates), "rate"),
             Cell(outage, "" if row.worst.is_brief else "down"),
             Cell(
                 row.two_masters.text + row.stores_suffix,
@@ -45,6 +57,16 @@ def build_fault_rows(outcomes: Sequence[FaultOutcome], design: DesignSpec) -> It
             Cell(short_number(row.writes_lost) if row.writes_lost else ""),
             Cell(row.recovery_cell),
         ]
+
+
+def _describe_rate(group: Sequence[FaultOutcome], rates: FaultRates) -> str:
+    if per_year := sum(rates.frequency(outcome.fault).per_year for outcome in group):
+        return format_rate(per_year)
+    return (
+        "only similar faults"
+        if any(rates.covers(outcome.fault) for outcome in group)
+        else "no rate"
+    )
 
 
 def _describe_group(group: Sequence[FaultOutcome], design: DesignSpec) -> str:

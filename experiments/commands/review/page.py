@@ -13,7 +13,7 @@ from sengu.experiments.api.evidence import list_systems_used
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.commands.review import annual_figures, appendix, assumptions, charts, verdict
 from sengu.experiments.commands.review.best_fix import find_deciding_fix
-from sengu.experiments.commands.review.differences import describe_differences
+from sengu.experiments.commands.review.differences import describe_differences, describe_layout
 from sengu.experiments.commands.review.fault_table import build_fault_rows
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
@@ -39,6 +39,7 @@ _HELPERS: Final = {
     "assumptions": assumptions,
     "verdict": verdict,
     "describe_differences": describe_differences,
+    "describe_layout": describe_layout,
     "draw": draw,
     "build_fault_rows": build_fault_rows,
     "find_deciding_fix": find_deciding_fix,

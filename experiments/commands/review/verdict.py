@@ -10,6 +10,7 @@ from sengu.experiments.api.annual_table import HEADLINE, format_mean
 from sengu.experiments.commands.review.annual_figures import format_risk, list_effects
 from sengu.experiments.commands.review.best_fix import BestFix, find_deciding_fix, list_best_fixes
 from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
+from sengu.experiments.fmea.remedies import MAJOR_S
 from sengu.experiments.results.formatting import (
     format_elapsed,
     format_odds,
@@ -102,13 +103,15 @@ def _describe_weaknesses(findings: Sequence[Finding]) -> Iterator[tuple[str, str
     for index, finding in enumerate(findings):
         if (not index or finding is outage) and finding.per_year and not finding.is_rare:
             label = "Main outage" if index else "Main weakness"
-            yield label, f"{finding.title} The fault occurs {finding.frequency}."
+            is_wait = finding.harm == "outage" and not finding.is_lasting
+            sooner = ", unless it is repaired sooner" * (is_wait and finding.amount >= MAJOR_S)
+            yield label, f"{finding.title[:-1]}{sooner}. The fault occurs {finding.frequency}."
 
 
 def _describe_fix(review: Review, fix: BestFix) -> str:
     effects = list_effects(fix.effect, review.plan.long_split_brain_s)
     figures = "; ".join(f"{label} {old}\xa0→\xa0{new}" for label, old, new in effects)
-    cost = f" It has a cost: see finding\xa0{fix.number}." * bool(fix.remedy.cost)
+    cost = f" Cost: {fix.remedy.cost}." * bool(fix.remedy.cost)
     return f"{fix.remedy.change.text}. Per year: {figures}.{cost}"
 
 
@@ -121,7 +124,7 @@ def _recommend_fixed_design(review: Review, fix: BestFix) -> Verdict:
     ]
     why = (
         f"Unchanged, the designs are a trade-off{': ' * bool(sides)}{'; '.join(sides)}. "
-        f"With the fix, {subject} beats them all. The fix was tried only on {subject}."
+        f"With the fix, which was tried only on {subject}, no other design has a clear advantage."
     )
     defeats = [("Ruled out", _describe_defeat(review, name)) for name in beaten if name != subject]
     title = f"Take {subject} with one fix"
@@ -206,7 +209,11 @@ def _describe_defeat(review: Review, name: str) -> str:
     text = f"{name} is worse than {winner}." + f" Per year: {figures}." * bool(figures)
     findings = {QUOTED.format(key): design.findings for key, design in review.designs.items()}
     shared = {finding.title for finding in findings[winner]}
-    own = [finding.title for finding in findings[name][:1] if finding.title not in shared]
+    own = [
+        f"{finding.title[:-1]}: {finding.cause}"
+        for finding in findings[name][:1]
+        if finding.title not in shared
+    ]
     return " ".join((text, *own))
 
 

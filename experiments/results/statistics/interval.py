@@ -178,6 +178,8 @@ class Interval:
         bounding = (KNOWN_LONGEST, UNKNOWN_RATES, UNDERSAMPLED_CAUSES)
         if self.high is not None and any(marker in self.method for marker in bounding):
             return f"at most {number(self.high)}"
+        if self.p_any_high >= 1:
+            return "no bound"
         return f"at most 1 {self.period} in {max(1, int(1 / self.p_any_high))}"
 
     def __float__(self) -> float:

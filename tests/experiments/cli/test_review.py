@@ -144,7 +144,7 @@ def test_several_designs_get_a_recommendation(text: str) -> None:
     front = extract_main_text(text)
     assert front.count("availability downtime a year split-brain risk lost writes a year") == 1
     assert "deck-redis 5 hosts; Redis with Sentinel and Consul" in front
-    assert "Downtime against split-brain risk" in front and "A bad year (1 in 20)" in front
+    assert "Downtime against split-brain risk" in front and "good and bad years" in front
     assert "Where the designs differ" in front and "What breaks in “deck-redis" in front
 
 
@@ -226,6 +226,12 @@ applications: {web: [a, b]}
     )
     assert "99.99 % SLO, as an annual budget" in " ".join(read(text).words("svg").split())
     assert "whole simulated" not in text
+    assert "Design: Redis on a and b; Sentinels on a, b and c;" in front
+    assert "Sites: a at east; b and c at west." in front
+    assert "Write rate: 100 a second" in front
+    assert re.search(r"Main outage: .*The fault occurs about once in", front)
+    assert re.search(r"Not counted: .*when redis on a is restarted", front)
+    assert "east and west are partitioned once in 4 years" in front
     assert re.search(r"Why: Sentinel.* promote.* Fix: \w.* Then .* Cost: \w", front)
     findings = front.partition("What breaks")[2]
     assert findings.count("two masters accept writes") == 1, "each finding appears once"

@@ -33,7 +33,9 @@ def make_year(down_s: float, risk: float = 0.0, lost: float = 0.0) -> Any:
 def test_the_curve_and_the_slo_are_where_their_axes_say() -> None:
     """If this fails, a reader would take a wrong probability or error budget from the chart."""
     chart = charts.plot_exceedance({"a": make_year(600)}, 0.9999)
-    assert chart is not None and chart.title == "1 year in 20 has over 30 min of downtime"
+    assert (
+        chart is not None and chart.title == "A typical year has 6.9 min; 1 in 20 has over 30 min"
+    )
     xs, ys = zip(*chart.series[0].lines[0], strict=True)
     assert np.interp(chart.x.locate(600), xs, ys) == pytest.approx(chart.y.locate(1 / np.e), abs=1)
     assert [*chart.marks] == [pytest.approx(chart.x.locate(52.6 * 60), abs=0.2)]
@@ -58,7 +60,7 @@ def test_the_trade_off_shows_the_harm_that_occurs(risk: float, axis: str) -> Non
 def test_a_clipped_interval_ends_in_an_arrow() -> None:
     """If this fails, a very uncertain estimate would look as precise as the axis is long."""
     vague = make_year(120)
-    vague.risk = lambda long_s: Interval(0.1, 0.05, 0.9, "given", 1, 1)
+    vague.risk = lambda long_s: Interval(0.1, 0.05, 0.5, "given", 1, 1)
     chart = charts.plot_trade_off({"vague": vague, "precise": make_year(60, 0.1)}, 60)
     assert [len(series.lines) for series in chart.series] == [3, 2]
 

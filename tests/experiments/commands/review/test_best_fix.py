@@ -1,0 +1,64 @@
+"""The fixes that the top of the review page recommends."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+from typing import Any
+
+import numpy as np
+import pytest
+
+from sengu.experiments.annual.estimate import REPLICATES, YearlyFault, YearlyTotal
+from sengu.experiments.annual.harm import coefficients_of
+from sengu.experiments.commands.review.best_fix import list_best_fixes
+from sengu.experiments.commands.review.verdict import build_verdict
+from sengu.experiments.study.analysis.recommendation import recommend_by_year
+
+
+def make_year(down_s: float, lost: float) -> YearlyTotal:
+    """Return an exact estimate."""
+    harms = np.array([coefficients_of(harm, ("db",)) for harm in ("down_s", "writes_lost")])
+    mean = np.zeros(harms.shape[1])
+    mean[harms.argmax(axis=1)] = down_s, lost
+    errors = np.zeros((REPLICATES, len(mean)))
+    return YearlyTotal((YearlyFault(None, ("db",), mean, errors, 0 * mean),), sample_size=100)
+
+
+def make_review(**fixes: YearlyTotal) -> Any:
+    """Return a trade-off between a fast and a safe design, with these fixes of the fast one."""
+    years = {"fast": make_year(100, 500), "safe": make_year(300, 50)}
+    changes = (SimpleNamespace(text=name, settings=name) for name in fixes)
+    return SimpleNamespace(
+        subject="fast",
+        designs=years,
+        annual={(name, "any"): year for name, year in years.items()},
+        recommendations={"any": recommend_by_year({f"“{k}”": v for k, v in years.items()})},
+        findings=[
+            SimpleNamespace(remedy=SimpleNamespace(change=c, cost="a host")) for c in changes
+        ],
+        changed={name: SimpleNamespace(annual={"any": year}) for name, year in fixes.items()},
+        results=SimpleNamespace(decisions=()),
+        plan=SimpleNamespace(long_split_brain_s=60),
+    )
+
+
+@pytest.mark.parametrize(
+    ("lost", "title"), [(50, "Take “fast” with one fix"), (200, "A trade-off")]
+)
+def test_a_fix_decides_only_if_it_removes_the_disadvantage(lost: int, title: str) -> None:
+    """If this fails, the page would leave a settled choice open, or hide a real trade-off."""
+    verdict = build_verdict(make_review(Fence=make_year(100, lost)))
+    assert verdict.title.startswith(title)
+    fix = f"Fence. Per year: lost writes 500\xa0→\xa0{lost}. Cost: a host."
+    assert any(text.endswith(fix) for _, text in verdict.lines)
+
+
+def test_a_second_fix_must_reduce_another_harm_at_no_loss() -> None:
+    """If this fails, the summary would list alternatives, or trade-offs, as further steps."""
+    review = make_review(
+        weaker=make_year(50, 500),
+        best=make_year(10, 500),
+        costly=make_year(110, 0),
+        second=make_year(100, 400),
+    )
+    assert [fix.remedy.change.text for fix in list_best_fixes(review)] == ["best", "second"]
