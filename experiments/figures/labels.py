@@ -243,7 +243,7 @@ def infer_period_name(runs: pd.DataFrame) -> str:
 def describe_sample(
     counts: Sequence[int], period: str, profiles: Sequence[object], seed: int | None = None
 ) -> str:
-    """Describe a sample, such as "100 simulated years each under cloud-2015, seed 0".
+    """Describe a sample, such as "100 simulated years each under the profile cloud-2015, seed 0".
 
     Args:
         counts: the number of finished runs of each point.
@@ -256,7 +256,9 @@ def describe_sample(
     each = " each" if len(counts) > 1 else ""
     names = list(dict.fromkeys(str(name) for name in profiles))
     # A profile that was passed as a dict is called "profile", which tells the reader nothing.
-    under = f" under {join_words(names)}" * (names != ["profile"])
+    under = f" under the profile{'s' * (len(names) > 1)} {join_words(names)}" * (
+        names != ["profile"]
+    )
     text = f"{number} simulated {period}{'s' if largest != 1 else ''}{each}{under}"
     return text if seed is None else f"{text}, seed {seed}"
 

@@ -34,6 +34,7 @@ class PlotOptions:
         rows: the maximum number of rows of a timeline; None means eight.
         title, x_label, y_labels: replacements for the generated texts; one y label for each panel.
         current: the point of a sweep that equals the unchanged design, if that is known.
+        note: a remark below the title of a curve.
     """
 
     designs: tuple[str, ...] = ()
@@ -47,6 +48,7 @@ class PlotOptions:
     x_label: str = ""
     y_labels: tuple[str, ...] = ()
     current: str = ""
+    note: str = ""
 
 
 class StoredStudy:

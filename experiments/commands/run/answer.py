@@ -381,6 +381,7 @@ class Results(AnnualResults):
         title: str = "",
         xlabel: str = "",
         ylabel: str | Sequence[str] = (),
+        note: str = "",
     ) -> Picture:
         """Draw a figure of the study, like ``sengu plot KIND``.
 
@@ -401,6 +402,7 @@ class Results(AnnualResults):
             title: replaces the generated title.
             xlabel: replaces the label of the x-axis.
             ylabel: replaces the label of the y-axis; a list has one for each panel.
+            note: for curve, a remark below the title.
 
         Raises ValueError for an unknown kind, and NotDrawable (a ValueError) if the study lacks
         the data for the figure.
@@ -414,7 +416,8 @@ class Results(AnnualResults):
         threshold_s = self._stored.long_split_brain_s
         rows = None if rows is None else read_integer("rows", rows, 1, 1000)
         selection = tuple(as_list(designs)), profile, by, metric, incident_id, threshold_s, rows
-        options = PlotOptions(*selection, title, xlabel, tuple(as_list(ylabel)), self._current)
+        labels = title, xlabel, tuple(as_list(ylabel))
+        options = PlotOptions(*selection, *labels, self._current, note)
         target = make_target(ax, size)
         return Picture(draw_figure(kind, self._stored, options, target), KINDS[kind].description)
 

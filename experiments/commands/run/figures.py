@@ -85,6 +85,8 @@ def draw_figure(
     options = options or PlotOptions()
     if kind == "nines" and (options.x_label or options.y_labels):
         raise NotDrawable("nines is a table, and has no axes to label")
+    if options.note and kind != "curve":
+        raise NotDrawable("only a curve takes a note")
     study = StoredStudy(Path(source) if isinstance(source, str) else source, options)
     if kind in _OF_WHOLE_YEARS:
         study = study.whole_years()
@@ -195,7 +197,8 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     words = name_swept(study.document, names)
     title = reword_title(format_conclusion_title(runs, summaries, metrics, [x_parameter]), words)
     current = swept_values(study.choice.current)
-    text = CurveText(title, describe_subject(study.document), words, current)
+    subject = ". ".join(filter(None, (describe_subject(study.document), study.choice.note)))
+    text = CurveText(title, subject, words, current)
     return plot_curve(summaries, target.axes(), metrics, x_parameter, text, seed=study.seed)
 
 
