@@ -35,7 +35,7 @@ GOALS: Final = {"split-brain": "split brain", "lost-writes": "lost writes"}
 OTHER_SEED: Final = 1000
 LASTING: Final = ("after repair", "by a person")
 
-OTHER_VALUES: Final = ("0", "1", "2", "yes", "no", "1s", "4s", "20s", "infinite")
+OTHER_VALUES: Final = ("0", "1", "2", "5", "yes", "no", "1s", "4s", "20s", "infinite")
 STRUCTURED_VALUES: Final = {
     "watchdog": ("{mode: required, device: /dev/watchdog}",),
     "track-script": ("{haproxy: {of: lb}}",),
