@@ -66,6 +66,7 @@ def _error_of(call: Callable[[], object]) -> Exception:
     raise AssertionError("the call was expected to fail")
 
 
+@one_trial_each()
 def _studies(designs: Path) -> dict[str, Any]:
     cache = sengu.design(designs / "shop-cache.yaml")
     whole = sengu.design(designs / "shop-whole.yaml")
@@ -188,6 +189,7 @@ def _clusters(release: Path) -> dict[str, Any]:
     }
 
 
+@one_trial_each()
 def _chains_and_repositories(release: Path) -> dict[str, Any]:
     basket = sengu.design(release / "designs/basket.yaml")
     halls = sengu.profile(release / "designs/our-halls.yaml")
