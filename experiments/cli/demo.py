@@ -82,6 +82,7 @@ def demo(
     from sengu.experiments.api.studies import build_execution, derive_exit_status, simulate_designs
     from sengu.experiments.commands.inject.question import inject
     from sengu.experiments.commands.run.answer import Results
+    from sengu.experiments.study.analysis.recommendation import recommend_by_years
     from sengu.experiments.study.claiming import claim_directory
     from sengu.experiments.study.spec_json import SPEC
 
@@ -95,7 +96,10 @@ def demo(
         result, _ = simulate_designs(DESIGNS, PROFILE, execution, out, force=force, **options)
     results = Results(result)
     runs = None if result.estimates else result.tables.runs
-    show([*results.parts(), "", *draw_conclusions(runs, result.headline_summaries()), ""])
+    summaries = result.headline_summaries()
+    is_comparable = all(summary.runs for summary in summaries)
+    advice = recommend_by_years(runs, summaries).text if is_comparable else ""
+    show([*results.parts(), "", *draw_conclusions(runs, summaries), "", advice, ""])
     downtime = results.figure("ccdf").save(out / "downtime.png")
     incident = inject(DESIGNS[0], FAULT, until="300s").figure().save(out / "incident.png")
     show(

@@ -98,6 +98,9 @@ class Verdict(NamedTuple):
     @property
     def undecided_text(self) -> str:
         """The sentence for a comparison that is inconclusive."""
+        if not self.apart.years:
+            designs = f"{self.best} and {self.other}"
+            return f"No significant difference in {self.metric.name} between {designs}"
         return (
             f"Not decided after {self.apart.years:,} {self.period}s: which of {self.best} and "
             f"{self.other} has {self.metric.less}"

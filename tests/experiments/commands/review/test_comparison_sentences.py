@@ -27,7 +27,7 @@ from sengu.experiments.study.analysis.paired_comparison import (
     Ranking,
     rankings,
 )
-from sengu.experiments.study.analysis.verdict import verdicts
+from sengu.experiments.study.analysis.verdict import SignTestCounts, verdicts
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.precision import GoalDistance
 from sengu.experiments.study.stopping import Look, Stopping
@@ -149,3 +149,11 @@ def test_only_downtime_is_called_close() -> None:
     assert [metric for metric in HARM if verdict._replace(metric=metric).upper_bound_text] == [
         DOWNTIME
     ]
+
+
+def test_an_annual_estimate_counts_no_years() -> None:
+    """If this fails, a tie between annual estimates is "not decided after 0 years"."""
+    minutes = {"a": np.tile([5.0, 6.0], 20), "b": np.tile([6.0, 5.0], 20)}
+    (verdict,) = verdicts(make_ranking(make_runs(minutes)))
+    estimated = verdict._replace(apart=SignTestCounts(0, 0, 0))
+    assert estimated.text() == "No significant difference in downtime between a and b"
