@@ -105,7 +105,7 @@ def describe_sample(review: Review) -> str:
     year, *others = review.annual.values()
     if others:
         period = f"Means over {SERVICE_LIFE_YEARS} years of service."
-        paired = " Differences are paired, so they can be significant where intervals overlap."
+        paired = " Stated gains are significant in paired tests, even where intervals overlap."
         return period + paired * (len(review.designs) > 1)
     describers = describe_method, describe_first_year, describe_escalation
     return " ".join(filter(None, (describe(year) for describe in describers)))
@@ -189,6 +189,5 @@ def describe_exposure(review: Review, finding: Finding) -> str:
     if finding.placement != INITIAL:
         hosts, share = [finding.placement.host], finding.placement.share_in(design, shares)
     subject = "masters are" if len(masters) > 1 and finding.placement == INITIAL else "master is"
-    return (
-        f"The {subject} on {join_words(hosts)} for {format_percent(round(share, 2))} of the time."
-    )
+    percent = format_percent(round(share, 2))
+    return f"The {subject} on {join_words(hosts)}, as here, {percent} of the time."

@@ -130,7 +130,7 @@ def _describe_bad_year(years: Sequence[YearlyTotal]) -> str:
     if not distribution or not (bad_s := distribution.quantile(0.95).estimate):
         return "Downtime in good and bad years"
     typical = format_seconds(distribution.quantile(0.5).estimate)
-    return f"A typical year has {typical}; 1 in 20 has over {format_seconds(bad_s)}"
+    return f"A median year has {typical}; 1 in 20 has over {format_seconds(bad_s)}"
 
 
 def plot_trade_off(years: Mapping[str, YearlyTotal], long_s: float) -> Chart | None:

@@ -63,9 +63,7 @@ def _describe_rate(group: Sequence[FaultOutcome], rates: FaultRates) -> str:
     if per_year := sum(rates.frequency(outcome.fault).per_year for outcome in group):
         return format_rate(per_year)
     return (
-        "only similar faults"
-        if any(rates.covers(outcome.fault) for outcome in group)
-        else "no rate"
+        "in a similar form" if any(rates.covers(outcome.fault) for outcome in group) else "no rate"
     )
 
 
@@ -86,6 +84,6 @@ def _describe_group(group: Sequence[FaultOutcome], design: DesignSpec) -> str:
         if (others := len(names) - MAX_TARGETS) > 1:
             labels[MAX_TARGETS:] = [f"one of {others} others"]
         sentences.append(template.format(join_words(labels, "or")))
-    text = "; ".join(sentences)
+    text = ", or ".join(sentences)
     # The name of a process or site keeps its case.
     return capitalise_first(text) if text.startswith(("host ", "the ", "all ")) else text

@@ -7,7 +7,11 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.api.annual_table import HEADLINE, format_mean
-from sengu.experiments.commands.review.annual_figures import format_risk, list_effects
+from sengu.experiments.commands.review.annual_figures import (
+    describe_exposure,
+    format_risk,
+    list_effects,
+)
 from sengu.experiments.commands.review.best_fix import BestFix, find_deciding_fix, list_best_fixes
 from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
 from sengu.experiments.fmea.remedies import MAJOR_S
@@ -25,7 +29,6 @@ from sengu.experiments.study.analysis.promise import error_budget_s, format_exac
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
-    from sengu.experiments.fmea.findings import Finding
     from sengu.experiments.study.analysis.promise import Promise
     from sengu.experiments.study.analysis.recommendation import Recommendation
 
@@ -91,21 +94,23 @@ def _judge_design(review: Review) -> Verdict:
         elif not year.mean_of("down_s"):
             title = "No simulated fault of this profile causes downtime"
     lines = [("SLO", describe_slo(slo)) for slo in review.results.slo_results if len(years) == 1]
-    lines += [("Redundancy", design.verdict.survives), *_describe_weaknesses(review.findings)]
+    lines += [("Redundancy", design.verdict.survives), *_describe_weaknesses(review)]
     for label, fix in zip(("Best fix", "Second fix"), list_best_fixes(review), strict=False):
         lines.append((label, _describe_fix(review, fix)))
     return Verdict(title, lines)
 
 
-def _describe_weaknesses(findings: Sequence[Finding]) -> Iterator[tuple[str, str]]:
+def _describe_weaknesses(review: Review) -> Iterator[tuple[str, str]]:
     """Yield the first finding and the first outage, unless their faults are rare or unrated."""
+    findings = review.findings
     outage = next((finding for finding in findings if finding.harm == "outage"), None)
     for index, finding in enumerate(findings):
         if (not index or finding is outage) and finding.per_year and not finding.is_rare:
             label = "Main outage" if index else "Main weakness"
             is_wait = finding.harm == "outage" and not finding.is_lasting
             sooner = ", unless it is repaired sooner" * (is_wait and finding.amount >= MAJOR_S)
-            yield label, f"{finding.title[:-1]}{sooner}. The fault occurs {finding.frequency}."
+            rate = f"The fault occurs {finding.frequency}. {describe_exposure(review, finding)}"
+            yield label, f"{finding.title[:-1]}{sooner}. {rate}".rstrip()
 
 
 def _describe_fix(review: Review, fix: BestFix) -> str:

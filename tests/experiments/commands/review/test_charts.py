@@ -33,9 +33,7 @@ def make_year(down_s: float, risk: float = 0.0, lost: float = 0.0) -> Any:
 def test_the_curve_and_the_slo_are_where_their_axes_say() -> None:
     """If this fails, a reader would take a wrong probability or error budget from the chart."""
     chart = charts.plot_exceedance({"a": make_year(600)}, 0.9999)
-    assert (
-        chart is not None and chart.title == "A typical year has 6.9 min; 1 in 20 has over 30 min"
-    )
+    assert chart is not None and chart.title == "A median year has 6.9 min; 1 in 20 has over 30 min"
     xs, ys = zip(*chart.series[0].lines[0], strict=True)
     assert np.interp(chart.x.locate(600), xs, ys) == pytest.approx(chart.y.locate(1 / np.e), abs=1)
     assert [*chart.marks] == [pytest.approx(chart.x.locate(52.6 * 60), abs=0.2)]
