@@ -159,3 +159,13 @@ def test_likely_mistakes_get_a_suggestion(sweep: Any) -> None:
         sengu.run(DESIGN, PROFILE, yeers=3)  # type: ignore[call-arg]
     with pytest.raises(ValueError, match=r"did you mean 0\.9999\?"):
         sweep.check_slo(99.99)
+
+
+def test_a_curve_shows_a_note_as_text(sweep: Any) -> None:
+    """If this fails, a caveat would be missing from the slide, or be read as mathematics."""
+    note = r"Costs $5 to $\x a month."
+    picture = sweep.figure(note=note)
+    assert picture.png()
+    assert any(note in " ".join(text.get_text().split()) for text in picture.figure.axes[0].texts)
+    with pytest.raises(ValueError, match="only a curve takes a note"):
+        sweep.figure("ccdf", note=note)
