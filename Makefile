@@ -51,7 +51,7 @@ check: lint ## lint, and the tests of what changed since the main branch (2 minu
 test: lint ## lint, and all tests but the slow ones; CI runs it on every merge (12 minutes)
 	$(BIN)/pytest -m "not slow" --durations=25 --durations-min=3
 
-slow: .venv/.dev ## the slow tests; CI runs them every night (under an hour)
+slow: .venv/.dev ## the slow tests; CI runs them every night (over an hour)
 	$(BIN)/pytest -m slow --durations=25
 
 coverage: .venv/.dev ## branch coverage, written to htmlcov/; for a subset: TESTS=tests/sim
