@@ -14,7 +14,6 @@ from sengu.experiments.commands.review.annual_figures import (
 )
 from sengu.experiments.commands.review.best_fix import BestFix, find_deciding_fix, list_best_fixes
 from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
-from sengu.experiments.fmea.remedies import MAJOR_S
 from sengu.experiments.results.formatting import (
     format_elapsed,
     format_odds,
@@ -66,10 +65,12 @@ def describe_slo(slo: Promise) -> str:
         return f"Met. {rate}. That is within {limit}."
     if slo.answer == "no":
         return f"Not met. {rate}. That exceeds {limit}."
-    side = "is within" if slo.months.share <= slo.at_most else "exceeds"
     doubt = "the sample is too small to be sure"
     if slo.to_count:
         doubt = f"the answer depends on the uncertain rate of {cause_label(slo.to_count)}"
+    if not slo.months.seen:
+        return f"Undecided. No simulated month misses {target}, but {doubt}."
+    side = "is within" if slo.months.share <= slo.at_most else "exceeds"
     return f"Undecided. {rate}. That {side} {limit}, but {doubt}."
 
 
@@ -107,10 +108,8 @@ def _describe_weaknesses(review: Review) -> Iterator[tuple[str, str]]:
     for index, finding in enumerate(findings):
         if (not index or finding is outage) and finding.per_year and not finding.is_rare:
             label = "Main outage" if index else "Main weakness"
-            is_wait = finding.harm == "outage" and not finding.is_lasting
-            sooner = ", unless it is repaired sooner" * (is_wait and finding.amount >= MAJOR_S)
             rate = f"The fault occurs {finding.frequency}. {describe_exposure(review, finding)}"
-            yield label, f"{finding.title[:-1]}{sooner}. {rate}".rstrip()
+            yield label, f"{finding.title} {rate}".rstrip()
 
 
 def _describe_fix(review: Review, fix: BestFix) -> str:

@@ -11,6 +11,7 @@ import pytest
 from sengu.experiments.commands.review import charts, verdict
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.study.analysis.promise import Broken, Promise
 from sengu.experiments.study.analysis.recommendation import Recommendation
 
 
@@ -84,3 +85,11 @@ def test_the_title_rules_out_a_design_that_another_beats() -> None:
         "For availability": "Take “a”. Per year: downtime 20 s against 40 s.",
         "For data integrity": "Take “b”. Per year: lost writes 2 against 9.",
     }
+
+
+@pytest.mark.parametrize("months", [0, 12])
+def test_a_small_sample_without_a_miss_is_not_within_the_tolerance(months: int) -> None:
+    """If this fails, a wide upper bound would be called acceptable, or the page would crash."""
+    slo = Promise("a", "any", 0.999, Broken(0, months, 0.0, 0.3), None, {}, "")
+    text = verdict.describe_slo(slo)
+    assert text.startswith("Undecided. No simulated month misses") and "within" not in text
