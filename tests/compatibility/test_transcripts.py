@@ -7,12 +7,8 @@ import pytest
 from tests.compatibility.outputs import Severity
 from tests.compatibility.transcripts import FOLDERS, replay
 
-SLOW = (
-    *("0.1.0-2/designs", "0.1.0-2/programs"),
-    *("0.1.0-3/configurations", "0.1.0-3/designs", "0.1.0-3/programs"),
-    *("0.3.0/designs", "0.3.0/programs"),
-)
-"""Each takes over 30 s, mostly for `faults`, `tune` and `improve`."""
+SLOW = ("0.1.0-2/designs", "0.1.0-3/programs", "0.3.0/designs", "0.3.0/programs")
+"""Their annual estimates for `faults`, `tune` and `improve` take minutes."""
 
 
 @pytest.mark.parametrize(
