@@ -154,6 +154,7 @@ APPLICATION: Final = System(
     singular="application instance",
     plural="application instances",
     letter="A",
+    shares_hosts=True,
     role="application",
     name="application",
     evidence=Evidence(

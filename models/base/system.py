@@ -134,6 +134,7 @@ class System:
         selector: the word that selects all its programs in a profile (``on: redis``).
         host_selector: the word that selects their hosts.
         stores_data: whether it is a data store.
+        shares_hosts: whether several of its blocks may use one host; see `qualified_name`.
         has_role_check: whether a Consul script check can ask its servers for their role.
         leader: its documentation's term for a master.
         is_multi_primary: whether all its servers accept writes.
@@ -174,6 +175,7 @@ class System:
     selector: str = ""
     host_selector: str = ""
     stores_data: bool = False
+    shares_hosts: bool = False
     has_role_check: bool = False
     leader: str = "master"
     is_multi_primary: bool = False
@@ -196,6 +198,11 @@ class System:
     changes: tuple[Changes, ...] = ()
     facts: tuple[str, ...] = ()
     option_releases: Mapping[str, Since] = field(default_factory=dict)
+
+
+def qualified_name(process: str, group: str) -> str:
+    """Return the name of a process whose own name is not unique on its host: ``s3-cache``."""
+    return f"{process}-{group}"
 
 
 class PlacedProgram(NamedTuple):

@@ -94,7 +94,8 @@ class Cluster(ManagerOf[PostgresqlStore]):
             for host, server in store.on_hosts.items()
         )
         self.operators = tuple(
-            infra.table.make("cnpg-operator", host, spec.restart) for host in spec.operator
+            infra.table.make("cnpg-operator", host, spec.restart, group=store.name)
+            for host in spec.operator
         )
         for operator in self.operators:
             operator.start()

@@ -84,6 +84,7 @@ CLOUDNATIVE_PG: Final = System(
     singular="operator of CloudNativePG",
     plural="operators of CloudNativePG",
     letter="O",
+    shares_hosts=True,
     role="operator of CloudNativePG, which replaces a primary that is not ready",
     name="cloudnative_pg",
     evidence=Evidence(

@@ -41,7 +41,9 @@ class GaleraStore(BranchingStore[GaleraNode]):
         processes = [
             infra.server_process("mysql", host, name, spec.restart) for host in spec.members
         ]
-        arbitrators = [infra.table.make("garbd", host, spec.restart) for host in spec.garbd]
+        arbitrators = [
+            infra.table.make("garbd", host, spec.restart, group=name) for host in spec.garbd
+        ]
         cluster = Cluster(infra.kernel, name, spec, network, [*processes, *arbitrators])
         members = cluster.members
         for process in arbitrators:

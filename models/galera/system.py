@@ -88,6 +88,7 @@ GARBD: Final = System(
     singular="garbd",
     plural="garbd",
     letter="G",
+    shares_hosts=True,
     role="garbd, the arbitrator of a Galera cluster",
     name="galera",
     omits="garbd is assumed to use the same options as the nodes.",

@@ -19,7 +19,7 @@ from sengu.models.base.spec.base import (
     SupervisorDelay,
     YesNo,
 )
-from sengu.models.base.spec.blocks import Place, listed, require_one_per_host
+from sengu.models.base.spec.blocks import Place, listed, require_distinct_hosts
 from sengu.models.base.system import PlacedProgram
 from sengu.models.mysql_router.system import MYSQL_ROUTER
 from sengu.sim.clock import from_seconds
@@ -58,4 +58,4 @@ class MySqlRouterSpec(StrictModel):
         if name not in design.group_replication:
             known = listed(design.group_replication)
             raise FieldError(place, f"unknown group-replication '{name}'; the design has {known}")
-        require_one_per_host("MySQL Router of", design.mysql_router, place)
+        require_distinct_hosts(self.hosts, (*place, "hosts"))

@@ -12,6 +12,7 @@ MYSQL_ROUTER: Final = System(
     singular="MySQL Router",
     plural="MySQL Routers",
     letter="Ro",
+    shares_hosts=True,
     role="MySQL Router, through which applications connect",
     name="mysql_router",
     evidence=Evidence(

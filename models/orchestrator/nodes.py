@@ -86,7 +86,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
         self.unblocked = Alarm(kernel, f"{self.path}/active-period")
         self.unblocked.arm(0)
         self.election = Timer(kernel, f"{self.path}/election")
-        make = partial(infra.table.make, "orchestrator")
+        make = partial(infra.table.make, "orchestrator", group=store.name)
         self.programs = tuple(
             Orchestrator(make(host, self.spec.restart), self) for host in self.spec.hosts
         )

@@ -28,7 +28,7 @@ from sengu.models.base.spec.base import (
     SupervisorDelay,
     YesNo,
 )
-from sengu.models.base.spec.blocks import Place, listed, require_one_per_host, require_server
+from sengu.models.base.spec.blocks import Place, listed, require_distinct_hosts, require_server
 from sengu.models.base.system import PlacedProgram
 from sengu.models.orchestrator.system import ORCHESTRATOR
 from sengu.sim.clock import from_seconds
@@ -166,7 +166,7 @@ class OrchestratorSpec(StrictModel):
             )
         if not design.mysql[name].gtid_mode:
             raise FieldError(place, f"Orchestrator needs gtid-mode: yes in mysql '{name}'")
-        require_one_per_host("Orchestrator of", design.orchestrator, place)
+        require_distinct_hosts(self.hosts, (*place, "hosts"))
         for host in self.promotion_rules:
             require_server(host, design.mysql[name].hosts, (*place, "promotion_rules", host))
         before = list_actions(self.pre_failover_processes)

@@ -57,6 +57,7 @@ ORCHESTRATOR: Final = System(
     singular="Orchestrator",
     plural="Orchestrators",
     letter="O",
+    shares_hosts=True,
     role="Orchestrator, which monitors MySQL and promotes a replica",
     name="orchestrator",
     evidence=Evidence(

@@ -17,7 +17,7 @@ from sengu.models.base.spec.base import (
     StrictModel,
     SupervisorDelay,
 )
-from sengu.models.base.spec.blocks import Place, listed, require_one_per_host, require_server
+from sengu.models.base.spec.blocks import Place, listed, require_distinct_hosts, require_server
 from sengu.models.base.system import PlacedProgram
 from sengu.models.proxysql.system import INTERVALS, PROXYSQL
 from sengu.sim.clock import from_seconds
@@ -119,6 +119,6 @@ class ProxySqlSpec(StrictModel):
             for program in design.programs()
             if program.group == name and program.system.stores_data
         ]
-        require_one_per_host("ProxySQL of", design.proxysql, place)
+        require_distinct_hosts(self.hosts, (*place, "hosts"))
         for host in self.weights:
             require_server(host, servers, (*place, "weights", host))

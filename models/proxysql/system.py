@@ -19,6 +19,7 @@ PROXYSQL: Final = System(
     singular="ProxySQL",
     plural="ProxySQLs",
     letter="Q",
+    shares_hosts=True,
     role="ProxySQL, through which applications connect",
     name="proxysql",
     evidence=Evidence("ProxySQL", Level.SOURCE_ONLY, "ProxySQL was never run."),

@@ -49,7 +49,8 @@ class Sentinels(ManagerOf[RedisStore]):
         scripts = _reconfig_scripts(infra, store, clusters)
         self.group = SentinelGroup(self.kernel, store.name, instances, master, *scripts)
         for program in sorted(spec.processes):
-            process = infra.table.make(program, spec.processes[program], spec.restart)
+            host = spec.processes[program]
+            process = infra.table.make(program, host, spec.restart, group=store.name)
             process.start()
             self.group.add(process, spec, infra.network, master)
         self.group.settle()

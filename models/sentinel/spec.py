@@ -61,7 +61,9 @@ class SentinelSpec(StrictModel):
     parallel_syncs: int = Field(default=1, ge=1)
     """The number of replicas that are pointed to the new master at the same time."""
     processes: dict[Name, Name] = Field(examples=[["a", "b", "c"]])
-    """The host of each Sentinel, by process name. Names must be unique on a host."""
+    """The host of each Sentinel, by process name. If two groups use the same name on one host,
+    the group's name is appended: `s3-cache`.
+    """
     started_apart: Duration | None = None
     """The interval between Sentinel startups. Use it to model a freshly started cluster, as in a
     lab. Default: they started long ago, so their PINGs are independent

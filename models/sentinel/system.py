@@ -59,6 +59,7 @@ SENTINEL: Final = System(
     singular="Sentinel",
     plural="Sentinels",
     letter="S",
+    shares_hosts=True,
     role="Redis Sentinel, which monitors Redis and promotes a replica",
     name="sentinel",
     evidence=Evidence(

@@ -26,7 +26,7 @@ def build_instances(infra: Infrastructure) -> dict[str, tuple[Application, ...]]
         spec = infra.design.applications[name]
         instances = []
         for program in sorted(spec.instances):
-            process = infra.table.make(program, spec.instances[program], spec.restart)
+            process = infra.table.make(program, spec.instances[program], spec.restart, group=name)
             public = spec.traffic == "public"
             to_users = infra.network.route(process.host.name, PUBLIC) if public else None
             instances.append(Application(infra.kernel, name, process, spec, to_users))

@@ -11,6 +11,7 @@ from sengu.sim.clock import NS_PER_S, YEAR_NS, format_duration
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
+    from sengu.models.base.system import PlacedProgram
 
 MAX_FSYNC_NS: Final = 60 * NS_PER_S
 MIN_SWAP_INTERVAL_NS: Final = 60 * NS_PER_S
@@ -25,6 +26,7 @@ def check_design(design: DesignSpec) -> None:
     for place, _, block in design.blocks():
         if hasattr(block, "check_references"):
             block.check_references(design, place)
+    _check_processes(design)
     _check_operator(design)
     _check_durations(design)
 
@@ -54,6 +56,19 @@ def _check_names(design: DesignSpec) -> None:
         if blocks.setdefault(name, block) != block:
             message = f"'{name}' is already the name of a {blocks[name]} store; rename one of them"
             raise FieldError((block, name), message)
+
+
+def _check_processes(design: DesignSpec) -> None:
+    first: dict[tuple[str, str], PlacedProgram] = {}
+    for program in design.programs():
+        other = first.setdefault((program.process, program.host), program)
+        if other is not program:
+            owner = f" of '{other.group}'" if other.group else ""
+            raise FieldError(
+                program.place,
+                f"'{program.host}' already runs the {other.system.singular}{owner}, and only one "
+                f"{other.process} for each host can be simulated; use another host",
+            )
 
 
 def _check_operator(design: DesignSpec) -> None:

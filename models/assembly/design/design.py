@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, ClassVar
 
@@ -14,7 +15,7 @@ from sengu.models.assembly.design.provenance import ProvenanceSpec
 from sengu.models.base.people.operator import OperatorSpec
 from sengu.models.base.spec.base import Name, StrictModel
 from sengu.models.base.spec.cache import cache_per_design
-from sengu.models.base.system import PlacedProgram, System
+from sengu.models.base.system import PlacedProgram, System, qualified_name
 from sengu.models.cloudnative_pg.spec import CloudNativePgSpec
 from sengu.models.consul.spec import ConsulSpec
 from sengu.models.endpoint.spec import EndpointSpec
@@ -262,4 +263,10 @@ def _list_programs(design: DesignSpec) -> tuple[PlacedProgram, ...]:
             else program
             for program in programs
         ]
-    return tuple(programs)
+    names = Counter((program.process, program.host) for program in programs)
+    return tuple(
+        program._replace(process=qualified_name(program.process, program.group))
+        if program.system.shares_hosts and names[program.process, program.host] > 1
+        else program
+        for program in programs
+    )

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
+from sengu.models.base.system import qualified_name
 from sengu.sim.distributions import Distribution, Uniform
 from sengu.sim.engine import Kernel
 from sengu.sim.network import Network
@@ -69,13 +70,19 @@ class ProcessTable:
         *,
         boots: bool = True,
         runs: str = "",
+        group: str = "",
     ) -> Process:
         """Create the process ``program@host``.
 
         ``restart`` is the supervisor's restart delay, if it has one. ``boots`` is false if another
         program starts the process. ``runs`` is the kind of program, if ``program`` is a custom
-        process name.
+        process name. ``group`` is its block, if other blocks may run the same program on this host.
         """
+        qualified = qualified_name(program, group)
+        if group and any(
+            (placed.process, placed.host) == (qualified, host) for placed in self.design.programs()
+        ):
+            program, runs = qualified, program
         name = f"{program}@{host}"
         if name in self.by_name:
             raise ValueError(f"two processes are called {name}")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Any
 
 from sengu.models.base.spec.base import FieldError, StrictModel
 from sengu.models.base.spec.cache import cache_per_design
@@ -63,19 +62,9 @@ def require_server(host: str, hosts: Iterable[str], place: Place) -> None:
 
 
 def require_distinct_hosts(hosts: Sequence[str], place: Place) -> None:
-    """Raise FieldError if the servers of a data store share a host."""
+    """Raise FieldError if a block lists a host twice."""
     if len(set(hosts)) < len(hosts):
         raise FieldError(place, "a host is listed twice")
-
-
-def require_one_per_host(program: str, blocks: Mapping[str, Any], place: Place) -> None:
-    """Raise FieldError if a host of the block at ``place`` already runs ``program``."""
-    name, hosts = str(place[-1]), {key: block.hosts for key, block in blocks.items()}
-    for number, host in enumerate(hosts[name]):
-        if other := find_earlier_block(host, number, name, hosts):
-            raise FieldError(
-                (*place, "hosts", number), f"'{host}' already runs the {program} '{other}'"
-            )
 
 
 def find_earlier_block(

@@ -121,7 +121,7 @@ class RoutingProxies(dict[str, list[P]], Generic[P]):
         for name, spec in sorted(blocks.items()):
             self[name] = []
             for host in spec.hosts:
-                process = infra.table.make(program, host, spec.restart)
+                process = infra.table.make(program, host, spec.restart, group=name)
                 proxy = make(process, spec, context.stores[name], infra.network)
                 process.start()
                 proxy.settle()

@@ -57,10 +57,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("it could never accept a write", ("redis-cluster.carts.min-replicas-to-write=2",)),
     ("'sessions' has no mysql-router", (f"{STORES}.sessions={USE}router}}",)),
     ("unknown group-replication 'x'", ("mysql-router.x=[web01]",)),
-    (
-        "already runs the MySQL Router of 'stock'",
-        ("group-replication.more=[api02]", "mysql-router.more=[web01]"),
-    ),
+    ("hosts: a host is listed twice", ("mysql-router.stock.hosts=[web01, web01]",)),
     (
         "resolver 'cluster' must be used for redis-cluster stores",
         (f"{STORES}.sessions={USE}cluster}}",),
@@ -78,15 +75,13 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("unknown mysql 'x'", ("orchestrator.x=[web01]",)),
     ("'shop-db' is already managed by mysqlfailover", ("orchestrator.shop-db=[web01]",)),
     ("Orchestrator needs gtid-mode", ("mysql.reviews.gtid-mode=no",)),
-    ("already runs the Orchestrator of 'reviews'", ("orchestrator.reviews.hosts=[ops01, ops01]",)),
+    ("hosts: a host is listed twice", ("orchestrator.reviews.hosts=[ops01, ops01]",)),
     (
         "'db01' is not a server of the group",
         ("orchestrator.reviews.promotion-rules={db01: prefer}",),
     ),
-    (
-        "already runs the ProxySQL of 'invoices'",
-        ("galera.more=[db09]", "hosts.db09=west", "proxysql.more=[api01]"),
-    ),
+    ("hosts: a host is listed twice", ("proxysql.invoices.hosts=[api01, api01]",)),
+    ("only one mysql for each host", ("galera.more=[db01]",)),
     (
         "Orchestrator has not chosen yet",
         ("orchestrator.reviews.pre-failover-processes=make-new-master-writable",),
