@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Container
 from typing import NamedTuple
 
 from sengu.experiments.simulation.world.world import World
@@ -28,27 +29,41 @@ class RestState(NamedTuple):
         return len({*self.masters} ^ {*other.masters}), len({*self.details} ^ {*other.details})
 
 
-def read_rest_state(world: World) -> RestState:
-    """Return the state of a world in which no event is scheduled."""
-    details = [f"service {world.service.availability_class}"]
+def read_rest_state(world: World, subjects: Container[str] | None = None) -> RestState:
+    """Return the state of a world in which no event is scheduled.
+
+    With ``subjects``, return only the state of these stores, addresses, hosts and processes.
+    """
+
+    def counts(subject: str) -> bool:
+        return subjects is None or subject in subjects
+
+    managers = {store: manager for store, manager in world.managers.items() if counts(store)}
+    details = [f"service {world.service.availability_class}"] * (subjects is None)
     monitored: set[str] = set()
-    for store, manager in world.managers.items():
+    for store, manager in managers.items():
         views = manager.retained_state
         monitored.update(views)
         # Monitors with the same view are interchangeable.
         texts = sorted(json.dumps(view) for view in views.values() if view is not None)
         details.append(f"monitors {store} {texts}")
-    for name, front in world.frontends.items():
-        details.append(f"front {name} {json.dumps(front.retained_state, sort_keys=True)}")
+        if subjects is not None:
+            is_served = all(pool.success_share >= 1.0 for pool in world.service.pools[store])
+            details.append(f"service {store} {manager.is_protected} {is_served}")
+    for block, front in world.frontends.items():
+        entries = (front.retained_state or {}).items()
+        details += (f"front {block} {name} {entry}" for name, entry in entries if counts(name))
     for name, script in world.scripts.items():
         details.append(f"script {name} {script.process.running} {script.over}")
     for name, process in world.processes.items():
-        if not process.alive and process.path not in monitored:
+        if counts(name) and not process.alive and process.path not in monitored:
             details.append(f"dead {name}")
     if world.consul and not world.stores and (leader := world.consul.leader):
         details.append(f"leader {leader.path}")
-    details += (f"dormant {fault.cause}/{fault.target}" for fault in world.board.faults)
-    return RestState(read_masters(world), tuple(sorted(details)))
+    faults = (fault for fault in world.board.faults if counts(fault.target))
+    details += (f"dormant {fault.cause}/{fault.target}" for fault in faults)
+    masters = (address for manager in managers.values() for address in manager.store.masters)
+    return RestState(tuple(sorted(masters)), tuple(sorted(details)))
 
 
 def read_masters(world: World) -> tuple[str, ...]:

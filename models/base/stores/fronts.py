@@ -30,8 +30,8 @@ class Front(Protocol):
         """The timeline lanes of these proxies or addresses."""
 
     @property
-    def retained_state(self) -> object:
-        """JSON-serialisable state left by earlier incidents, such as the holder of an address."""
+    def retained_state(self) -> Mapping[str, object] | None:
+        """What earlier incidents left in each entry of the block, such as an address's holder."""
 
 
 class BuildContext(NamedTuple):

@@ -1,0 +1,191 @@
+"""The parts of a design: groups of programs whose state a fault can change or depend on.
+
+Each data store is a part, with its manager and the virtual IPs on its hosts. All other programs
+form the part `SHARED`. A design with at most one data store is a single part.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from functools import cached_property
+from typing import Any, Final
+
+from sengu.models.assembly.design.checks import check_design
+from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.spec.base import FieldError
+from sengu.models.base.system import PlacedProgram
+
+SHARED: Final = ""
+
+_FLOATING: Final = ("keepalived", "vip_manager")
+_NOT_NAMED_BY_STORE: Final = ("applications", "haproxy", "scripts", *_FLOATING)
+_CONSUL_SERVERS: Final = ("consul", "servers")
+_COORDINATION: Final = (("etcd", "members"), ("kubernetes", "control-plane"), _CONSUL_SERVERS)
+
+
+class DesignParts:
+    """The parts of one design; ``names`` lists them, sorted."""
+
+    def __init__(self, design: DesignSpec) -> None:
+        self._design = design
+        self._stores = frozenset(design.stores if len(design.stores) > 1 else ())
+        self._programs = {program: self._stores_of(program) for program in design.programs()}
+        on_host = defaultdict[str, frozenset[str]](frozenset)
+        for program, stores in self._programs.items():
+            on_host[program.host] |= stores
+        self._addresses = {
+            name: _owner(frozenset().union(*(on_host[host] for host in spec.hosts)))
+            for block in _FLOATING
+            for name, spec in getattr(design, block).items()
+        }
+        for program in self._programs:
+            if program.place[0] in _FLOATING:
+                self._programs[program] = frozenset({self._addresses[program.group]})
+                on_host[program.host] |= self._programs[program]
+        self._touched = {host: on_host[host] or frozenset({SHARED}) for host in design.hosts}
+        for program, parts in self._programs.items():
+            self._touched[f"{program.process}@{program.host}"] = (
+                parts or self._touched[program.host]
+            )
+        for name, host in design.hosts.items():
+            self._touched[host.site] = (
+                self._touched.get(host.site, frozenset()) | self._touched[name]
+            )
+        self.names = tuple(sorted({*self._stores}.union(*self._touched.values())))
+
+    def touched_by(self, target: str) -> frozenset[str]:
+        """Return the parts that a fault of a host, process, site or link touches.
+
+        Several targets are joined by commas. Any other kind of target touches all parts.
+        """
+        if target in self._touched:
+            return self._touched[target]
+        if ", " in target:
+            return frozenset().union(*map(self.touched_by, target.split(", ")))
+        links = (
+            self._touched[target[:place]] | self._touched[target[place + 1 :]]
+            for place, character in enumerate(target)
+            if character == "-" and {target[:place], target[place + 1 :]} <= self._touched.keys()
+        )
+        return frozenset().union(*links) or frozenset(self.names)
+
+    def subjects_of(self, part: str) -> frozenset[str] | None:
+        """Return the stores, addresses, hosts and processes whose state belongs to a part.
+
+        Returns None if the design is a single part.
+        """
+        if len(self.names) == 1:
+            return None
+        owners = {name: _owner(parts) for name, parts in self._touched.items()} | self._addresses
+        owners |= {store: store for store in self._stores}
+        return frozenset(name for name, owner in owners.items() if owner == part)
+
+    def design_of(self, part: str) -> DesignSpec:
+        """Return a smaller design in which the faults of a part alone have the same effect.
+
+        The other data stores are left out, unless a host of the part also runs something else,
+        such as an application, that may depend on them.
+        """
+        design = self._design
+        if part == SHARED or part in self._with_neighbours:
+            return design
+        kept = next(
+            {name, *design.parts_of(name)}
+            for name in design.used_stores
+            if part in design.parts_of(name)
+        )
+        dropped = {*design.stores, *design.used_stores} - kept
+        unused = {
+            program.place[: 1 + bool(program.group)]
+            for program, parts in self._programs.items()
+            if parts and parts <= dropped and program.place[0] != "consul"
+        }
+        with suppress(FieldError):
+            smaller = _drop_idle_hosts(_drop_stores(design, dropped, unused))
+            check_design(smaller)
+            return smaller
+        return design
+
+    def _stores_of(self, program: PlacedProgram) -> frozenset[str]:
+        """Return the data stores that a program belongs to, or whose leader it records."""
+        design, block = self._design, program.place[0]
+        if program.place[:2] in _COORDINATION:
+            return self._stores & {*design.patroni, *design.cloudnative_pg}
+        if block == "mysqlfailover":
+            return self._stores & {design.mysqlfailover[program.group].of}
+        return self._stores & ({program.group} if block not in _NOT_NAMED_BY_STORE else set())
+
+    @cached_property
+    def _with_neighbours(self) -> set[str]:
+        """The parts with a host that also runs a program on which other stores may depend."""
+        return {
+            _owner(self._touched[program.host])
+            for program, parts in self._programs.items()
+            if program.place[:2] == _CONSUL_SERVERS
+            or not (parts or program.place[0] in ("consul", "names"))
+        }
+
+
+def _owner(parts: frozenset[str]) -> str:
+    return min(parts) if len(parts) == 1 else SHARED
+
+
+def _drop_stores(
+    design: DesignSpec, stores: set[str], blocks: set[tuple[str | int, ...]]
+) -> DesignSpec:
+    """Remove some stores and blocks, and what refers to them; the result is not validated."""
+    update: dict[str, Any] = {"title": "", "description": "", "provenance": None}
+    for key in {str(place[0]) for place in blocks}:
+        entries = getattr(design, key)
+        update[key] = None
+        if isinstance(entries, dict):
+            update[key] = {name: entries[name] for name in entries if (key, name) not in blocks}
+    design = design.model_copy(update=update)
+    update["applications"] = {
+        name: _keep(application, "stores", lambda store, _: store not in stores)
+        for name, application in design.applications.items()
+    }
+    proxies = {
+        name: _keep(proxy, "listen", lambda _, section: section.of not in stores)
+        for name, proxy in design.haproxy.items()
+    }
+    update["haproxy"] = {name: proxy for name, proxy in proxies.items() if proxy.listen}
+    idle = proxies.keys() - update["haproxy"].keys()
+    update["keepalived"] = {
+        name: instance
+        for name, instance in design.keepalived.items()
+        if all(script.of not in idle for script in instance.track_script.values())
+    }
+    update["vip_manager"] = design.vip_manager if design.patroni else {}
+    if design.consul:
+        update["consul"] = _keep(design.consul, "services", lambda _, entry: entry.of not in stores)
+    if design.hosts_file:
+        update["hosts_file"] = _keep(
+            design.hosts_file, "entries", lambda name, _: name not in stores
+        )
+    if operator := design.operator:
+        by_hand = tuple(store for store in operator.promote_by_hand if store not in stores)
+        moves = operator.move_sentinels if design.sentinel else None
+        changes = {"promote_by_hand": by_hand, "move_sentinels": moves}
+        update["operator"] = operator.model_copy(update=changes)
+    return design.model_copy(update=update)
+
+
+def _keep(spec: Any, field: str, is_kept: Callable[[str, Any], bool]) -> Any:
+    """Return a copy of a block with only some entries in one of its mappings."""
+    entries: Mapping[str, Any] = getattr(spec, field)
+    kept = {name: entry for name, entry in entries.items() if is_kept(name, entry)}
+    return spec.model_copy(update={field: kept})
+
+
+def _drop_idle_hosts(design: DesignSpec) -> DesignSpec:
+    """Remove the hosts that nothing uses or names; every site keeps at least one."""
+    text = design.model_dump_json(exclude={"hosts"})
+    used = {program.host for program in design.programs()}
+    used |= {name for name in design.hosts if f'"{name}"' in text}
+    for site in {*design.sites} - {design.hosts[name].site for name in used}:
+        used.add(min(name for name, host in design.hosts.items() if host.site == site))
+    smaller: DesignSpec = _keep(design, "hosts", lambda name, _: name in used)
+    return smaller
