@@ -55,6 +55,7 @@ def samples(releases: Path) -> dict[str, Any]:
         **_clusters(releases / "0.4.0"),
         **_chains_and_repositories(releases / "0.5.0"),
         **_service_lives(releases / "0.6.0"),
+        **_annual_model(releases / "0.7.0"),
     }
 
 
@@ -212,4 +213,27 @@ def _service_lives(release: Path) -> dict[str, Any]:
         "service_years": lives.tables.runs,
         "rate_range": lives.summary().of("counter").rate_range("unserved_minutes_per_year"),
         "placed": sengu.draft(release / "configurations/cache", places=sentinels),
+    }
+
+
+@one_trial_each()
+def _annual_model(release: Path) -> dict[str, Any]:
+    lone, profile = sengu.design(release / "designs/lone.yaml"), release / "designs/two-faults.yaml"
+    callers = sengu.design(release / "designs/callers.yaml").spec
+    fenced = sengu.design(release / "designs/fenced.yaml").spec
+    near = lone.set("hosts.web1", "east", name="near")
+    annual = sengu.run([lone, near], profile, slo=0.999, workers=1)
+    rates = {"profile.faults.crash.mtbf": ["300d", "900d"]}
+    return {
+        "fencing": fenced.mysqlfailover["monitor"].fencing,
+        "caller": callers.applications["web"].calls["api"],
+        "dns_config": callers.consul.dns_config,
+        "http_check": callers.consul.services["api"].http_check,
+        "annual": annual,
+        "annual_frame": annual.frame,
+        "annual_downtime": annual.downtime.estimate,
+        "annual_slo": annual.slo_results.frame,
+        "annual_comparison": annual.compare().by_design,
+        "annual_sweep": sengu.sweep(lone, profile, rates, workers=1).frame,
+        "stored_risk": sengu.open_study(release / "studies/annual/results").split_brain_risk.high,
     }

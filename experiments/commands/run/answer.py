@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import warnings
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
 from shlex import quote
@@ -60,7 +61,7 @@ from sengu.experiments.study.analysis.promise import AT_MOST, Promise, check_slo
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
 from sengu.experiments.study.analysis.sweep import render_sweep, swept_values
 from sengu.experiments.study.analysis.sweep_conclusion import CONCLUSION_METRICS, conclude
-from sengu.experiments.study.analysis.sweep_metrics import read_sweep_points
+from sengu.experiments.study.analysis.sweep_metrics import add_sweep_metrics, read_sweep_points
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.execution import Execution, end_study
 from sengu.experiments.study.result import StudyResult, read_provenance
@@ -275,8 +276,11 @@ class Results(AnnualResults):
         return Summary(self._stored.summaries(), self.notes)
 
     def overview(self) -> Overview:
-        """Return the main metrics with one row per design, for many designs or a sweep."""
-        return Overview(read_sweep_points(self._stored))
+        """Return the main metrics with one row per design, for many designs or a sweep.
+
+        It prints the headline figures. Its ``frame`` has every metric of :meth:`summary`.
+        """
+        return _StudyOverview(self._stored)
 
     def compare(self) -> Comparison:
         """Compare the designs, using common random numbers.
@@ -604,11 +608,31 @@ class Overview(Summary):
 
     def parts(self) -> Iterable[Table | str]:
         tables: list[Table | str] = []
-        for profile in dict.fromkeys(summary.profile for summary in self.designs):
-            summaries = [summary for summary in self.designs if summary.profile == profile]
+        points = self._list_rows()
+        for profile in dict.fromkeys(summary.profile for summary in points):
+            summaries = [summary for summary in points if summary.profile == profile]
             runs = "/".join(
                 str(number) for number in sorted({summary.runs for summary in summaries})
             )
             unit = "incidents" if summaries[0].observation == INCIDENT else "runs"
             tables.append(render_sweep(summaries, f"under {profile}, {runs} {unit} per point"))
         return tables
+
+    def _list_rows(self) -> list[DesignSummary]:
+        return self.designs
+
+
+class _StudyOverview(Overview):
+    """An overview that simulates whole years only when ``designs`` or ``frame`` needs them."""
+
+    def __init__(self, stored: StudyResult) -> None:
+        self._stored, self.notes = stored, ()
+
+    def _list_rows(self) -> list[DesignSummary]:
+        return read_sweep_points(self._stored)
+
+    @cached_property
+    def designs(self) -> list[DesignSummary]:  # type: ignore[override]
+        years = add_sweep_metrics(self._stored.directory, self._stored.summaries())
+        rows = {(row.design, row.profile): row.numbers for row in self._list_rows()}
+        return [replace(p, numbers=rows.get((p.design, p.profile), {}) | p.numbers) for p in years]

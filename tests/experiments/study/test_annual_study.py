@@ -179,3 +179,16 @@ def test_the_estimates_do_not_depend_on_the_executor(execution, monkeypatch) -> 
     monkeypatch.undo()
     alone = sengu.sweep(SHOP, CRASHES, {QUORUM: [2, 3]}, workers=1)
     assert str(sengu.sweep(SHOP, CRASHES, {QUORUM: [2, 3]}, **execution)) == str(alone)
+
+
+def test_an_overview_has_every_metric_of_the_summary() -> None:
+    """A program that reads `availability` from the table of a sweep would end in a KeyError."""
+    results = sengu.run(SHOP, CRASHES, workers=1)
+    assert "incidents per point" in words(results.overview())
+    assert not results._stored.has_years
+    overview, summary = (
+        x.frame.set_index("metric") for x in (results.overview(), results.summary())
+    )
+    assert overview.loc[summary.index, "estimate"].equals(summary["estimate"])
+    assert {*overview["runs"]} == {100}
+    assert "split_brain_written_s_per_year" in overview.index
