@@ -4,20 +4,20 @@ A world is a graph of a few thousand objects. A checkpoint traverses it and save
 container entry and closure variable. Restoring writes them back in place, which takes a tenth of
 the time of building a world.
 
-State that cannot be restored, such as a suspended generator or the fields of a C type, raises
-SnapshotError.
+State that cannot be restored, such as a generator, an iterator, a ``functools.cache`` or the fields
+of another C type, raises SnapshotError. Modules and classes are not saved, so they must hold no
+state of a world: a cache at that level may only map immutable values to immutable values.
 """
 
 from __future__ import annotations
 
+import builtins
 import copyreg
 import gc
 from collections import deque
 from collections.abc import Callable, Collection, Iterable
 from enum import Enum
-from functools import cache, partial
-from hashlib import blake2b
-from itertools import count
+from functools import cache, cached_property, partial
 from operator import call
 from types import (
     BuiltinFunctionType,
@@ -30,15 +30,7 @@ from types import (
 )
 from typing import Any, Final, NamedTuple
 
-_STATELESS: Final = (
-    *(str, bytes, int, float, NoneType, type, ModuleType, Enum),
-    # Only ever copied, never updated (streams.py).
-    blake2b,
-    # Counters may keep advancing: only the order of their values matters.
-    count,
-    # Cached results remain valid after a restore.
-    type(cache(id)),
-)
+_STATELESS: Final = (str, bytes, int, float, NoneType, type, ModuleType, Enum)
 """Types at which the traversal stops. It also stops at frozen pydantic models, such as a design."""
 
 _IMMUTABLE_CONTAINERS: Final = (
@@ -69,7 +61,8 @@ class Checkpoint:
         self._saved_contents: list[object] = []
         self._cells: list[tuple[CellType, object]] = []
         self._slots: dict[Callable[[list[tuple[object, ...]]], None], list[tuple[object, ...]]] = {}
-        visited: dict[int, object] = {}
+        self._unassigned: list[tuple[object, str]] = []
+        visited: dict[int, object] = {id(vars(builtins)): builtins}
         pending: list[Any] = [root]
         while pending:
             obj = pending.pop()
@@ -87,11 +80,16 @@ class Checkpoint:
             cell.cell_contents = value
         for write, rows in self._slots.items():
             write(rows)
+        for obj, name in self._unassigned:
+            if hasattr(obj, name):
+                delattr(obj, name)
 
     # Each of these methods saves an object's state and returns the objects that it references.
 
     def _save_function(self, obj: FunctionType) -> Iterable[object]:
-        return (*(obj.__closure__ or ()), obj.__defaults__, obj.__kwdefaults__)
+        # The globals of a user's script belong to its world, not to an imported module.
+        own_globals = None if "__spec__" in obj.__globals__ else obj.__globals__
+        return (*(obj.__closure__ or ()), obj.__defaults__, obj.__kwdefaults__, own_globals)
 
     def _save_cell(self, obj: CellType) -> Iterable[object]:
         try:
@@ -103,15 +101,20 @@ class Checkpoint:
 
     def _save_mapping(self, obj: dict[object, object]) -> Iterable[object]:
         self._save_contents(obj.clear, obj.update, obj.copy())
-        return (*obj, *obj.values())
+        return (*obj, *obj.values(), *self._save_subclass_state(obj))
 
     def _save_set(self, obj: set[object]) -> Iterable[object]:
         self._save_contents(obj.clear, obj.update, obj.copy())
-        return obj
+        return (*obj, *self._save_subclass_state(obj))
 
     def _save_sequence(self, obj: list[object] | deque[object]) -> Iterable[object]:
         self._save_contents(obj.clear, obj.extend, list(obj))
-        return obj
+        return (*obj, *self._save_subclass_state(obj))
+
+    def _save_subclass_state(self, obj: object) -> Iterable[object]:
+        if type(obj) in (dict, list, set, deque):
+            return ()
+        return (*self._save_attributes(obj), getattr(obj, "default_factory", None))
 
     def _save_contents(
         self, clear: Callable[[], None], fill: Callable[[Any], None], contents: Collection[object]
@@ -130,8 +133,8 @@ class Checkpoint:
         try:
             row, constant = slots.row(obj), slots.constant(obj)
         except AttributeError:
-            # Skip unassigned slots: they are always assigned before they are read.
             assigned = frozenset(name for name in _slot_names(cls) if hasattr(obj, name))
+            self._unassigned += ((obj, name) for name in _slot_names(cls) if name not in assigned)
             slots = _slots(cls, assigned)  # type: ignore[arg-type]
             row, constant = slots.row(obj), slots.constant(obj)
         if len(row) > 1:
@@ -168,11 +171,17 @@ def _find_saver(cls: type) -> Saver | None:
     if issubclass(cls, list | deque):
         return Checkpoint._save_sequence
     parameters = getattr(cls, "__dataclass_params__", None)
-    if issubclass(cls, _IMMUTABLE_CONTAINERS) or (parameters is not None and parameters.frozen):
+    is_frozen = parameters is not None and parameters.frozen and not _has_cached_property(cls)
+    if issubclass(cls, _IMMUTABLE_CONTAINERS) or is_frozen:
         return Checkpoint._save_frozen
     if _count_visible_words(cls) < cls.__basicsize__ // _WORD:
         raise SnapshotError(f"{cls.__module__}.{cls.__qualname__} has state outside its attributes")
     return Checkpoint._save_attributes
+
+
+def _has_cached_property(cls: type) -> bool:
+    members = (member for base in cls.__mro__ for member in vars(base).values())
+    return any(isinstance(member, cached_property) for member in members)
 
 
 def _count_visible_words(cls: type) -> int:

@@ -20,7 +20,6 @@ from collections.abc import Callable
 from functools import lru_cache
 from hashlib import blake2b
 from heapq import heappop, heappush
-from itertools import count
 from math import inf
 from operator import attrgetter
 from typing import Any, Literal, Protocol
@@ -90,6 +89,24 @@ def _to_integer_ns(time: SimTime) -> int:
     return int(time)
 
 
+class _EventIds:
+    """A counter that a checkpoint can restore, unlike ``itertools.count``."""
+
+    __slots__ = ("_last",)
+
+    def __init__(self) -> None:
+        self._last = -1
+
+    def __next__(self) -> int:
+        self._last += 1
+        return self._last
+
+
+def use_restorable_event_ids(environment: simpy.Environment) -> None:
+    """Replace the event counter of a new SimPy environment, which a checkpoint would refuse."""
+    environment._eid = _EventIds()  # type: ignore[assignment]
+
+
 class ScheduledCall:
     """Handle of a scheduled call. ``call`` is None once it has run or been cancelled."""
 
@@ -139,7 +156,8 @@ class Kernel(simpy.Environment):
         # interrupt to be cancelled. SimPy events stay in SimPy's queue, which orders them; a call
         # in the kernel's queue then steps SimPy's.
         self._calls: list[tuple[int, int, int, ScheduledCall]] = []
-        self._sequence = count()
+        self._sequence = 0
+        use_restorable_event_ids(self)
 
     def claim_rank(self, path: str) -> int:
         """Register an event source and return its rank. Raises ValueError on a hash collision."""
@@ -169,7 +187,8 @@ class Kernel(simpy.Environment):
         # An ``__init__`` would double the cost of this function.
         scheduled = ScheduledCall()
         scheduled.call = call
-        heappush(self._calls, (at_ns, rank, next(self._sequence), scheduled))
+        self._sequence = sequence = self._sequence + 1
+        heappush(self._calls, (at_ns, rank, sequence, scheduled))
         return scheduled
 
     def schedule(

@@ -14,7 +14,7 @@ from simpy.core import SimTime
 from simpy.events import NORMAL, EventPriority
 
 from sengu.sim.clock import NS_PER_S, from_seconds, to_seconds
-from sengu.sim.engine import Kernel, validate_until
+from sengu.sim.engine import Kernel, use_restorable_event_ids, validate_until
 
 
 class Environment(simpy.Environment):
@@ -25,6 +25,7 @@ class Environment(simpy.Environment):
 
     def __init__(self, kernel: Kernel, path: str) -> None:
         super().__init__()
+        use_restorable_event_ids(self)
         self.kernel = kernel
         self._rank = kernel.claim_rank(path)
 

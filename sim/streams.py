@@ -273,15 +273,13 @@ def random_module(stream: StreamRandom) -> ModuleType:
 class Streams:
     """The streams of one replication, created on first use."""
 
-    __slots__ = ("_branches", "_key", "_streams", "replication", "seed")
+    __slots__ = ("_branches", "_prefix", "_streams", "replication", "seed")
 
     def __init__(self, seed: int, replication: int) -> None:
         """Create the streams for one replication of a study."""
         self.seed = seed
         self.replication = replication
-        # The personalisation string separates these hashes from others and versions the encoding.
-        self._key = blake2b(digest_size=KEY_BYTES, person=b"sengu-stream-1")
-        _hash_parts(self._key, (str(seed), str(replication)))
+        self._prefix = _encode_name((str(seed), str(replication)))
         self._streams: dict[tuple[str, ...], Stream] = {}
         self._branches: tuple[int, ...] = ()
 
@@ -295,9 +293,9 @@ class Streams:
         if stream is None:
             if not path:
                 raise ValueError("a stream needs a name that identifies its purpose")
-            key = self._key.copy()
-            _hash_parts(key, path)
-            stream = Stream(key.digest())
+            # The personalisation separates these hashes from others and versions the encoding.
+            name = self._prefix + _encode_name(path)
+            stream = Stream(blake2b(name, digest_size=KEY_BYTES, person=b"sengu-stream-1").digest())
             for number in self._branches:
                 stream.branch(number)
             self._streams[path] = stream
@@ -310,9 +308,10 @@ class Streams:
             stream.branch(number)
 
 
-def _hash_parts(key: blake2b, parts: tuple[str, ...]) -> None:
-    """Add the parts of a name to a hash."""
+def _encode_name(parts: tuple[str, ...]) -> bytes:
+    """Encode the parts of a name. A length prefix makes the encoding unambiguous."""
+    encoded = b""
     for part in parts:
         data = part.encode()
-        # A length prefix makes the encoding unambiguous.
-        key.update(len(data).to_bytes(_INDEX_BYTES, "little") + data)
+        encoded += len(data).to_bytes(_INDEX_BYTES, "little") + data
+    return encoded

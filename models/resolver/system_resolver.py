@@ -9,7 +9,6 @@ file never reaches dnsmasq or Consul. resolv.conf points to 127.0.0.1. If a boot
 from __future__ import annotations
 
 from collections.abc import Callable
-from functools import cache
 from ipaddress import IPv4Interface
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple, Protocol
 
@@ -92,8 +91,7 @@ class SystemResolver(Entity):
         self.hosts = hosts
         self.dns = dns
         own_address = address_of(host.name)
-        # Addresses are fixed by the design.
-        self.prefix_length = cache(lambda target: common_prefix(own_address, address_of(target)))
+        self.prefix_length = lambda target: common_prefix(own_address, address_of(target))
         # Filled while the world is built; the values are observable.
         self.nscd = {}
 

@@ -15,7 +15,7 @@ from sengu.models.script.fingerprint import fingerprint
 from sengu.models.script.moment import Moment
 from sengu.models.script.request import Outcome, Reply, Request
 from sengu.sim.clock import from_seconds
-from sengu.sim.engine import ScheduledCall
+from sengu.sim.engine import ScheduledCall, use_restorable_event_ids
 from sengu.sim.streams import StreamRandom
 
 if TYPE_CHECKING:
@@ -38,6 +38,7 @@ class ScriptEnvironment(simpy.Environment):
 
     def __init__(self, script: Script) -> None:
         super().__init__(initial_time=script.kernel.now)
+        use_restorable_event_ids(self)
         self.name: Final = script.process.host.name
         self.skipped_ns = 0
         self._memory: dict[str, Any] = {}

@@ -6,7 +6,9 @@ import random
 from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from functools import partial
+from functools import cache, cached_property, partial
+from hashlib import blake2b
+from itertools import count
 from typing import Any
 
 import pytest
@@ -40,12 +42,12 @@ class Holder:
 def counter() -> Callable[[], int]:
     counted = 0
 
-    def count() -> int:
+    def increment() -> int:
         nonlocal counted
         counted += 1
         return counted
 
-    return count
+    return increment
 
 
 def test_all_kinds_of_state_are_restored() -> None:
@@ -77,7 +79,16 @@ def closure_with_empty_cell() -> Callable[[], int]:
 
 
 @pytest.mark.parametrize(
-    "obj", [(number for number in range(3)), random.Random(1), iter([1]), closure_with_empty_cell()]
+    "obj",
+    [
+        (number for number in range(3)),
+        random.Random(1),
+        iter([1]),
+        closure_with_empty_cell(),
+        cache(lambda: []),
+        count(),
+        blake2b(),
+    ],
 )
 def test_unrestorable_state_is_rejected(obj: Any) -> None:
     """If this fails, a trial would silently resume in the middle of the previous one."""
@@ -129,6 +140,34 @@ def test_an_object_with_an_unset_slot_is_restored() -> None:
     instance = Late()
     instance.early = 1
     checkpoint = Checkpoint(instance)
-    instance.early = 2
+    instance.early = instance.late = 2
     checkpoint.restore()
     assert instance.early == 1
+    assert not hasattr(instance, "late")
+
+
+def test_state_in_unusual_places_is_restored() -> None:
+    """If this fails, a cached property, a container's attribute or a script's global would carry
+    over from one trial to the next.
+    """
+
+    @dataclass(frozen=True)
+    class Frozen:
+        items: list[int]
+
+        @cached_property
+        def total(self) -> int:
+            return sum(self.items)
+
+    class Table(dict[str, int]):
+        owner = "a"
+
+    script: dict[str, Any] = {"calls": 0}
+    exec("def call():\n    global calls\n    calls += 1\n    return calls", script)
+    frozen, table = Frozen([1]), Table()
+    checkpoint = Checkpoint((frozen, table, script["call"]))
+    frozen.items.append(2)
+    table.owner = "b"
+    assert (frozen.total, script["call"]()) == (3, 1)
+    checkpoint.restore()
+    assert (frozen.total, table.owner, script["call"]()) == (1, "a", 1)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from functools import cache, partial
+from functools import partial
 from itertools import combinations
 from typing import TYPE_CHECKING, Literal
 
@@ -201,13 +201,19 @@ def _build_targets(
     def hand_over(store: str, fenced: bool) -> None:
         switch_over(built[0], store, fenced)
 
-    updater = cache(lambda store: RollingUpdate(built[0], store))
+    updaters: dict[str, RollingUpdate] = {}
+
+    def update(store: str, cause: str) -> None:
+        if store not in updaters:
+            updaters[store] = RollingUpdate(built[0], store)
+        updaters[store].begin(cause)
+
     pods = PodOperations(
         tuple(sorted(name for name, host in infra.design.hosts.items() if host.pod)),
         blocks_drain=lambda pod: blocks_drain(built[0], pod),
         has_hook=lambda pod: has_hook(built[0], pod),
         may_evict=lambda pod, waited_ns: may_evict(built[0], pod, waited_ns),
-        update=lambda store, cause: updater(store).begin(cause),
+        update=update,
     )
     members: dict[str, tuple[str, ...]] = {}
     for program in infra.design.programs():

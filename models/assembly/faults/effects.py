@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterable
-from functools import cache, partial
-from typing import Final
+from functools import partial
+from typing import Final, TypeVar
 
 from sengu.models.assembly.faults.registry import FaultContext, combine_effects, register_effect
 from sengu.models.assembly.faults.targets import Target
@@ -19,6 +19,8 @@ from sengu.sim.network import Path
 from sengu.sim.streams import Stream
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
+
+T = TypeVar("T")
 
 UNKNOWN_STALL_NS: Final = from_seconds(30)
 """The fsync delay of an open-ended disk stall: Linux times out an NVMe or SCSI command after 30 s
@@ -345,12 +347,25 @@ def flap(fault: FaultContext) -> Effect:
     return Effect(toggle, end)
 
 
-def _block(find_paths: Callable[[], Iterable[Path]], *, refuse: bool) -> Effect:
-    """Block the network paths that ``find_paths`` returns.
+def _lazy(find: Callable[[], Iterable[T]]) -> Callable[[], tuple[T, ...]]:
+    """Defer a lookup of paths or routes, which creates them, until the fault first occurs.
 
-    The paths are looked up lazily, because some are created after the effect is built.
+    Unlike with ``functools.cache``, restoring a checkpoint discards the result with the paths.
     """
-    paths = cache(lambda: tuple(find_paths()))
+    found: tuple[T, ...] | None = None
+
+    def get() -> tuple[T, ...]:
+        nonlocal found
+        if found is None:
+            found = tuple(find())
+        return found
+
+    return get
+
+
+def _block(find_paths: Callable[[], Iterable[Path]], *, refuse: bool) -> Effect:
+    """Block the network paths that ``find_paths`` returns."""
+    paths = _lazy(find_paths)
 
     def add(count: int) -> None:
         for path in paths():
@@ -380,7 +395,7 @@ def drop_packets(fault: FaultContext) -> Effect:
     if p_loss == 1.0:
         return _block(partial(fault.targets.paths, fault.target), refuse=False)
     network = fault.targets.network
-    routes = cache(lambda: [network.route(*pair) for pair in fault.targets.routes(fault.target)])
+    routes = _lazy(lambda: [network.route(*pair) for pair in fault.targets.routes(fault.target)])
 
     def begin() -> None:
         for route in routes():
@@ -407,10 +422,8 @@ def drop_packets(fault: FaultContext) -> Effect:
 )
 def add_latency(fault: FaultContext) -> Effect:
     """Add latency in both directions."""
-    paths, added_ns = (
-        cache(partial(fault.targets.paths, fault.target)),
-        fault.options.added_delay_ns or 0,
-    )
+    paths = _lazy(partial(fault.targets.paths, fault.target))
+    added_ns = fault.options.added_delay_ns or 0
 
     def add(delay_ns: int) -> None:
         for path in paths():
