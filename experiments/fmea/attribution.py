@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterable
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.candidates import candidate_fixes, changes_topology, guessed_fixes
 from sengu.experiments.fmea.options import describe_option
-from sengu.experiments.fmea.survey import HINT
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
+    from sengu.models.base.stores.cause import Cause
     from sengu.models.base.system import ProposedChange
 
 MIN_EFFECT: Final = 0.2
@@ -22,30 +21,43 @@ Counterfactual = Callable[[tuple[str, ...]], float | None]
 """Returns the harm of one trial with some overrides; None if they are invalid."""
 
 
-def verify_hints(cause: str, design: DesignSpec, harm: float, harm_with: Counterfactual) -> str:
-    """Remove from ``cause`` each hint whose setting has no effect on ``harm``."""
+class BlamedOption(NamedTuple):
+    """An option that causes a harm: its key, and a label with its value, such as ``quorum: 3``."""
 
-    def verify(hint: re.Match[str]) -> str:
-        words = {*re.findall(r"[\w-]+", hint[0].replace("_", "-"))}
-        for change in (*candidate_fixes(design, ()), *guessed_fixes(design)):
-            if change.settings[0].partition("=")[0].rpartition(".")[2] in words:
-                changed = harm_with(change.settings)
-                if changed is not None and abs(changed - harm) > MIN_EFFECT * harm:
-                    return hint[0]
-        return ""
-
-    return HINT.sub(verify, cause)
+    key: str
+    label: str
 
 
-def find_responsible_setting(
+def option_key(setting: str) -> str:
+    """Return the key of the option that an override changes."""
+    return setting.partition("=")[0].rpartition(".")[2]
+
+
+def verify_options(
+    cause: Cause, design: DesignSpec, harm: float, harm_with: Counterfactual
+) -> Cause:
+    """Return ``cause`` without the suspected options that have no effect on ``harm``."""
+
+    def matters(option: str) -> bool:
+        harms = (
+            harm_with(change.settings)
+            for change in (*candidate_fixes(design, ()), *guessed_fixes(design))
+            if option in change.settings[0].partition("=")[0].split(".")
+        )
+        return any(new is not None and abs(new - harm) > MIN_EFFECT * harm for new in harms)
+
+    return cause.keep_options(matters)
+
+
+def find_responsible_options(
     design: DesignSpec,
     changes: Iterable[ProposedChange],
     harm: float,
     harm_with: Counterfactual,
     *,
     overridden: bool,
-) -> str:
-    """Return the options, with their values, whose change removes most of a harm; else "".
+) -> tuple[BlamedOption, ...]:
+    """Return the options whose change removes most of a harm, if there are any.
 
     Of changes with about the same effect, the first counts, and of its options only those that
     contribute. With ``overridden``, an option at its default is not blamed.
@@ -57,14 +69,16 @@ def find_responsible_setting(
         without = harm_with(tuple(other for other in settings if other != setting))
         return without is None or without > remaining + margin
 
-    least, responsible = harm, ""
+    least, responsible = harm, tuple[BlamedOption, ...]()
     for change in changes:
         named = [] if changes_topology(change) else [*filter(describe, change.settings)]
         remaining = harm_with(change.settings) if named else None
         if remaining is not None and remaining < least - margin:
-            labels = [
-                describe(each) for each in named if contributes(each, change.settings, remaining)
+            options = [
+                BlamedOption(option_key(each), describe(each))
+                for each in named
+                if contributes(each, change.settings, remaining)
             ]
-            if labels:
-                least, responsible = remaining, ", ".join(dict.fromkeys(labels))
+            if options:
+                least, responsible = remaining, tuple(dict.fromkeys(options))
     return responsible

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.fmea.failure_modes import UPGRADE
 from sengu.experiments.fmea.wording import PERSON, FaultRow, OutageDuration, fault_row
 from sengu.experiments.results.formatting import format_seconds, short_number
-from sengu.experiments.simulation.trials.causes import EMPTY_RESTART
 from sengu.experiments.spec.phrases import join_words
 
 if TYPE_CHECKING:
@@ -98,7 +97,7 @@ def describe_effect(outcome: FaultOutcome, harm: HarmKind) -> str:
     """Describe one harm of a fault as a clause."""
     row = fault_row(outcome)
     lost = f"{short_number(row.writes_lost)} acknowledged writes are lost"
-    if harm == "lost writes" and outcome.cause_of(harm).startswith(EMPTY_RESTART):
+    if harm == "lost writes" and outcome.cause_of(harm).kind == "empty-restart":
         return "all data is lost"
     if harm == "lost writes":
         return "an acknowledged write is lost" if row.writes_lost == 1 else f"up to {lost}"

@@ -13,6 +13,7 @@ from sengu.experiments.simulation.trials.causes import CauseRecorder, HarmKind
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
 from sengu.experiments.simulation.world.service_state import ServiceState
+from sengu.models.base.stores.cause import Cause
 from sengu.models.base.stores.stages import Stage
 from sengu.sim.clock import to_seconds
 from sengu.sim.metering import StateMeter
@@ -69,7 +70,7 @@ class Consequences:
         writes_lost_of: the lost writes of each data store that lost any.
         both_s: downtime during a split brain.
         failover_s: the time from the fault until a replica accepted writes; None if none did.
-        causes: the cause of each harm, as a clause.
+        causes: the cause of each harm.
         blocking_stores: the data stores for which users waited.
         extension_ns: how much longer than usual the trial ran, to include a slow recovery.
         new_masters: the host of each store's master at the end, if it has moved.
@@ -90,7 +91,7 @@ class Consequences:
     writes_lost_of: Mapping[str, float] = field(default_factory=dict)
     both_s: float = 0.0
     failover_s: float | None = None
-    causes: Mapping[HarmKind, str] = field(default_factory=dict, compare=False)
+    causes: Mapping[HarmKind, Cause] = field(default_factory=dict, compare=False)
     blocking_stores: tuple[str, ...] = field(default=(), compare=False, kw_only=True)
     extension_ns: int = field(default=0, compare=False, kw_only=True)
     new_masters: Mapping[str, str] = field(default_factory=dict, compare=False)

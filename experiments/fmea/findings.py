@@ -6,7 +6,6 @@ fixes, and the settings that are shown to matter.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -18,14 +17,15 @@ from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.wording import LONG, SOME_TIME, OutageDuration, fault_row
 from sengu.experiments.results.formatting import format_rate
-from sengu.experiments.simulation.trials.causes import EMPTY_RESTART, REPLICATION_LAG
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.annual_effect import AnnualEffect
+    from sengu.experiments.fmea.attribution import BlamedOption
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec
+    from sengu.models.base.stores.cause import Cause
     from sengu.models.base.system import ProposedChange
 
 SHOWN: Final = 3
@@ -47,12 +47,6 @@ PARTITION_ADVICE: Final = (
     "Add a redundant link, or route users away from instances that cannot reach the master "
     "(not simulated)."
 )
-
-_SOLE_INSTANCE: Final = re.compile(
-    r"no instance of (\S+) is running|users cannot reach any instance of (\S+)"
-    r"|(\S+) on \S+ hangs, and no other instance is running"
-)
-"""The causes that all mean that one application lacks a redundant instance."""
 
 
 class Remedy(NamedTuple):
@@ -114,7 +108,7 @@ class Finding(NamedTuple):
         harm: split brain, lost writes or outage.
         when: the fault or chain, such as "When the master's host (a) dies".
         effect: what users see, as a clause.
-        cause: the mechanism. It is printed after a label, since it may begin in lower case.
+        reason: the mechanism, with only those suspected options that are shown to matter.
         outcome: the trials of the costliest fault; ``others``: those of the other faults.
         per_year: the profile's rate for the fault in ``when``; None if it has none.
         assumed: the fault affects only hosts that sengu has assumed.
@@ -123,12 +117,13 @@ class Finding(NamedTuple):
         settings: the overrides that give the design that placement.
         excludes_blips: the profile also has shorter faults of this kind, which ``per_year`` omits.
         rare_faults: its faults that are rare; see `FaultRates.is_rare`.
+        blamed: further options that are shown to cause the harm.
     """
 
     harm: HarmKind
     when: str
     effect: str
-    cause: str
+    reason: Cause
     outcome: FaultOutcome
     others: tuple[FaultOutcome, ...] = ()
     per_year: float | None = None
@@ -138,6 +133,14 @@ class Finding(NamedTuple):
     settings: tuple[str, ...] = ()
     excludes_blips: bool = False
     rare_faults: tuple[str, ...] = ()
+    blamed: tuple[BlamedOption, ...] = ()
+
+    @property
+    def cause(self) -> str:
+        """The mechanism in words. It is printed after a label, since it may begin in lower case."""
+        named = self.reason.root.option
+        labels = (option.label for option in self.blamed if option.key != named)
+        return f"{self.reason.describe(*labels)}."
 
     @property
     def title(self) -> str:
@@ -159,7 +162,7 @@ class Finding(NamedTuple):
         """Whether a partition between sites separates only some users from a working master."""
         is_partial = self.harm == "outage" and bool(fault_row(self.outcome).share)
         is_partition = self.outcome.fault.startswith(("cut ", "partition "))
-        return is_partial and is_partition and " cannot reach the master " in self.cause
+        return is_partial and is_partition and "client-partition" in self.reason.kinds
 
     @property
     def frequency(self) -> str:
@@ -181,7 +184,7 @@ class Finding(NamedTuple):
     @property
     def loses_all_data(self) -> bool:
         """Whether the master restarts empty, and any replicas copy that."""
-        return self.outcome.cause_of(self.harm).startswith(EMPTY_RESTART)
+        return self.reason.kind == "empty-restart"
 
     @property
     def seed(self) -> int:
@@ -232,7 +235,7 @@ def weaknesses_of(outcome: FaultOutcome) -> list[HarmKind]:
     """Return the harms of a fault that exceed those of a normal failover or a planned stop."""
     row = fault_row(outcome)
     harms: list[HarmKind] = []
-    is_lag = outcome.cause_of("lost writes") == REPLICATION_LAG
+    is_lag = outcome.cause_of("lost writes").kind == "replication-lag"
     if row.two_masters >= LONG:
         harms.append("split brain")
     elif row.writes_lost > (MANY_WRITES if is_lag else FEW_WRITES):
@@ -256,7 +259,7 @@ def build_finding(
     if harm is None:
         return None
     when, effect = f"When {describe_fault(outcome, design)}", describe_effect(outcome, harm)
-    return Finding(harm, when, effect, f"{outcome.cause_of(harm)}.", outcome)
+    return Finding(harm, when, effect, outcome.cause_of(harm).keep_options(), outcome)
 
 
 def rank_findings(
@@ -306,10 +309,10 @@ def rank_findings(
         )
         for group in sorted(groups, key=rank, reverse=True)
     ]
-    return _order_for_display(findings, design)
+    return _order_for_display(findings)
 
 
-def _order_for_display(findings: Sequence[Finding], design: DesignSpec) -> list[Finding]:
+def _order_for_display(findings: Sequence[Finding]) -> list[Finding]:
     """Move the findings that must be shown to the front, and repeated root causes to the back.
 
     The costliest outage is shown if there is room, because it explains the downtime.
@@ -324,9 +327,9 @@ def _order_for_display(findings: Sequence[Finding], design: DesignSpec) -> list[
     if outage.per_year and not (outage.is_rare or outage.assumed) and len({0, *required}) < SHOWN:
         required.add(findings.index(outage))
     by_need = sorted(range(len(findings)), key=lambda index: index not in required)
-    firsts: dict[tuple[str, bool], int] = {}
+    firsts: dict[object, int] = {}
     for index in by_need:
-        firsts.setdefault(_root_cause(findings[index], design), index)
+        firsts.setdefault(_root_cause(findings[index]), index)
     others = by_need[len(required) :]
     others.sort(key=lambda index: (findings[index].assumed, index not in firsts.values()))
     order = [*required, *others]
@@ -336,17 +339,17 @@ def _order_for_display(findings: Sequence[Finding], design: DesignSpec) -> list[
     return ordered
 
 
-def _root_cause(finding: Finding, design: DesignSpec) -> tuple[str, bool]:
-    """Return a key that is equal for findings with one root cause.
+def _root_cause(finding: Finding) -> object:
+    """Return a key that is equal for findings with one root cause: the missing safeguard.
 
-    In "A, and B", B is the missing safeguard. Unless it is one named setting, a master that
-    restarts needs a different safeguard from one that was only unreachable.
+    Unless that is one named option, a master that restarts needs a different safeguard from one
+    that was only unreachable.
     """
-    cause = finding.outcome.cause_of(finding.harm, hints=True)
-    if sole := _SOLE_INSTANCE.fullmatch(cause):
-        return sole[sole.lastindex or 0], False
-    root = cause if finding.harm == "outage" else cause.rpartition(", and ")[2]
-    return generalise_cause(root, design), " restarts " in cause and not cause.endswith(")")
+    cause = finding.outcome.cause_of(finding.harm)
+    if cause.kind == "sole-instance":
+        return cause.subject
+    root = cause if finding.harm == "outage" else cause.root
+    return root.mechanism, "restarted-master" in cause.kinds and not root.option
 
 
 def omit_rare(findings: Sequence[Finding]) -> list[Finding]:
@@ -377,7 +380,7 @@ def worst_finding(findings: Iterable[Finding]) -> Finding:
 
 class _Group(NamedTuple):
     harm: HarmKind
-    mechanism: str
+    mechanism: tuple[str, ...]
     is_lasting: bool
     is_assumed: bool
 
@@ -397,12 +400,9 @@ def _group(
         is_assumed = affected_hosts(outcome, design) <= invented
         for harm in select_harms(outcome):
             cause = outcome.cause_of(harm)
-            if harm == "outage" and not fault_row(outcome).share:
-                # In "A, and B", B is the reason why no failover ends a total outage.
-                cause = cause.rpartition(", and ")[2] if " cannot reach " in cause else cause
-            group = _Group(
-                harm, generalise_cause(cause, design), _is_lasting(outcome, harm), is_assumed
-            )
+            if "client-partition" in cause.kinds and not fault_row(outcome).share:
+                cause = cause.root  # the reason why no failover ends a total outage
+            group = _Group(harm, cause.mechanism, _is_lasting(outcome, harm), is_assumed)
             groups.setdefault(group, []).append(outcome)
     return groups
 
@@ -416,16 +416,6 @@ def _is_lasting(outcome: FaultOutcome, harm: HarmKind) -> bool:
     row = fault_row(outcome)
     duration = row.worst if harm == "outage" else row.two_masters
     return harm != "lost writes" and not duration.is_brief
-
-
-def generalise_cause(cause: str, design: DesignSpec) -> str:
-    """Return a cause without its hosts, application instances and counts."""
-    names = {
-        *design.hosts,
-        *(program.process for program in design.programs() if program.place[0] == "applications"),
-    }
-    words = re.findall(r"[\w.-]+", cause)
-    return " ".join(word for word in words if word not in names and not word.isdigit())
 
 
 def _merge(

@@ -7,7 +7,7 @@ from itertools import islice
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.attribution import MIN_EFFECT, find_responsible_setting, verify_hints
+from sengu.experiments.fmea.attribution import MIN_EFFECT, find_responsible_options, verify_options
 from sengu.experiments.fmea.candidates import (
     measure_change,
 )
@@ -157,25 +157,20 @@ def complete_findings(
 def verify_cause(finding: Finding, evaluator: FixEvaluator) -> Finding:
     """Add to a cause the settings whose change alters the harm of the finding's worst trial."""
     outcome, design = finding.outcome, evaluator.design.spec
-    if not (cause := outcome.cause_of(finding.harm, hints=True)):
+    if not (cause := outcome.cause_of(finding.harm)):
         return finding
 
     def harm_with(settings: tuple[str, ...]) -> float | None:
         after = replay_worst(finding, evaluator, settings)
         return after.trials[0].amount_of(finding.harm) if after else None
 
-    cause = verify_hints(cause, design, finding.amount, harm_with)
+    cause = verify_options(cause, design, finding.amount, harm_with)
     # A default explains a wait. Other harms lack a safeguard, which their cause names.
-    overridden = finding.harm != "outage" or finding.is_lasting or cause.endswith(")")
-    changes = list_candidates(finding, design)
-    setting = find_responsible_setting(
-        design, changes, finding.amount, harm_with, overridden=overridden
+    overridden = finding.harm != "outage" or finding.is_lasting or bool(cause.root.option)
+    blamed = find_responsible_options(
+        design, list_candidates(finding, design), finding.amount, harm_with, overridden=overridden
     )
-    if not cause.endswith(")"):
-        cause += f" ({setting})" * bool(setting)
-    elif setting.partition(":")[0] not in cause.rpartition("(")[2].replace("_", "-"):
-        cause = f"{cause.removesuffix(')')}, {setting})"
-    return finding._replace(cause=f"{cause}.")
+    return finding._replace(reason=cause, blamed=blamed)
 
 
 def find_remedy(

@@ -7,7 +7,7 @@ from functools import partial
 from statistics import fmean
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.fmea.attribution import MIN_EFFECT
+from sengu.experiments.fmea.attribution import MIN_EFFECT, option_key
 from sengu.experiments.fmea.candidates import (
     affects,
     are_disjoint,
@@ -25,7 +25,6 @@ from sengu.experiments.fmea.evaluator import (
 from sengu.experiments.fmea.findings import (
     FEW_WRITES,
     Finding,
-    generalise_cause,
 )
 from sengu.experiments.fmea.wording import PERSON, fault_row
 from sengu.models.base.changes import combine
@@ -73,17 +72,12 @@ def _helps_worst(finding: Finding, evaluator: FixEvaluator, change: ProposedChan
 def _changes_cause(finding: Finding, evaluator: FixEvaluator, change: ProposedChange) -> bool:
     """Return whether the harm of a finding's worst trial has another cause after a change."""
     after = replay_worst(finding, evaluator, change.settings)
-    changed = evaluator.build(Scenario(change.settings))
-    if after is None or changed is None:
-        return False
-    before = generalise_cause(finding.outcome.cause_of(finding.harm), evaluator.design.spec)
-    return generalise_cause(after.cause_of(finding.harm), changed) != before
+    return after is not None and after.cause_of(finding.harm).mechanism != finding.reason.mechanism
 
 
 def addresses_cause(finding: Finding, settings: Iterable[str]) -> bool:
-    """Return whether some overrides change a setting that a finding's cause names."""
-    keys = (setting.partition("=")[0].rpartition(".")[2] for setting in settings)
-    return any(f"{key}: " in finding.cause for key in keys)
+    """Return whether some overrides change an option that is shown to cause a finding."""
+    return not {*map(option_key, settings)}.isdisjoint(option.key for option in finding.blamed)
 
 
 def list_candidates(finding: Finding, design: DesignSpec) -> list[ProposedChange]:

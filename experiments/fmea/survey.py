@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -27,6 +26,7 @@ from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.experiments.study.worker_map import worker_map
 from sengu.experiments.study.workers import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.sim.clock import NS_PER_S, format_duration
 
 AFTER_NS: Final = 600 * NS_PER_S
@@ -52,12 +52,7 @@ PAIR_MARGIN_S: Final = 60.0
 MIN_SPLIT_BRAIN_S: Final = 0.5
 """Heuristic: a shorter split brain is not reported."""
 
-HINT: Final = re.compile(r" \([^()]*\)(?=;|$)")
-"""A suspected setting at the end of a cause; see ``simulation/trials/causes.py``."""
-
 _HARMFUL: Final = ("down", "split-brain")
-
-_HOST_NAMED: Final = re.compile(r"(?<= on )[\w.-]+")
 
 
 @dataclass(frozen=True)
@@ -165,10 +160,6 @@ class FaultOutcome:
         """Return whether a recovery needs an operator in any trial."""
         return any(recovery(trial) == "by a person" for trial in self.trials)
 
-    def ends_by_hand(self, what: Callable[[Consequences], Return]) -> bool:
-        """Call `needs_operator`; this is a backward-compatible alias."""
-        return self.needs_operator(what)
-
     @property
     def protection(self) -> Return:
         """The worst kind of recovery of the redundancy in any trial."""
@@ -198,14 +189,13 @@ class FaultOutcome:
         """Return the seed of the trial in which a harm is greatest."""
         return max(self.seeds, key=lambda seed: self.trials[seed - self.first_seed].amount_of(harm))
 
-    def cause_of(self, harm: HarmKind, *, hints: bool = False) -> str:
-        """Return the cause of a harm as a clause, from the trial in which it is greatest.
+    def cause_of(self, harm: HarmKind) -> Cause:
+        """Return the cause of a harm in the trial in which it is greatest.
 
-        With ``hints``, the cause includes suspected settings, which the caller must verify.
+        Its suspected options are not verified yet.
         """
         worst = self.trials[self.seed_of(harm) - self.first_seed]
-        cause = worst.causes.get(harm, "") if worst.amount_of(harm) else ""
-        return cause if hints else HINT.sub("", cause)
+        return worst.causes.get(harm, NO_CAUSE) if worst.amount_of(harm) else NO_CAUSE
 
     @property
     def severity(self) -> tuple[float, ...]:
@@ -318,10 +308,7 @@ def _translate(
         two_masters_s_of=rename_stores(trial.two_masters_s_of),
         writes_lost_of=rename_stores(trial.writes_lost_of),
         blocking_stores=tuple(names.get(store, store) for store in trial.blocking_stores),
-        causes={
-            harm: _HOST_NAMED.sub(lambda name: names.get(name[0], name[0]), cause)
-            for harm, cause in trial.causes.items()
-        },
+        causes={harm: cause.rename(names) for harm, cause in trial.causes.items()},
     )
 
 

@@ -14,6 +14,7 @@ from typing import ClassVar, Final, Literal, NamedTuple
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
+from sengu.models.base.stores.cause import Cause
 from sengu.models.base.stores.failover import ManagerOf, describe_lost_majority
 from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters
@@ -333,15 +334,17 @@ class Cluster(ManagerOf[PostgresqlStore]):
         return "promote" if self.lease == self.target else "elect"
 
     @property
-    def obstacle(self) -> str:
+    def obstacle(self) -> Cause:
         """The reason why the operator does not fail over."""
         if not self.is_api_reachable(""):
             members = [member.process for member in self.api.members.values()]
             lost = describe_lost_majority(members, "Kubernetes API servers")
-            return f"{lost}, so the operator cannot act"
+            return Cause("{}, so the operator cannot act", (lost,))
         if not self.operator_up:
-            return "the operator's pod is not running"
-        return "the operator does not fail over while a disk is full or the primary is fenced"
+            return Cause("the operator's pod is not running")
+        return Cause(
+            "the operator does not fail over while a disk is full or the primary is fenced"
+        )
 
     @property
     def detection_ns(self) -> int:

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from typing import ClassVar
 
 from sengu.models.base.network.server import Server
+from sengu.models.base.stores.cause import Cause
 from sengu.models.base.stores.failover import ManagerOf, describe_lost_majority
 from sengu.models.base.stores.stages import Stage
 from sengu.models.galera.store import GaleraStore
@@ -40,21 +41,21 @@ class GaleraManager(ManagerOf[GaleraStore]):
         return "agree" if any(member.suspects for member in members) else "detect"
 
     @property
-    def obstacle(self) -> str:
+    def obstacle(self) -> Cause:
         """The reason why no primary component is left."""
         processes = [member.process for member in self.store.cluster.members.values()]
         if all(process.running for process in processes):
-            return "no Galera node is in a primary component"
+            return Cause("no Galera node is in a primary component")
         return describe_lost_majority(processes, "Galera nodes")
 
     @property
-    def fencing_gap(self) -> str:
+    def fencing_gap(self) -> Cause:
         """The reason why both sides of a partition can write: an ignored quorum, or a bootstrap."""
         spec = self.store.spec
         if spec.pc_ignore_quorum or spec.pc_ignore_sb:
             option = "pc.ignore_quorum" if spec.pc_ignore_quorum else "pc.ignore_sb"
-            return f"{option} lets both sides accept writes"
-        return "a bootstrapped node forms a second primary component"
+            return Cause(f"{option} lets both sides accept writes")
+        return Cause("a bootstrapped node forms a second primary component")
 
     @property
     def detection_ns(self) -> int:

@@ -7,6 +7,7 @@ from typing import ClassVar, Final
 
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.server import Server
+from sengu.models.base.stores.cause import Cause
 from sengu.models.base.stores.failover import ManagerOf, describe_lost_majority
 from sengu.models.base.stores.stages import Stage
 from sengu.models.group_replication.detector import EXPEL_PERIOD_NS, SUSPECTED_AFTER_NS
@@ -68,17 +69,19 @@ class GroupManager(ManagerOf[GroupStore]):
         return "promote" if leader is not None and leader in with_quorum else "detect"
 
     @property
-    def obstacle(self) -> str:
+    def obstacle(self) -> Cause:
         """The reason why the group has no majority."""
         members = [self.store.servers[address].process for address in self.group.agreed.members]
         return describe_lost_majority(members, "group members")
 
     @property
-    def fencing_gap(self) -> str:
+    def fencing_gap(self) -> Cause:
         """The reason why a second server, outside the group, can accept writes."""
         if self.store.spec.super_read_only:
-            return "an operator has started a second group"
-        return "a member that finds no group becomes writable, because my.cnf lacks super_read_only"
+            return Cause("an operator has started a second group")
+        return Cause(
+            "a member that finds no group becomes writable, because my.cnf lacks super_read_only"
+        )
 
     @property
     def detection_ns(self) -> int:

@@ -18,6 +18,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final
 
+from sengu.models.base.stores.cause import Cause
 from sengu.sim.alarm import Alarm
 from sengu.sim.clock import to_seconds
 from sengu.sim.state import Entity, state
@@ -26,7 +27,7 @@ from sengu.sim.watch import Watch
 if TYPE_CHECKING:
     from sengu.models.mysql.server import MySqlServer
 
-BLOCKED_REPLICA: Final = (
+BLOCKED_REPLICA: Final = Cause(
     "the replica cannot be promoted: with rpl_semi_sync_master_enabled and no timeout, it waits "
     "forever for a replica of its own"
 )

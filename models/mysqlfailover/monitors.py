@@ -9,6 +9,7 @@ from sengu.models.base.fencing.actions import Fencing
 from sengu.models.base.fencing.names import MAKE_WRITABLE
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.server import Server
+from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.models.base.stores.failover import ManagerOf
 from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters
@@ -82,8 +83,8 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         return "detect" if "calm" in phases else "repair"
 
     @property
-    def obstacle(self) -> str:
-        """The reason why no monitor can fail over, or an empty string if one can."""
+    def obstacle(self) -> Cause:
+        """The reason why no monitor can fail over, if there is one."""
         if any(tool.is_blocked for tool in self.programs):
             return BLOCKED_REPLICA
         modes = {tool.mode for tool in self.programs if tool.process.alive}
@@ -91,23 +92,20 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         if is_down and self.fencing is not None and self.fencing.obstacle:
             return self.fencing.obstacle
         if not modes:
-            hosts = ", ".join(tool.process.host.name for tool in self.programs)
-            return f"mysqlfailover on {hosts} is not running"
-        return (
-            "mysqlfailover is in mode fail, so it promotes no replica" if modes == {"fail"} else ""
-        )
+            hosts = tuple(tool.process.host.name for tool in self.programs)
+            return Cause("mysqlfailover on {} is not running", (hosts,))
+        if modes == {"fail"}:
+            return Cause("mysqlfailover is in mode fail, so it promotes no replica")
+        return NO_CAUSE
 
     @property
-    def detection_gap(self) -> str:
+    def detection_gap(self) -> Cause:
         """The reason for slow detection of a silent master: queries have no timeout."""
         if all(self._can_reach(tool, tool.master) for tool in self.programs) and all(
             tool.master.process.host.running for tool in self.programs
         ):
-            return ""
-        gap = "its query to an unresponsive host blocks until TCP times out"
-        if any(tool.connections.is_reported(tool.master) for tool in self.programs):
-            return gap
-        return f"{gap} (assumed: the network drops the packets silently; see unreachable-hosts)"
+            return NO_CAUSE
+        return Cause("its query to an unresponsive host blocks until TCP times out")
 
     @property
     def detection_ns(self) -> int:

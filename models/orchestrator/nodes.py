@@ -11,6 +11,7 @@ from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.server import Server
 from sengu.models.base.people.on_call import PROMOTE, OnCall
 from sengu.models.base.people.operator import Operator
+from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.models.base.stores.failover import ManagerOf, describe_lost_majority
 from sengu.models.base.stores.runbook import Runbook
 from sengu.models.base.stores.stages import Stage
@@ -40,10 +41,12 @@ _DATABASE_ELECTION_TIME: Final[Distribution] = Uniform(5.0, 7.0)
 """``AttemptElection`` in ``election_dao.go``: ``ActiveNodeExpireSeconds``, in whole seconds."""
 
 _BLOCKERS: Final = {
-    "no-filter-matches": "no pattern of RecoverMasterClusterFilters matches the cluster",
-    "recoveries-disabled": "Orchestrator's recoveries are disabled",
-    "downtimed": "Orchestrator has downtimed the source after a failed recovery",
-    "recovery-blocked": "an earlier recovery blocks this one (RecoveryPeriodBlockSeconds)",
+    "no-filter-matches": Cause("no pattern of RecoverMasterClusterFilters matches the cluster"),
+    "recoveries-disabled": Cause("Orchestrator's recoveries are disabled"),
+    "downtimed": Cause("Orchestrator has downtimed the source after a failed recovery"),
+    "recovery-blocked": Cause("an earlier recovery blocks this one").suspecting(
+        "recovery-period-block-seconds", "RecoveryPeriodBlockSeconds"
+    ),
 }
 
 
@@ -243,20 +246,20 @@ class Orchestrators(ManagerOf[MySqlStore]):
         )
 
     @property
-    def obstacle(self) -> str:
+    def obstacle(self) -> Cause:
         """The reason why no failover happens: no leader, a blocked recovery, or no replica."""
         if not self._is_leader_working:
             if not self.spec.raft_enabled:
-                return "Orchestrator is not running"
+                return Cause("Orchestrator is not running")
             processes = [node.process for node in self.programs]
             return describe_lost_majority(processes, "Orchestrator nodes")
         if self.leader.analysis == "DeadMasterAndReplicas":
-            return "Orchestrator reaches neither the source nor a replica"
+            return Cause("Orchestrator reaches neither the source nor a replica")
         if self.has_blocked_replica and self.leader.analysis in DEAD:
             return BLOCKED_REPLICA
         if self.fencing is not None and self.fencing.obstacle and self.blocker:
             return self.fencing.obstacle
-        return _BLOCKERS.get(self.blocker, "")
+        return _BLOCKERS.get(self.blocker, NO_CAUSE)
 
     @property
     def detection_ns(self) -> int:

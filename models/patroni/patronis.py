@@ -9,6 +9,7 @@ from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.connection import Port
 from sengu.models.base.network.server import Server
 from sengu.models.base.spec.commands import Command
+from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.models.base.stores.failover import ManagerOf, describe_lost_majority
 from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters
@@ -81,27 +82,27 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         return "elect" if leader_key is None else "detect"
 
     @property
-    def obstacle(self) -> str:
+    def obstacle(self) -> Cause:
         """The reason why no failover happens: no Patroni is running, or the DCS has no quorum."""
         if not any(patroni.process.running for patroni in self.patronis.values()):
-            return "no Patroni is running"
+            return Cause("no Patroni is running")
         if self.dcs_cluster.keys.can_commit():
-            return ""
+            return NO_CAUSE
         lost = describe_lost_majority(
             self.dcs_cluster.servers.values(), self.dcs_cluster.servers_label
         )
-        return f"{lost}, so no Patroni can hold the leader key"
+        return Cause("{}, so no Patroni can hold the leader key", (lost,))
 
     @property
-    def partition_note(self) -> str:
+    def partition_note(self) -> Cause:
         """A description of a partition between the initial primary's Patroni and the DCS."""
         patroni, servers = self.of(self.store.first_master), self.dcs_cluster.servers
         host = patroni.process.host.name
         reachable = sum(patroni.network.route(host, other).open for other in servers)
         if not patroni.process.running or 2 * reachable > len(servers):
-            return ""
+            return NO_CAUSE
         majority = f"a majority of the {self.dcs_cluster.servers_label}"
-        return f"Patroni on {host} cannot reach {majority}, and demotes the primary"
+        return Cause(f"Patroni on {{}} cannot reach {majority}, and demotes the primary", (host,))
 
     @property
     def stall_option(self) -> str:
@@ -109,11 +110,12 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         return "synchronous_mode_strict" if self.spec.synchronous_mode_strict else ""
 
     @property
-    def fencing_gap(self) -> str:
+    def fencing_gap(self) -> Cause:
         """A description of what can stop the old primary: its own Patroni, or the watchdog."""
         if self.spec.watchdog.device:
-            return "the old primary runs until its own Patroni or the watchdog stops it"
-        return "only the old primary's own Patroni can stop it (there is no watchdog)"
+            return Cause("the old primary runs until its own Patroni or the watchdog stops it")
+        gap = Cause("only the old primary's own Patroni can stop it")
+        return gap.suspecting("watchdog", "there is no watchdog")
 
     @property
     def detection_ns(self) -> int:

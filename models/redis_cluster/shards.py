@@ -8,6 +8,7 @@ from typing import ClassVar, Final
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.resolution import Resolution
 from sengu.models.base.network.server import Server
+from sengu.models.base.stores.cause import Cause
 from sengu.models.base.stores.failover import ManagerOf, describe_shortfall
 from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters
@@ -81,7 +82,7 @@ class ShardManager(ManagerOf[Shard]):
         return "promote" if has_master else "detect"
 
     @property
-    def obstacle(self) -> str:
+    def obstacle(self) -> Cause:
         """The reason why no replica is elected: too few masters are left."""
         masters = sum(node.is_responsive and node.server.is_master for node in self.bus.nodes)
         return describe_shortfall(masters, len(self.bus.spec.shards), "masters")

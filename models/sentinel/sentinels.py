@@ -10,6 +10,7 @@ from sengu.models.base.network.resolution import Resolution
 from sengu.models.base.network.server import Server
 from sengu.models.base.people.operator import Operator
 from sengu.models.base.spec.commands import Command
+from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.models.base.stores.failover import ManagerOf, describe_shortfall
 from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters
@@ -95,17 +96,17 @@ class Sentinels(ManagerOf[RedisStore]):
         return "repair" if has_master else "detect"
 
     @property
-    def obstacle(self) -> str:
-        """The reason why the Sentinels lack the votes to fail over, or an empty string."""
+    def obstacle(self) -> Cause:
+        """The reason why the Sentinels lack the votes to fail over, if they do."""
         alive = [sentinel for sentinel in self.group.members if sentinel.process.alive]
         if not alive:
-            return "no Sentinel is running"
+            return Cause("no Sentinel is running")
         if any(map(_could_win, alive)):
-            return ""
+            return NO_CAUSE
         best = max(alive, key=_reachable_votes)
         reachable, voters = _reachable_votes(best), len(best.peers) + 1
-        rule = "quorum" if best.spec.quorum > voters // 2 + 1 else "a majority"
-        return f"{describe_shortfall(reachable, voters, 'Sentinels', _votes_needed(best))} ({rule})"
+        shortfall = describe_shortfall(reachable, voters, "Sentinels", _votes_needed(best))
+        return shortfall.suspecting("quorum") if best.spec.quorum > voters // 2 + 1 else shortfall
 
     @property
     def stall_option(self) -> str:
@@ -113,16 +114,22 @@ class Sentinels(ManagerOf[RedisStore]):
         return "min-replicas-to-write" if self.store.spec.min_replicas_to_write else ""
 
     @property
-    def fencing_gap(self) -> str:
+    def fencing_gap(self) -> Cause:
         """The reason why ``min-replicas-to-write`` does not fence the old master."""
         store, needed = self.store, self.store.spec.min_replicas_to_write
         if needed and all(
             len(store.in_sync_replicas(master)) >= needed for master in store.writable_masters
         ):
-            return f"each master keeps enough replicas for min-replicas-to-write {needed}"
+            return Cause(
+                "each master keeps enough replicas for min-replicas-to-write {}", (needed,)
+            )
         if needed:
-            return "the old master accepts writes until its replicas exceed min-replicas-max-lag"
-        return "nothing stops the old master (min-replicas-to-write is 0)"
+            return Cause(
+                "the old master accepts writes until its replicas exceed min-replicas-max-lag",
+                kind="partitioned-master",
+            )
+        gap = Cause("nothing stops the old master")
+        return gap.suspecting("min-replicas-to-write", "min-replicas-to-write is 0")
 
     @property
     def detection_ns(self) -> int:

@@ -1,7 +1,7 @@
 """Root causes: why a trial had an outage, a split brain or lost writes, from the models' state.
 
-A cause may end with a *hint* in parentheses: a setting that the model suspects. Commands print a
-hint only after they have simulated a change to that setting (``fmea/attribution.py``).
+A `Cause` states what the trial showed. It may name an option that the model suspects; commands
+print that only after they have simulated another value (``fmea/attribution.py``).
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from functools import partial
 from itertools import groupby
+from operator import itemgetter
 from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.simulation.trials.stale_names import (
@@ -19,22 +20,16 @@ from sengu.experiments.simulation.trials.stale_names import (
 )
 from sengu.experiments.simulation.trials.trial import Trial
 from sengu.experiments.simulation.world.outage_stage import Blocker
-from sengu.experiments.spec.phrases import join_words
 from sengu.models.application.pool import Pool
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
+from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.models.base.stores.failover import Manager
 from sengu.models.base.stores.stages import Stage
 from sengu.sim.clock import NS_PER_S, to_seconds
 from sengu.sim.metering import StateMeter
 
 HarmKind = Literal["split brain", "lost writes", "outage"]
-
-REPLICATION_LAG: Final = "the promoted replica had not received the last writes"
-"""The cause of the few writes that any asynchronous failover loses."""
-
-EMPTY_RESTART: Final = "the master restarts without data"
-"""The cause of the loss of all data, in a store that writes nothing to disk."""
 
 _DETECTION: Final = "clients wait for {manager} to detect the failure"
 
@@ -60,8 +55,8 @@ class _OutageCause(NamedTuple):
     ``without_failover`` is empty if it depends on what the faults did to the master of ``store``.
     """
 
-    without_failover: str
-    with_failover: str
+    without_failover: Cause
+    with_failover: Cause
     store: str = ""
 
 
@@ -72,7 +67,7 @@ class _SplitBrain(NamedTuple):
     new: str
     is_partitioned: bool
     restarted: tuple[str, ...]
-    fencing_gap: str
+    fencing_gap: Cause
 
 
 class _StoreState(NamedTuple):
@@ -84,7 +79,7 @@ class _StoreState(NamedTuple):
 
 
 class CauseRecorder:
-    """A trial recorder that explains each outage, split brain and write loss in one clause."""
+    """A trial recorder that explains each outage, split brain and write loss."""
 
     def __init__(self, trial: Trial) -> None:
         self._trial, self._world = trial, trial.world
@@ -101,15 +96,17 @@ class CauseRecorder:
         }
         self._histories = {name: meter.record_intervals() for name, meter in self._stores.items()}
 
-    def causes(self, trial: Trial) -> dict[HarmKind, str]:
+    def causes(self, trial: Trial) -> dict[HarmKind, Cause]:
         """Return the cause of each harm in a finished trial."""
         self._outages.close()
         self._alone.close()
         for meter in self._stores.values():
             meter.close()
-        longest, *others = sorted(self._split_brains(), reverse=True) or [(0, "")]
-        split = "; ".join([longest[1], *(text for ns, text in others[:1] if ns >= _LONG_NS)])
-        causes: dict[HarmKind, str] = {
+        splits = sorted(self._split_brains(), key=itemgetter(0), reverse=True)
+        (_, split), *others = splits or [(0, NO_CAUSE)]
+        if others and others[0][0] >= _LONG_NS:
+            split = Cause("{}; {}", (split, others[0][1]))
+        causes: dict[HarmKind, Cause] = {
             "split brain": split,
             "outage": self._outage_cause(trial),
             "lost writes": self._loss_cause(trial, split),
@@ -138,20 +135,20 @@ class CauseRecorder:
 
     # Outage ------------------------------------------------------------------------------------
 
-    def _outage_cause(self, trial: Trial) -> str:
+    def _outage_cause(self, trial: Trial) -> Cause:
         """Return the longest-lasting cause, followed by the cause still active at the end."""
-        durations_ns = Counter[str]()
+        durations_ns = Counter[Cause]()
         for cause, lasted_ns in self._outages.totals_ns.items():
             if cause is not None:
                 durations_ns[self._resolve(cause, trial)] += lasted_ns
         if self._outages.value is None:
-            return max(durations_ns, key=durations_ns.__getitem__, default="")
+            return max(durations_ns, key=durations_ns.__getitem__, default=NO_CAUSE)
         final = self._resolve(self._outages.value, trial)
         del durations_ns[final]
-        earlier = [text for text, ns in durations_ns.most_common(1) if ns >= _LONG_NS]
-        return "; then ".join([*earlier, final])
+        earlier = [cause for cause, ns in durations_ns.most_common(1) if ns >= _LONG_NS]
+        return Cause("{}; then {}", (*earlier, final)) if earlier else final
 
-    def _resolve(self, cause: _OutageCause, trial: Trial) -> str:
+    def _resolve(self, cause: _OutageCause, trial: Trial) -> Cause:
         failover_s = self.failover_s(trial, cause.store)
         repair_ns = max(fault.at_ns + (fault.lasts_ns or 0) for fault in trial.config.faults)
         lasts_ns = repair_ns - trial.config.first_fault_ns
@@ -166,8 +163,9 @@ class CauseRecorder:
         host = _host(manager.store.first_master)
         targets = {fault.target.rpartition("@")[2] for fault in trial.config.faults}
         if targets & {host, trial.config.design.hosts[host].site, cause.store}:
-            return "no failover takes place, so the outage lasts until the master returns"
-        return f"{manager.title} stops writes on {host}, although that server has not failed"
+            return Cause("no failover takes place, so the outage lasts until the master returns")
+        text = f"{manager.title} stops writes on {{}}, although that server has not failed"
+        return Cause(text, (host,))
 
     def _diagnose_outage(self) -> _OutageCause | None:
         """Return the current cause of the outage, or None if there is no outage."""
@@ -183,7 +181,7 @@ class CauseRecorder:
         manager = self._world.managers[blocker.needs.store]
         return _OutageCause(*self._diagnose_store(blocker, manager), manager.store.name)
 
-    def _diagnose_store(self, blocker: Blocker, manager: Manager) -> tuple[str, str]:
+    def _diagnose_store(self, blocker: Blocker, manager: Manager) -> tuple[Cause, Cause]:
         """Return two causes of a store's outage: without a later failover, and with one."""
         stage, first = blocker.stage, manager.store.first_master
         if cause := _describe_read_only_successor(manager):
@@ -192,76 +190,75 @@ class CauseRecorder:
             cause = self._describe_unreachable(blocker)
             if manager.store.writable_masters != (first,):
                 return cause, cause
-            if obstacle := _describe_obstacle(manager, manager.current_stage, ""):
-                return (f"{cause}, and {obstacle}",) * 2
+            if obstacle := _describe_obstacle(manager, manager.current_stage, NO_CAUSE):
+                return (Cause("{}, and {}", (cause, obstacle)),) * 2
             return cause, _describe_delay("detect", manager)
         if stage in ("publish", "false-alarm") and (cause := self._describe_misrouting(blocker)):
             return cause, cause
         if cause := self._describe_rejection(blocker, manager):
             return cause, cause
-        stalled = "" if manager.store.writable_masters else self._describe_stalled_master(manager)
+        has_master = bool(manager.store.writable_masters)
+        stalled = NO_CAUSE if has_master else self._describe_stalled_master(manager)
         if stage in ("detect", "agree", "elect", "promote"):
             is_gone = stage == "detect" and not (first.is_master and first.process.running)
             obstacle = stalled or _describe_hung_manager(manager) or manager.partition_note
             if stage in ("detect", "agree") and first.process.alive and not first.process.running:
-                obstacle = obstacle or (
-                    f"{manager.title} does not detect that the master on {_host(first)} hangs"
-                )
-            return obstacle, (is_gone and stalled) or _describe_delay(stage, manager)
+                text = f"{manager.title} does not detect that the master on {{}} hangs"
+                obstacle = obstacle or Cause(text, (_host(first),), "undetected")
+            return obstacle, stalled if is_gone and stalled else _describe_delay(stage, manager)
         if stage in _DELAYS:
-            cause = (stage == "false-alarm" and stalled) or _describe_delay(stage, manager)
+            is_stalled = stage == "false-alarm" and stalled
+            cause = stalled if is_stalled else _describe_delay(stage, manager)
         else:
             cause = _describe_obstacle(manager, stage, stalled) or stalled
-        cause = cause or f"{manager.title} considers the master healthy"
+        cause = cause or Cause(f"{manager.title} does not replace the master")
         return cause, cause
 
-    def _describe_rejection(self, blocker: Blocker, manager: Manager) -> str:
-        """Return why a pool does not use the store's master although it runs, or ""."""
+    def _describe_rejection(self, blocker: Blocker, manager: Manager) -> Cause:
+        """Return why a pool does not use the store's master although it runs, if so."""
         pool, masters = blocker.needs, manager.store.writable_masters
         assert isinstance(pool, Pool)
         if masters and all(master.refuses_logins for master in masters):
             if len(manager.store.co_writers(masters[0])) > 1:
                 return self._describe_misrouting(blocker)
-            return (
-                f"the master on {_host(masters[0])} refuses logins, "
-                f"and {manager.title} considers it healthy"
-            )
+            text = f"the master on {{}} refuses logins, and {manager.title} does not replace it"
+            return Cause(text, (_host(masters[0]),), "undetected")
         if blocker.stage == "stuck" and pool.reached_server is not manager.store.first_master:
-            return "clients connect to a read-only replica, and keep those connections"
+            return Cause("clients connect to a read-only replica, and keep those connections")
         successors = (master for master in masters if not manager.is_superseded(master))
         if blocker.stage == "false-alarm" and {*successors} & {*pool.resolution.servers}:
-            return _DELAYS["reconnect"]
-        return ""
+            return _describe_delay("reconnect", manager)
+        return NO_CAUSE
 
-    def _describe_misrouting(self, blocker: Blocker) -> str:
-        """Return why a pool cannot reach a writable master, or "" if the pool is only waiting."""
+    def _describe_misrouting(self, blocker: Blocker) -> Cause:
+        """Return why a pool cannot reach a writable master, unless it is only waiting."""
         pool, route = blocker.needs, self._world.network.route
         assert isinstance(pool, Pool)
         masters, proxy = self._world.stores[pool.store].writable_masters, pool.resolution.proxy
         if not masters:
-            return ""
+            return NO_CAUSE
         if pool.spec.keeps_slots:
-            return "clients never refresh the slot map, and do not follow the failover"
+            return Cause("clients never refresh the slot map, and do not follow the failover")
         if proxy is None:
             is_fixed = pool.spec.resolver == "fixed" and not pool.spec.haproxy
             is_stale = is_fixed and not {*masters} & {*pool.resolution.servers}
             if is_stale:
-                return "clients use a fixed address, and do not follow the failover"
+                return Cause("clients use a fixed address, and do not follow the failover")
             return describe_stale_master_name(self._world, pool)
-        client = f"{blocker.instance.name} on {pool.process.host.name}"
+        client = Cause(f"{blocker.instance.name} on {{}}", (pool.process.host.name,))
         if not route(pool.process.host.name, proxy.host.name).open:
-            return f"{client} cannot reach {_process_name(proxy)}"
+            return Cause("{} cannot reach {}", (client, self._name(proxy)))
         if not any(route(proxy.host.name, _host(master)).open for master in masters):
             return self._describe_partition(client, pool)
         for server in pool.resolution.servers:
             if server.process.alive and (not server.process.running or server.refuses_logins):
                 state = "refuses logins" if server.process.running else "hangs"
-                backend = _process_name(server.process)
-                return f"{_process_name(proxy)} still routes to {backend}, which {state}"
-        return ""
+                names = self._name(proxy), self._name(server.process)
+                return Cause(f"{{}} still routes to {{}}, which {state}", names)
+        return NO_CAUSE
 
-    def _describe_stalled_master(self, manager: Manager) -> str:
-        """Return why a running master acknowledges no writes, or "" if no master is running."""
+    def _describe_stalled_master(self, manager: Manager) -> Cause:
+        """Return why a running master acknowledges no writes, if a master is running."""
         servers = manager.store.servers.values()
 
         def unreachable_from(master: Server) -> list[str]:
@@ -273,31 +270,36 @@ class CauseRecorder:
             ]
 
         if (first := manager.store.first_master).process.disk_full:
-            return f"the master on {_host(first)} has a full disk, and is not replaced"
+            return Cause(
+                "the master on {} has a full disk, and is not replaced",
+                (_host(first),),
+                "undetected",
+            )
         masters = [
             server
             for server in servers
             if server.is_master and server.process.running and server.listening
         ]
         if not masters:
-            return ""
+            return NO_CAUSE
         master = min(
             masters,
             key=lambda server: (manager.is_superseded(server), len(unreachable_from(server))),
         )
-        name = f"the master on {_host(master)}"
-        if hosts := unreachable_from(master):
-            hint = f" ({manager.stall_option})" * bool(manager.stall_option)
-            return f"{name} acknowledges no writes while it waits for {join_words(hosts)}{hint}"
+        host = _host(master)
+        if hosts := tuple(unreachable_from(master)):
+            text = "the master on {} acknowledges no writes while it waits for {}"
+            return Cause(text, (host, hosts)).suspecting(manager.stall_option)
         reason, option = master.refusal
         if option:
-            return f"{name} {reason}, and is not replaced ({option})"
-        return f"{name} runs but serves no writes, and is not replaced"
+            text = f"the master on {{}} {reason}, and is not replaced"
+            return Cause(text, (host,)).suspecting(option)
+        return Cause("the master on {} runs but serves no writes, and is not replaced", (host,))
 
-    def _describe_unreachable(self, blocker: Blocker) -> str:
+    def _describe_unreachable(self, blocker: Blocker) -> Cause:
         """Return why an application instance, or a process that it needs, does not answer."""
         stage, instance, needs = blocker
-        name = f"{instance.name} on {instance.process.host.name}"
+        name = Cause(f"{instance.name} on {{}}", (instance.process.host.name,))
         if isinstance(needs, Pool):
             if stage == "path":
                 return self._describe_partition(name, needs)
@@ -305,31 +307,32 @@ class CauseRecorder:
         if isinstance(needs, Process):
             if stage == "backend":
                 return self._describe_halted(needs)
-            return f"{name} cannot reach {_process_name(needs)}"
+            return Cause("{} cannot reach {}", (name, self._name(needs)))
         if stage == "publish" and (agent := describe_halted_agent(self._world, instance.process)):
-            return f"{name} cannot resolve names, because {agent}"
+            return Cause("{} cannot resolve names, because {}", (name, agent))
         if stage == "publish":
-            return f"the name or proxy that {instance.name} calls routes to no backend"
+            return Cause(f"the name or proxy that {instance.name} calls routes to no backend")
+        sole = partial(Cause, kind="sole-instance", subject=instance.name)
         if stage == "path":
-            return f"users cannot reach any instance of {instance.name}"
+            return sole(f"users cannot reach any instance of {instance.name}")
         if instance.process.running:
-            return f"the remaining instances of {instance.name} are overloaded"
+            return Cause(f"the remaining instances of {instance.name} are overloaded")
         if any(other.process.running for other in self._world.service.applications[instance.name]):
             return self._describe_halted(instance.process)
         if instance.process.alive:
-            return f"{name} hangs, and no other instance is running"
-        return f"no instance of {instance.name} is running"
+            return sole("{} hangs, and no other instance is running", (name,))
+        return sole(f"no instance of {instance.name} is running")
 
-    def _describe_partition(self, client: str, pool: Pool) -> str:
+    def _describe_partition(self, client: Cause, pool: Pool) -> Cause:
         """Describe the broken link to the master, from the pool's proxy or else from its client."""
-        masters = [_host(server) for server in self._world.stores[pool.store].writable_masters]
+        masters = tuple(map(_host, self._world.stores[pool.store].writable_masters))
         if (proxy := pool.resolution.proxy) is not None:
             route = partial(self._world.network.route, proxy.host.name)
             if not any(route(host).open for host in masters):
-                client = _process_name(proxy)
-        return f"{client} cannot reach the master on {join_words(masters)}"
+                client = self._name(proxy)
+        return Cause("{} cannot reach the master on {}", (client, masters), "client-partition")
 
-    def _describe_halted(self, process: Process) -> str:
+    def _describe_halted(self, process: Process) -> Cause:
         """Describe a dead or hung proxy or backend that clients still depend on."""
         design = self._trial.config.design
         groups = {
@@ -337,15 +340,24 @@ class CauseRecorder:
             for program in design.programs()
         }
         is_alone = sum(group == groups.get(process.path) for group in groups.values()) == 1
-        text = f"{_process_name(process)} {'hangs' if process.alive else 'is down'}, and "
+        text = f"{{}} {'hangs' if process.alive else 'is down'}, and "
         text += "has no redundant instance" if is_alone else "still gets requests"
+        cause = Cause(text, (self._name(process),))
         for vrrp in design.keepalived.values():
             checks = {script.asks for script in vrrp.track_script.values()}
             if process.host.name in vrrp.hosts and not checks:
-                return f"{text} (keepalived has no track_script)"
+                return cause.suspecting("track-script", "keepalived has no track_script")
             if process.host.name in vrrp.hosts and checks == {"alive"} and process.alive:
-                return f"{text} (keepalived only asks whether the process exists)"
-        return text
+                hint = "keepalived only asks whether the process exists"
+                return cause.suspecting("track-script", hint)
+        return cause
+
+    def _name(self, process: Process) -> Cause:
+        """Name a process. The instances of an application differ only in their details."""
+        name, _, host = process.path.partition("@")
+        if any(instance.process is process for instance in self._world.instances):
+            return Cause("{} on {}", (name, host))
+        return Cause(f"{name} on {{}}", (host,))
 
     # Split brain and lost writes ---------------------------------------------------------------
 
@@ -370,10 +382,10 @@ class CauseRecorder:
         )
         return _StoreState(tuple(map(_host, store.writable_masters)), tuple(hung), split)
 
-    def _split_brains(self) -> Iterator[tuple[int, str]]:
+    def _split_brains(self) -> Iterator[tuple[int, Cause]]:
         """Yield each store's longest split brain: its duration in ns, and its initial cause."""
         for name, history in self._histories.items():
-            states, episodes = list[_StoreState](), list[tuple[int, str]]()
+            states, episodes = list[_StoreState](), list[tuple[int, Cause]]()
             for is_split, group in groupby(history, key=lambda entry: entry[0].split is not None):
                 episode = [*group]
                 (onset, start_ns, _), (_, _, end_ns) = episode[0], episode[-1]
@@ -384,7 +396,7 @@ class CauseRecorder:
                     episodes.append((end_ns - start_ns, cause))
                 states += (state for state, _, _ in episode)
             if episodes:
-                yield max(episodes)
+                yield max(episodes, key=itemgetter(0))
 
     def _is_unreplicated(self) -> bool:
         """Return whether an initial master accepts writes while no replica receives them."""
@@ -395,34 +407,42 @@ class CauseRecorder:
             if len(store.servers) > 1
         )
 
-    def _loss_cause(self, trial: Trial, split: str) -> str:
+    def _loss_cause(self, trial: Trial, split: Cause) -> Cause:
         has_failed_over = self.failover_s(trial) is not None
         stores = self._world.stores.values()
         if has_failed_over and all(
             store.writable_masters == (store.first_master,) for store in stores
         ):
-            return "the old master becomes master again, but lacks the writes of its successor"
+            return Cause(
+                "the old master becomes master again, but lacks the writes of its successor"
+            )
         was_alone = self._alone.totals_ns.get(True, 0) > NS_PER_S
         if split and (was_alone or trial.recorder.written.totals_ns.get(True)):
             return split
         if has_failed_over and was_alone:
-            return (
-                "the master keeps acknowledging writes that reach no replica, and is then replaced"
+            return Cause(
+                "the master keeps acknowledging writes that reach no replica, and is then replaced",
+                kind="partitioned-master",
             )
         if has_failed_over:
-            return REPLICATION_LAG
+            text = "the promoted replica had not received the last writes"
+            return Cause(text, kind="replication-lag")
         for manager in self._world.managers.values():
             if manager.needs_bootstrap:
-                return f"members diverge, and one side's writes are dropped: {manager.fencing_gap}"
+                text = "members diverge, and one side's writes are dropped: {}"
+                return Cause(text, (manager.fencing_gap,))
         is_copied = any(len(store.servers) > 1 and store.lost_writes for store in stores)
         if any(store.is_volatile and store.lost_writes for store in stores):
-            return EMPTY_RESTART + ", and its replicas copy the empty data set" * is_copied
+            copies = ", and its replicas copy the empty data set" * is_copied
+            return Cause(f"the master restarts without data{copies}", kind="empty-restart")
         if all(len(store.servers) == 1 for store in stores):
-            return "the server restarts without the writes that it had not saved to disk"
-        return "the master restarts with stale or no data, and its replicas resynchronise from it"
+            return Cause("the server restarts without the writes that it had not saved to disk")
+        return Cause(
+            "the master restarts with stale or no data, and its replicas resynchronise from it"
+        )
 
 
-def _describe_split(manager: Manager, states: Sequence[_StoreState], settled: _StoreState) -> str:
+def _describe_split(manager: Manager, states: Sequence[_StoreState], settled: _StoreState) -> Cause:
     """Describe how a split brain arose; the last of ``states`` is its onset.
 
     ``settled``, the longest-lasting state, identifies the old and the new master.
@@ -431,78 +451,80 @@ def _describe_split(manager: Manager, states: Sequence[_StoreState], settled: _S
     assert onset is not None and settled.split is not None
     old, new, gap = settled.split.old, settled.split.new, settled.split.fencing_gap
     if manager.needs_bootstrap:  # Such a cluster promotes no one without a majority.
-        return f"{old} and {new} both accept writes: {gap}"
+        return Cause("{} and {} both accept writes: {}", (old, new, gap))
     promotion = states[-1]
     for state in reversed(states):
         if new not in state.accepting:
             break
         promotion = state
-    promotes = f"{manager.title} promotes {new}"
+    promotes = f"{manager.title} promotes {{}}"
     if old in promotion.hung:
-        return f"{promotes} while {old} hangs, {old} resumes as a master, and {gap}"
+        text = promotes + " while {} hangs, {} resumes as a master, and {}"
+        return Cause(text, (new, old, old, gap))
     if old in onset.restarted and old not in promotion.accepting:
-        return f"{promotes}, {old} restarts as a master, and {gap}"
+        text = promotes + ", {} restarts as a master, and {}"
+        return Cause(text, (new, old, gap), "restarted-master")
     condition = "is partitioned" if onset.is_partitioned else "is still a master"
-    return f"{promotes} while {old} {condition}, and {gap}"
+    return Cause(f"{promotes} while {{}} {condition}, and {{}}", (new, old, gap))
 
 
-def _describe_read_only_successor(manager: Manager) -> str:
-    """Report that a promoted server still rejects writes; return "" if none does."""
+def _describe_read_only_successor(manager: Manager) -> Cause:
+    """Report that a promoted server still rejects writes, if one does."""
     store = manager.store
     if any(not manager.is_superseded(server) for server in store.writable_masters):
-        return ""
+        return NO_CAUSE
     for server in store.servers.values():
         is_promoted = server.is_master and server is not store.first_master
         if is_promoted and server.process.running and server.read_only:
-            hint = f" ({server.refusal[1]})" * bool(server.refusal[1])
-            return f"{manager.title} promotes {_host(server)}, but leaves it read-only{hint}"
-    return ""
+            text = f"{manager.title} promotes {{}}, but leaves it read-only"
+            return Cause(text, (_host(server),)).suspecting(server.refusal[1])
+    return NO_CAUSE
 
 
-def _describe_hung_manager(manager: Manager) -> str:
-    """Report that a hung failover manager prevents the failover; return "" if none is hung."""
+def _describe_hung_manager(manager: Manager) -> Cause:
+    """Report that a hung failover manager prevents the failover, if one is hung."""
     processes = (program.process for program in manager.programs)
     hosts = sorted(
         {process.host.name for process in processes if process.alive and not process.running}
     )
     if not hosts:
-        return ""
-    return f"no failover takes place while {manager.title} hangs on {join_words(hosts)}"
+        return NO_CAUSE
+    return Cause(f"no failover takes place while {manager.title} hangs on {{}}", (tuple(hosts),))
 
 
-def _describe_delay(stage: Stage, manager: Manager) -> str:
+def _describe_delay(stage: Stage, manager: Manager) -> Cause:
     text = _DELAYS[stage].format(manager=manager.title)
     if _DELAYS[stage] == _DETECTION and manager.detection_gap:
-        return f"{text}: {manager.detection_gap}"
-    return text
+        return Cause(f"{text}: {{}}", (manager.detection_gap,), "failover")
+    return Cause(text, kind="" if stage in ("stuck", "false-alarm") else "failover")
 
 
-def _describe_obstacle(manager: Manager, stage: Stage, stalled: str) -> str:
-    """Return why failover is impossible, or "" if it is possible or ``stalled`` is the cause."""
+def _describe_obstacle(manager: Manager, stage: Stage, stalled: Cause) -> Cause:
+    """Return why failover is impossible, unless it is possible or ``stalled`` is the cause."""
     store = manager.store
     if stage != "no-spare":
-        return manager.obstacle if stage == "repair" else ""
+        return manager.obstacle if stage == "repair" else NO_CAUSE
     if any(not server.is_master for server in store.spares):
-        return f"the settings of {manager.title} exclude all remaining replicas from promotion"
+        return Cause(
+            f"the settings of {manager.title} exclude all remaining replicas from promotion"
+        )
     if len(store.servers) == 1:
-        return f"{store.name} has no replica"
+        return Cause(f"{store.name} has no replica")
     hosts = (server.process.host for server in store.servers.values())
     if manager.needs_bootstrap and all(host.running for host in hosts):
-        return f"{manager.title} does not recover by itself: an operator must bootstrap the cluster"
+        return Cause(
+            f"{manager.title} does not recover by itself: an operator must bootstrap the cluster"
+        )
     if stalled:
-        return ""
+        return NO_CAUSE
     if not any(server.process.host.running for server in store.servers.values()):
-        return f"all hosts of {store.name} are down"
+        return Cause(f"all hosts of {store.name} are down")
     has_replica = any(
         each.process.running and not each.is_master for each in store.servers.values()
     )
     if has_replica and manager.has_manual_failover and not manager.programs:
         return manager.obstacle
-    return f"no replica of {store.name} can be promoted"
-
-
-def _process_name(process: Process) -> str:
-    return process.path.replace("@", " on ")
+    return Cause(f"no replica of {store.name} can be promoted")
 
 
 def _host(server: Server) -> str:

@@ -7,10 +7,11 @@ from sengu.models.application.call import Call
 from sengu.models.application.pool import Pool
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.connection import End
+from sengu.models.base.stores.cause import NO_CAUSE, Cause
 
 
-def describe_stale_name(world: World, backend: Process) -> str:
-    """Return why callers still use ``backend`` while another instance is healthy, or ""."""
+def describe_stale_name(world: World, backend: Process) -> Cause:
+    """Return why callers still use ``backend`` while another instance is healthy, if so."""
     for call in (call for caller in world.instances for call in caller.calls):
         is_used = any(target.share and target.backend.process is backend for target in call.shares)
         has_alternative = any(
@@ -22,43 +23,45 @@ def describe_stale_name(world: World, backend: Process) -> str:
         if cause := _describe_failed_fallback(world, call, backend):
             return cause
         if _uses_static_hosts_file(world, call):
-            return (
+            return Cause(
                 f"the first line for {call.callee} in the hosts file points to an unavailable "
                 "instance, and callers try no other"
             )
         if gap := _describe_consul_gap(world, call.process):
             name = f"the name of {call.callee}"
-            return f"{name} still points to an unavailable instance, because its callers {gap}"
-    return ""
+            text = f"{name} still points to an unavailable instance, because its callers {{}}"
+            return Cause(text, (gap,))
+    return NO_CAUSE
 
 
-def describe_stale_master_name(world: World, pool: Pool) -> str:
-    """Return why the name that a pool looks up is not that of the writable master, or ""."""
+def describe_stale_master_name(world: World, pool: Pool) -> Cause:
+    """Return why the name that a pool looks up is not that of the writable master, if so."""
     servers, masters = pool.resolution.servers, world.stores[pool.store].writable_masters
     if pool.spec.resolver not in ("consul", "system") or {*servers} & {*masters}:
-        return ""
+        return NO_CAUSE
     name = f"the name of {pool.store}"
     if pool.spec.runtime == "nginx":
-        return f"clients resolve {name} only at start-up, and keep the old master's address"
+        return Cause(f"clients resolve {name} only at start-up, and keep the old master's address")
     if _uses_static_hosts_file(world, pool):
-        return f"the hosts file still lists the old master of {pool.store}"
-    text = f"{name} {'still points to the old master' if servers else 'does not resolve'}"
+        return Cause(f"the hosts file still lists the old master of {pool.store}")
+    state = "still points to the old master" if servers else "does not resolve"
+    text = f"a master accepts writes, but {name} {state}"
     if agent := describe_halted_agent(world, pool.process):
-        return f"a master accepts writes, but {text}, because {agent}"
+        return Cause(f"{text}, because {{}}", (agent,))
     gap = _describe_consul_gap(world, pool.process)
     group = world.service.design.mysql.get(pool.store)
     # Without any leader, the one attempt to register the new master fails too.
     has_hook = group and group.published and world.consul and world.consul.leader is None
     who = "its clients" + " and the scripts that register it" * bool(has_hook)
-    return f"a master accepts writes, but {text}" + f", because {who} {gap}" * bool(gap)
+    return Cause(f"{text}, because {who} {{}}", (gap,)) if gap else Cause(text)
 
 
-def describe_halted_agent(world: World, client: Process) -> str:
-    """Report that the Consul agent on a client's host is not running; return "" if it is."""
+def describe_halted_agent(world: World, client: Process) -> Cause:
+    """Report that the Consul agent on a client's host is not running, if so."""
     agent = world.consul.agents.get(client.host.name) if world.consul else None
     if agent is None or agent.process.running:
-        return ""
-    return f"the local Consul agent {'hangs' if agent.process.alive else 'is down'}"
+        return NO_CAUSE
+    return Cause(f"the local Consul agent {'hangs' if agent.process.alive else 'is down'}")
 
 
 def _uses_static_hosts_file(world: World, client: Call | Pool) -> bool:
@@ -69,34 +72,39 @@ def _uses_static_hosts_file(world: World, client: Call | Pool) -> bool:
     )
 
 
-def _describe_consul_gap(world: World, client: Process) -> str:
-    """Return why Consul cannot update a client's names, as a predicate; "" if it can."""
+def _describe_consul_gap(world: World, client: Process) -> Cause:
+    """Return why Consul cannot update a client's names, as a predicate, if it cannot."""
     if (consul := world.consul) is None:
-        return ""
+        return NO_CAUSE
     reachable = [
         server
         for server in consul.servers.values()
         if server.process.running and world.network.route(client.host.name, server.host).open
     ]
     if consul.leader in reachable:
-        return ""
+        return NO_CAUSE
     total, majority = len(consul.servers), len(consul.servers) // 2 + 1
-    count = f": they reach {len(reachable)} of {total} servers, and a quorum is {majority}"
-    return "cannot reach a Consul leader" + count * (len(reachable) < majority)
+    if len(reachable) >= majority:
+        return Cause("cannot reach a Consul leader")
+    text = "cannot reach a Consul leader: they reach {} of {} servers, and a quorum is {}"
+    return Cause(text, (len(reachable), total, majority))
 
 
-def _describe_failed_fallback(world: World, call: Call, backend: Process) -> str:
+def _describe_failed_fallback(world: World, call: Call, backend: Process) -> Cause:
     """Return why a caller that knows other addresses, or knew them, stays with ``backend``."""
     spec, name = call.spec, call.callee
     if spec.tries_next_address and len(call.resolve()) > 1:
         if End(call.process, world.network).call(backend) == "hung":
-            option = " in time (read-timeout)" if spec.library.fail_timeout_ns else ""
-            return (
+            text = (
                 f"a hung instance of {name} still accepts connections, so callers do not try the "
-                f"next address{option}"
+                "next address"
             )
+            if spec.library.fail_timeout_ns:
+                return Cause(f"{text} in time").suspecting("read-timeout")
+            return Cause(text)
         if call.dial.blocker is not None:
-            return f"requests time out before they try the next address of {name} (connect-timeout)"
+            text = f"requests time out before they try the next address of {name}"
+            return Cause(text).suspecting("connect-timeout")
     if spec.runtime == "nginx" and not _uses_static_hosts_file(world, call):
-        return f"callers resolve the name of {name} only at start-up"
-    return ""
+        return Cause(f"callers resolve the name of {name} only at start-up")
+    return NO_CAUSE

@@ -18,6 +18,7 @@ from sengu.models.base.hosts.thread import Wait, Work
 from sengu.models.base.network.connection import End
 from sengu.models.base.network.server import Server
 from sengu.models.base.people.on_call import REJOIN
+from sengu.models.base.stores.cause import Cause
 from sengu.models.base.stores.store import Store
 from sengu.sim.state import Entity, state
 
@@ -101,9 +102,9 @@ class Fencing(Entity):
         self.hosts = tuple(infra.hosts.values())
 
     @property
-    def obstacle(self) -> str:
-        """The reason why the latest failover was aborted, or an empty string."""
-        return f"the failover is aborted because {self.outcome}" if self.has_aborted else ""
+    def obstacle(self) -> Cause:
+        """The reason why the latest failover was aborted, if it was."""
+        return Cause(f"the failover is aborted because {self.outcome}" * self.has_aborted)
 
     def run(self, action: str, call: HookCall, *, aborts: bool = False) -> Work[bool]:
         """Run an action, and return whether the failover continues.

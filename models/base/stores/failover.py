@@ -15,6 +15,7 @@ from sengu.models.base.network.connection import Port
 from sengu.models.base.network.resolution import Resolution
 from sengu.models.base.network.server import Server
 from sengu.models.base.spec.commands import Command
+from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters, Store
 from sengu.models.base.system import Lane
@@ -100,22 +101,22 @@ class ManagerOf(Entity, Generic[D_co]):
         return "repair"
 
     @property
-    def obstacle(self) -> str:
-        """A clause that explains why no failover can start; used only in the stage ``repair``.
+    def obstacle(self) -> Cause:
+        """The reason why no failover can start; used only in the stage ``repair``.
 
-        Empty if the manager works but considers the master healthy.
+        `NO_CAUSE` if the manager works, but sees no reason to replace the master.
         """
-        return "there is no automatic failover: an operator must promote a replica"
+        return Cause("there is no automatic failover: an operator must promote a replica")
 
     @property
-    def detection_gap(self) -> str:
-        """The reason why detection takes longer than the timeouts imply, or an empty string."""
-        return ""
+    def detection_gap(self) -> Cause:
+        """The reason why detection takes longer than the timeouts imply, if there is one."""
+        return NO_CAUSE
 
     @property
-    def partition_note(self) -> str:
-        """A description of the partition that made the manager demote the master, if any."""
-        return ""
+    def partition_note(self) -> Cause:
+        """The partition that made the manager demote the master, if any."""
+        return NO_CAUSE
 
     @property
     def stall_option(self) -> str:
@@ -123,10 +124,10 @@ class ManagerOf(Entity, Generic[D_co]):
         return ""
 
     @property
-    def fencing_gap(self) -> str:
-        """A clause that explains why a replaced master still accepts writes."""
+    def fencing_gap(self) -> Cause:
+        """The reason why a replaced master still accepts writes."""
         outcome = self.fencing.outcome if self.fencing is not None else ""
-        return outcome or "nothing fences the old master"
+        return Cause(outcome or "nothing fences the old master")
 
     @property
     def detection_ns(self) -> int:
@@ -252,20 +253,21 @@ class ManagerOf(Entity, Generic[D_co]):
         """Store the runbook, for managers that perform the same steps as an operator."""
 
 
-def describe_shortfall(available: int, total: int, voters: str, needed: int = 0) -> str:
+def describe_shortfall(available: int, total: int, voters: str, needed: int = 0) -> Cause:
     """Describe a lost quorum. ``needed`` defaults to a majority."""
     if total == 1 and not available:
-        return f"the only {voters.removesuffix('s')} is down"
+        return Cause(f"the only {voters.removesuffix('s')} is down")
     verb = "is" if available <= 1 else "are"
-    purpose = f"a failover needs {needed}" if needed else f"a majority is {total // 2 + 1}"
-    return f"{available or 'none'} of {total} {voters} {verb} left; {purpose}"
+    purpose = "a failover needs" if needed else "a majority is"
+    counts = available or "none", total, verb, needed or total // 2 + 1
+    return Cause(f"{{}} of {{}} {voters} {{}} left; {purpose} {{}}", counts)
 
 
-def describe_lost_majority(members: Collection[Process], voters: str) -> str:
+def describe_lost_majority(members: Collection[Process], voters: str) -> Cause:
     """Describe why a consensus cluster has no majority: members are down, or partitioned."""
     running = sum(process.running for process in members)
     if 2 * running > len(members):
-        return f"no majority of the {len(members)} {voters} can reach each other"
+        return Cause(f"no majority of the {{}} {voters} can reach each other", (len(members),))
     return describe_shortfall(running, len(members), voters)
 
 

@@ -166,7 +166,7 @@ def ranked(design, outcomes, profile="two-regions"):
         (PROXY_IN_MINORITY, "cut east-west", "haproxy on lb cannot reach the master on db1"),
         (SHARD_AT_ONE_SITE, "down north", "all hosts of db-3 are down"),
         (ORCHESTRATED, "hang a", "to detect the failure (slave-net-timeout"),
-        ("patroni-haproxy", "logins postgresql@a", "refuses logins, and Patroni considers it"),
+        ("patroni-haproxy", "logins postgresql@a", "refuses logins, and Patroni does not replace"),
         (MONITOR_ON_MASTER, "down db01", "mysqlfailover on db01 is not running"),
         (SHORT_SESSIONS, "logins mysql@a", "the master on a refuses logins"),
         (CONSUL_ON_MASTER, "down a", "the scripts that register it cannot reach a Consul leader"),

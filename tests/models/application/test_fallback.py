@@ -165,7 +165,7 @@ def test_bad_options_are_named(options: str, message: str) -> None:
 def test_the_cause_of_a_failed_fallback(options: str, fault: str, cause: str) -> None:
     """If this fails, a finding says that callers try no other address although they do."""
     world = run_faults(STATIC, f"{fault} at 5s", until_s=10, sets=call(options)).world
-    assert cause in describe_stale_name(world, world.processes["api1@a"])
+    assert cause in describe_stale_name(world, world.processes["api1@a"]).text
 
 
 @pytest.mark.parametrize(

@@ -67,10 +67,10 @@ def test_unreachable_target_gives_split_brain_or_no_failover(manager: str, actio
     """If this fails, fencing would work without a path, or `on-failure` would be ignored."""
     continued = run_fenced(manager, PARTITION, action, "on-failure=continue")
     assert writers(continued) == "ab"
-    assert continued.world.managers["db"].fencing_gap.startswith(f"{action} fails")
+    assert continued.world.managers["db"].fencing_gap.text.startswith(f"{action} fails")
     aborted = run_fenced(manager, PARTITION, action, "on-failure=abort")
     assert (writers(aborted), split_brain_s(aborted)) == ("a", 0)
-    assert "aborted" in aborted.world.managers["db"].obstacle
+    assert "aborted" in aborted.world.managers["db"].obstacle.text
 
 
 @pytest.mark.parametrize(("manager", "writing"), [("mysqlfailover", "ab"), ("orchestrator", "a")])

@@ -37,7 +37,7 @@ def test_semi_sync_without_a_timeout_on_every_server_blocks_the_failover(timeout
     assert trial.world.stores["db"].servers["mysql@a"].is_master
     assert not trial.world.stores["db"].servers["mysql@b"].is_master
     assert manager.stage == "repair"
-    assert "rpl_semi_sync_master_enabled" in manager.obstacle
+    assert "rpl_semi_sync_master_enabled" in manager.obstacle.text
 
 
 def test_semi_sync_on_the_master_only_loses_nothing_and_fences() -> None:

@@ -18,9 +18,9 @@ from sengu.experiments.commands.faults.search.shrinking import mechanism_of
 from sengu.experiments.commands.faults.search.story import build_story
 from sengu.experiments.commands.faults.search.window import Window
 from sengu.experiments.fmea.evaluator import list_costs, summarise_costs
-from sengu.experiments.fmea.findings import generalise_cause
 from sengu.experiments.spec.completion import leaves
 from sengu.experiments.spec.phrases import join_words, pluralise
+from sengu.models.base.stores.cause import Cause
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -45,7 +45,7 @@ class Finding(NamedTuple):
     harmful_seeds: int
     window: Window | None
     rate: YearlyRate
-    cause: str
+    cause: Cause
     remedy: Remedy | None = None
 
 
@@ -184,8 +184,8 @@ class FaultChains(Rows):
         """Return the first finding of each cause."""
         by_cause: dict[object, Finding] = {}
         for finding in self._findings:
-            cause = generalise_cause(finding.cause, self.design.spec)
-            by_cause.setdefault(cause or finding.run.chain, finding)
+            key = finding.cause.mechanism if finding.cause else finding.run.chain
+            by_cause.setdefault(key, finding)
         return [*by_cause.values()]
 
     def _assumed_settings(self) -> Iterator[str]:
@@ -204,7 +204,7 @@ class FaultChains(Rows):
         if in_full:
             yield from (f"{event.at_s:>4} s  {event.text}" for event in build_story(finding.run))
         if finding.cause:
-            yield f"Cause:  {finding.cause}"
+            yield f"Cause:  {finding.cause.text}"
         seeds = f"harmful with {finding.harmful_seeds} of {WORLDS} seeds"
         if finding.window is not None:
             yield f"Timing: the last fault {finding.window.text} after the one before; {seeds}"
@@ -229,7 +229,7 @@ class FaultChains(Rows):
             "command": self._command(run.chain),
             "harm": round(run.harm, 3),
             "mechanism": [f"{family}: {role}" for family, role in mechanism_of(run)],
-            "cause": cause,
+            "cause": cause.text,
             "story": [f"{event.at_s} s: {event.text}" for event in build_story(run)],
             "harmful_share": harmful_seeds / WORLDS,
             "window_s": window and [*window],

@@ -32,7 +32,7 @@ from sengu.experiments.commands.faults.search.shrinking import drop_faults, shor
 from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.commands.faults.search.story import cause_of
 from sengu.experiments.commands.faults.search.window import find_window
-from sengu.experiments.fmea.attribution import verify_hints
+from sengu.experiments.fmea.attribution import verify_options
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.table import design_arguments
 from sengu.experiments.spec.catalogue import split_overrides
@@ -119,7 +119,7 @@ def _verify_cause(finding: Finding, experiment: Experiment, evaluator: FixEvalua
         run = design and experiment._replace(design=design).run(finding.run.chain)
         return run.harm if run and not run.error else None
 
-    cause = verify_hints(finding.cause, experiment.design, finding.run.harm, measure_harm)
+    cause = verify_options(finding.cause, experiment.design, finding.run.harm, measure_harm)
     return finding._replace(cause=cause)
 
 

@@ -13,6 +13,7 @@ from sengu.experiments.commands.faults.search.states import Phase, ServerState
 from sengu.experiments.simulation.trials.causes import CauseRecorder
 from sengu.experiments.simulation.trials.trial import run_trial
 from sengu.experiments.spec.phrases import join_words
+from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.sim.clock import NS_PER_S
 
 MAX_EVENTS: Final = 8
@@ -56,15 +57,15 @@ def build_story(run: Run) -> list[Event]:
     ]
 
 
-def cause_of(experiment: Experiment, chain: Chain) -> str:
+def cause_of(experiment: Experiment, chain: Chain) -> Cause:
     """Simulate a chain once more, and return the cause of its harm.
 
-    Any settings that the cause mentions are hints that have not been verified yet.
+    The options that it suspects have not been verified yet.
     """
     recorders: list[CauseRecorder] = []
     config = experiment.build_trial_config(chain)
     trial = run_trial(config, lambda trial: recorders.append(CauseRecorder(trial)))
-    return recorders[0].causes(trial).get(experiment.goal.kind, "")
+    return recorders[0].causes(trial).get(experiment.goal.kind, NO_CAUSE)
 
 
 def _fault_events(run: Run, step: Step) -> Iterator[tuple[int, str]]:

@@ -1,0 +1,126 @@
+"""The cause of a harm, as data: a mechanism, the hosts that take part, and a suspected option.
+
+Code compares, groups and renames causes by their fields. `Cause.text` words them last.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from typing import Final, Literal, NamedTuple
+
+CauseKind = Literal[
+    "",
+    "failover",
+    "client-partition",
+    "undetected",
+    "sole-instance",
+    "restarted-master",
+    "replication-lag",
+    "partitioned-master",
+    "empty-restart",
+]
+"""The mechanisms that findings treat specially; empty for all others."""
+
+
+class Cause(NamedTuple):
+    """Why a harm occurred. A cause without a template is false, and means that none is known.
+
+    Attributes:
+        template: the mechanism as a clause, with ``{}`` for each detail.
+        details: what varies between instances of the mechanism: a host, a tuple of hosts or a
+            count. A nested cause is part of the mechanism; the last one is the missing safeguard.
+        kind: the class of the mechanism.
+        subject: the application that lacks an instance, for the kind ``sole-instance``.
+        option: the key of an option that the model suspects. Commands name it only after they have
+            simulated another value.
+        hint: the words for ``option``, if they are not just its name.
+    """
+
+    template: str = ""
+    details: tuple[str | int | tuple[str, ...] | Cause, ...] = ()
+    kind: CauseKind = ""
+    subject: str = ""
+    option: str = ""
+    hint: str = ""
+
+    def __bool__(self) -> bool:
+        return bool(self.template)
+
+    @property
+    def text(self) -> str:
+        """The cause as a clause, with each suspected option in parentheses."""
+        return self.describe()
+
+    def describe(self, *settings: str) -> str:
+        """Return `text`, with some more settings in its final parentheses."""
+        first, *pieces = self.template.split("{}")
+        words = [_describe_detail(detail) for detail in self.details]
+        hints = ", ".join(filter(None, (self.hint or self.option, *settings)))
+        if not self.option and (last := self._final) is not None:
+            words[-1], hints = last.describe(*settings), ""
+        clause = first + "".join(word + piece for word, piece in zip(words, pieces, strict=True))
+        return f"{clause} ({hints})" if hints else clause
+
+    @property
+    def mechanism(self) -> tuple[str, ...]:
+        """A key that is equal for causes that differ only in their hosts and counts."""
+        return tuple(part.template for part in self.walk())
+
+    @property
+    def kinds(self) -> set[CauseKind]:
+        """The kinds of the cause and of all nested ones."""
+        return {part.kind for part in self.walk() if part.kind}
+
+    @property
+    def root(self) -> Cause:
+        """The cause that this one ends with, such as the missing safeguard; or else itself."""
+        return self if (last := self._final) is None else last.root
+
+    @property
+    def _final(self) -> Cause | None:
+        last = self.details[-1] if self.template.endswith("{}") else None
+        return last if isinstance(last, Cause) else None
+
+    def walk(self) -> Iterator[Cause]:
+        """Yield the cause and all nested ones."""
+        yield self
+        for detail in self.details:
+            if isinstance(detail, Cause):
+                yield from detail.walk()
+
+    def suspecting(self, option: str, hint: str = "") -> Cause:
+        """Return the cause with a suspected option, which may be spelled with underscores."""
+        return self._replace(option=option.replace("_", "-"), hint=hint or option)
+
+    def keep_options(self, matters: Callable[[str], bool] = lambda option: False) -> Cause:
+        """Return the cause with only those suspected options that matter; by default none."""
+        details = tuple(
+            detail.keep_options(matters) if isinstance(detail, Cause) else detail
+            for detail in self.details
+        )
+        cause = self._replace(details=details)
+        return cause if self.option and matters(self.option) else cause._replace(option="", hint="")
+
+    def rename(self, hosts: Mapping[str, str]) -> Cause:
+        """Return the same cause on other hosts."""
+        details: list[str | int | tuple[str, ...] | Cause] = []
+        for detail in self.details:
+            if isinstance(detail, Cause):
+                details.append(detail.rename(hosts))
+            elif isinstance(detail, tuple):
+                details.append(tuple(hosts.get(host, host) for host in detail))
+            else:
+                details.append(hosts.get(detail, detail) if isinstance(detail, str) else detail)
+        return self._replace(details=tuple(details))
+
+
+NO_CAUSE: Final = Cause()
+
+
+def _describe_detail(detail: str | int | tuple[str, ...] | Cause) -> str:
+    if isinstance(detail, Cause):
+        return detail.text
+    if isinstance(detail, tuple):
+        hosts = [*map(str, detail)]
+        return " and ".join(filter(None, (", ".join(hosts[:-1]), *hosts[-1:])))
+    return str(detail)
