@@ -2,10 +2,10 @@
 
 The states of a design are what incidents leave behind, such as a moved master. In each state, each
 fault is simulated over the range of its durations. The resulting table gives the means through a
-Markov reward model, and risks and percentiles through drawn years. Where that does not apply, whole
-years are simulated. ``docs/concepts.md`` has the method, and ``docs/validation.md`` its accuracy.
+Markov reward model, and risks and percentiles through drawn years. ``study/annual_study.py``
+runs the model. ``docs/concepts.md`` has the method, and ``docs/validation.md`` its accuracy.
 
-estimator.py     `estimate_year`, which chooses the method
+estimator.py     simulates a table of incidents, and summarises it
 estimate.py      its result; bounds.py: the confidence intervals; released.py: members of 0.5.0
 summary.py       the result in the form that tables and figures of studies take
 harm.py          the harms that are measured
@@ -21,5 +21,4 @@ table.py         the simulated incidents as arrays
 model.py         how often each of them occurs, with the sampling error
 lives.py         draws service lives from them
 distribution.py  risks and percentiles, of drawn or of whole years
-whole_years.py   the estimate where the model does not apply
 """

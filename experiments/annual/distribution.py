@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from copy import copy
-from dataclasses import replace
 from functools import cached_property, partial
+from types import MappingProxyType
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -17,10 +17,7 @@ from sengu.experiments.annual.harm import DOWN, Floats, Ints, count_long_split_b
 from sengu.experiments.annual.lives import Lives, draw_lives
 from sengu.experiments.annual.model import AnnualModel, random_signs
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
-from sengu.experiments.results.statistics.clustering import widen_for_clustering
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
-from sengu.experiments.results.statistics.quantiles import quantile
-from sengu.experiments.results.statistics.shares import share_of_periods
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 
 _MAX_TALLIES: Final = 8
@@ -48,6 +45,10 @@ class HarmDistribution(ABC):
 
     causes: Sequence[str]
     """The cause of each row."""
+
+    means: Mapping[str, Interval] = MappingProxyType({})
+    rate_ranges: Mapping[str, Interval] = MappingProxyType({})
+    """The intervals that a study of whole years reports, by harm; they replace the bootstrap's."""
 
     @abstractmethod
     def exceedance(
@@ -181,25 +182,3 @@ class DrawnYears(HarmDistribution):
     @property
     def _size(self) -> int:
         return self.model.table.size
-
-
-class SimulatedYears(HarmDistribution):
-    """Whole years; each incident is its own row."""
-
-    def __init__(self, years: int, times: Floats, harms: Floats, causes: Sequence[str]) -> None:
-        self.harms, self.causes = harms, causes
-        self._lives = Lives(years, times, np.arange(times.size), np.zeros(0))
-
-    @property
-    def lives(self) -> Lives:
-        return self._lives
-
-    def exceedance(
-        self, amount: float, per_year: int = 1, measure: Measure = downtime_of
-    ) -> Interval:
-        counts = (self.totals(per_year, measure) > amount).reshape(-1, per_year).sum(axis=1)
-        share = replace(share_of_periods(counts, per_year), period="year")
-        return widen_for_clustering(share, counts / per_year, SERVICE_LIFE_YEARS, (0.0, 1.0))
-
-    def quantile(self, p: float) -> Interval:
-        return quantile(self.totals(), p)

@@ -14,7 +14,6 @@ import numpy as np
 from sengu.experiments.annual.bounds import Figure
 from sengu.experiments.annual.distribution import DrawnYears, HarmDistribution
 from sengu.experiments.annual.harm import (
-    NEGLIGIBLE,
     Floats,
     coefficients_of,
     count_long_split_brains,
@@ -174,6 +173,8 @@ class YearlyTotal:
 
     def interval_of(self, harm: str) -> Interval:
         """Return the mean of a harm with its 95 % confidence interval: sampling error only."""
+        if self.distribution is not None and harm in self.distribution.means:
+            return self.distribution.means[harm]
         return self.figure_of(harm).interval(self.sample_size, self._period, largest=_largest(harm))
 
     def figure_of(self, harm: str) -> Figure:
@@ -199,6 +200,8 @@ class YearlyTotal:
 
         Returns None if the profile states no uncertainty, or the harm was never seen.
         """
+        if self.distribution is not None and harm in self.distribution.rate_ranges:
+            return self.distribution.rate_ranges[harm]
         parts = self.intervals_by_cause(harm)
         if (uncertainty := self.rate_uncertainty(parts)) is None:
             return None
@@ -253,7 +256,7 @@ class YearlyTotal:
     def excess(
         self, metric: Metric, other: YearlyTotal, long_split_brain_s: float = LONG_SPLIT_BRAIN_S
     ) -> Interval | None:
-        """Return how much more of a metric there is than in ``other``; None if it is negligible."""
+        """Return how much more of a metric there is than in ``other``; None if it is the same."""
         harm = HARM_OF.get(metric)
         if harm is None:
             return None
@@ -261,7 +264,7 @@ class YearlyTotal:
             excess = other.risk_reduction(self, long_split_brain_s)
         else:
             excess = other.reduction(harm, self)
-        return excess if abs(excess.estimate) >= NEGLIGIBLE.get(harm, 0.01) else None
+        return excess if excess.estimate else None
 
     def rescale_to(self, sources: Sequence[IncidentSource]) -> YearlyTotal:
         """Return an approximation for other fault rates, in which the states keep their shares."""

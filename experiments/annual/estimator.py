@@ -1,4 +1,4 @@
-"""`estimate_year`: the one source of the annual figures outside studies of whole years."""
+"""Simulate the table of incidents of a design, and read the annual harm from it."""
 
 from __future__ import annotations
 
@@ -15,7 +15,6 @@ from sengu.experiments.annual.integration import Effort, Integration
 from sengu.experiments.annual.model import AnnualModel
 from sengu.experiments.annual.sources import IncidentSource, list_sources
 from sengu.experiments.annual.table import IncidentTable
-from sengu.experiments.annual.whole_years import simulate_years
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.spec.profile import ProfileSpec
@@ -35,25 +34,15 @@ OnProgress = Callable[[float], object]
 """Called with the share of the planned work that is done; it falls if the plan grows."""
 
 
-def estimate_year(
-    design: DesignSpec,
-    profile: ProfileSpec,
-    seed: int = 0,
-    *,
-    rough: bool = False,
-    sources: list[IncidentSource] | None = None,
-    on_progress: OnProgress = lambda share: None,
-) -> YearlyTotal:
-    """Estimate the annual harm of a design over its service life.
-
-    The result depends only on the arguments. With ``sources``, other faults may be left out.
-    """
-    estimator = AnnualEstimator(design, profile, seed, sources)
-    return estimator.estimate(on_progress, rough=rough)
+def count_fallback_years(sources: Sequence[IncidentSource], *, rough: bool) -> int:
+    """Return the whole years that replace one estimate of the model."""
+    years = (FULL if sources and not rough else ROUGH).years
+    excess = max(1.0, sum(source.per_year for source in sources) / _MANY_FAULTS)
+    return max(2, round(years / excess))
 
 
 class AnnualEstimator:
-    """`estimate_year` in two steps: the full estimate extends the sample of the rough one."""
+    """The builder of a table of incidents; the full table extends the sample of a rough one."""
 
     def __init__(
         self,
@@ -65,23 +54,6 @@ class AnnualEstimator:
         self._design, self._profile, self._seed = design, profile, seed
         self._sources = list_sources(design, profile) if sources is None else sources
         self._integration: Integration | None = None
-
-    def estimate(
-        self,
-        on_progress: OnProgress = lambda share: None,
-        *,
-        rough: bool = False,
-    ) -> YearlyTotal:
-        """Return the estimate. A rough one must be requested first, if at all."""
-        design, profile, sources, seed = self._design, self._profile, self._sources, self._seed
-        try:
-            return summarise_table(self.tabulate(on_progress, rough=rough), sources, seed)
-        except NotIntegrable as error:
-            reason = str(error)
-        years = (ROUGH if rough else FULL).years if sources else ROUGH.years
-        excess = max(1.0, sum(source.per_year for source in sources) / _MANY_FAULTS)
-        years = max(2, round(years / excess))
-        return simulate_years(design, profile, sources, seed, years, reason, on_progress)
 
     def tabulate(
         self,

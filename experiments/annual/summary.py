@@ -68,22 +68,6 @@ class AnnualSummary(DesignSummary):
         is_zero = max(-(difference.low or 0.0), difference.high or 0.0) < 1e-9
         return replace(difference.scaled(1 / metric.scale), p_any_high=1.0 if is_zero else None)
 
-    def aligned_with(self, first: AnnualSummary) -> AnnualSummary:
-        """Return the summary as a later point of a sweep, consistent with its paired differences.
-
-        Two estimates can differ by the error of the incidents that only one of them met. A mean
-        that this puts outside its paired interval becomes the first point's plus the difference.
-        """
-        numbers = dict(self.numbers)
-        for metric in (*HARM, SPLIT_BRAIN_RISK):
-            own, base = numbers[metric.number], first.numbers[metric.number].estimate
-            gap = self.minus(first, metric)
-            if gap is None or not own.estimate or base + gap.estimate <= 0:
-                continue
-            if not (gap.low or 0.0) - 1e-9 <= own.estimate - base <= (gap.high or 0.0) + 1e-9:
-                numbers[metric.number] = own.scaled((base + gap.estimate) / own.estimate)
-        return replace(self, numbers=numbers | uptime_numbers(numbers[DOWNTIME.number]))
-
     def describe_contradictions(self, years: DesignSummary) -> Iterator[str]:
         """Yield a sentence for each harm whose interval in whole years excludes this one."""
         for metric in HARM:

@@ -6,13 +6,11 @@ for a file or an override, ArgumentError for an argument.
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.api.argument_types import (
     DefaultHorizon,
     DefaultYears,
@@ -39,6 +37,7 @@ from sengu.experiments.simulation.world.faults import (
 from sengu.experiments.spec.catalogue import restore_profile_prefix, split_overrides
 from sengu.experiments.study.analysis.sweep import Variation, read_variation
 from sengu.experiments.study.decision import DECIDABLE, DEFAULT_MARGIN, MIN_YEARS, Decision, Goal
+from sengu.experiments.study.frequent_faults import describe_frequent_faults
 from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.precision import PRECISION_ESTIMATORS, Precision
 from sengu.models.assembly.design.design import DesignSpec
@@ -56,9 +55,6 @@ MAX_YEARS_FOR_PRECISION: Final = 100_000
 
 MAX_YEARS_TO_DECIDE: Final = 10_000
 """The default limit on the years of a study with ``decide``."""
-
-_MANY_FAULTS_PER_YEAR: Final = 100_000
-"""Heuristic: with so many faults, one simulated year takes minutes."""
 
 Note = Callable[[str], object]
 """Called with each warning about input that is valid but probably unintended."""
@@ -293,19 +289,6 @@ def _build_point(
             f"{system.singular} never crashes in {design.name}: no fault of {profile.name} kills it"
         )
     return point
-
-
-def describe_frequent_faults(point: StudyPoint) -> Iterator[str]:
-    """Yield a warning if so many faults occur that a rate is probably mistyped."""
-    per_year = defaultdict[str, float](float)
-    for source in list_sources(point.design, point.profile):
-        per_year[source.cause] += source.per_year
-    if (total := sum(per_year.values())) >= _MANY_FAULTS_PER_YEAR:
-        cause = max(per_year, key=per_year.__getitem__)
-        yield (
-            f"{point.profile_name} implies about {float(f'{total:.2g}'):,.0f} faults a year in "
-            f"{point.design_name}, which is very slow to simulate; check the mtbf of '{cause}'"
-        )
 
 
 def _is_inapplicable(point: StudyPoint, cause: str) -> bool:

@@ -33,7 +33,9 @@ from sengu.experiments.study.execution import (
     resume_study,
     run_study,
 )
+from sengu.experiments.study.frequent_faults import refuse_frequent_faults
 from sengu.experiments.study.growth import can_grow
+from sengu.experiments.study.pace import TaskProgress
 from sengu.experiments.study.plan import Study
 from sengu.experiments.study.result import DeferredResult, Scratch, StudyResult, load_if_complete
 from sengu.experiments.study.spec_json import study_from_document
@@ -41,6 +43,7 @@ from sengu.experiments.study.stopping import Stopping
 from sengu.experiments.study.storage import count_failed_runs, is_unfinished, read_document, reopen
 from sengu.experiments.study.stored_specs import adopt_fresh_start, match_stored_study
 from sengu.experiments.study.worker_map import worker_map
+from sengu.experiments.study.workers import MapInOrder
 from sengu.models.base.spec.remarks import user_stacklevel, warn_once
 from sengu.sim.clock import to_seconds
 
@@ -105,15 +108,16 @@ def simulate_study(
 
 def add_estimates(result: StudyResult, execution: Execution, directory: Path | None) -> None:
     """Load or simulate the annual estimates of a study that asks for them, showing progress."""
-    if result.document["estimator"] == "years" or (study := result.study) is None:
-        return
-    from sengu.experiments.study.annual_study import group_points
+    from sengu.experiments.study.annual_study import estimate_study, group_points
 
-    tables = len(group_points(study))
-    workers = min(execution.workers, tables)
-    pool = worker_map(workers, execution.dask, long=True)
-    with show_annual_progress(tables) as progress, pool as map_over:
-        result.estimates = result.estimate(study, directory, map_over, progress)
+    @contextmanager
+    def start_workers() -> Iterator[tuple[MapInOrder, TaskProgress]]:
+        tables = len(group_points(result.points))
+        pool = worker_map(min(execution.workers, tables), execution.dask, long=True)
+        with show_annual_progress(tables) as progress, pool as map_over:
+            yield map_over, progress
+
+    result.estimates = estimate_study(result, directory, start_workers())
 
 
 @expose_to_python
@@ -126,6 +130,7 @@ def _simulate_years(
     study: Study, execution: Execution, directory: Path | None, force: bool
 ) -> StudyResult:
     """Simulate whole years with `finish_study`, and warn if any run failed."""
+    refuse_frequent_faults(study)
     if directory is not None and not force:
         study, difference = match_stored_study(adopt_fresh_start(study, directory), directory)
         if difference:

@@ -15,7 +15,7 @@ from functools import cached_property, partial
 from itertools import islice
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.annual.estimator import OnProgress, estimate_year
+from sengu.experiments.annual.estimator import OnProgress
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.progress import show_annual_progress
@@ -30,6 +30,7 @@ from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with
 from sengu.experiments.fmea.wording import LONG, fault_row
 from sengu.experiments.results.formatting import short_number
+from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.base.changes import combine
 from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import NS_PER_S

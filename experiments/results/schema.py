@@ -146,6 +146,7 @@ RUNS = (
         "instances that a Consul check removed after a timeout, and that answered within 2 min",
     ),
     _ESCALATED,
+    _text("masters", "the masters of all data stores at the end of the run, separated by spaces"),
 )
 
 CAUSES = (
@@ -262,6 +263,7 @@ ADDED: Final[Mapping[tuple[str, str], float | str | None]] = {
     ("runs", "service_year"): 1,
     ("incidents", "unserved_s"): None,
     ("runs", "escalated_s"): None,
+    ("runs", "masters"): None,
     ("incidents", "escalated_s"): None,
     ("causes", "unserved_s"): None,
     ("loads", "takeover_per_s"): None,

@@ -1,4 +1,4 @@
-"""The annual estimate of each point of a study, and its files in ``annual/``.
+"""`estimate_study`, the source of all annual figures, and the files in ``annual/``.
 
 Points that differ only in their failure rates share a table of incidents. Each table is one task
 for a worker and one file, so the results do not depend on the executor or on interruptions.
@@ -6,10 +6,12 @@ for a worker and one file, so the results do not depend on the executor or on in
 
 from __future__ import annotations
 
+import errno
 import gzip
 import json
 import zlib
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import asdict
 from functools import partial
 from pathlib import Path
@@ -21,6 +23,7 @@ from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.annual.estimator import (
     AnnualEstimator,
     OnProgress,
+    count_fallback_years,
     require_integrable,
     summarise_table,
 )
@@ -29,10 +32,18 @@ from sengu.experiments.annual.incidents import NotIntegrable
 from sengu.experiments.annual.sources import IncidentSource, list_sources
 from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample
 from sengu.experiments.results.atomic_write import atomic_write
+from sengu.experiments.results.checksums import digest
+from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
+from sengu.experiments.spec.profile import ProfileSpec
+from sengu.experiments.study.analysis.whole_years import read_total
+from sengu.experiments.study.frequent_faults import refuse_frequent_faults
 from sengu.experiments.study.pace import TaskProgress
 from sengu.experiments.study.plan import Study, StudyPoint
-from sengu.experiments.study.storage import ANNUAL, translate_disk_errors
+from sengu.experiments.study.result import DeferredResult, StudyResult
+from sengu.experiments.study.spec_json import SPEC
+from sengu.experiments.study.storage import ANNUAL, read_json_object, translate_disk_errors
 from sengu.experiments.study.workers import MapInOrder
+from sengu.models.assembly.design.design import DesignSpec
 
 _SOURCE_FIELDS: Final = (
     "cause",
@@ -45,6 +56,19 @@ _SOURCE_FIELDS: Final = (
 """The fields of a source that are stored; its uptimes or its schedule are in the profile."""
 
 
+Workers = AbstractContextManager[tuple[MapInOrder, TaskProgress]]
+"""The map that simulates tables, and its progress. It is entered only if the model is used."""
+
+
+class TableTask(NamedTuple):
+    """A table to simulate: its first point, and the sources of each point that shares it."""
+
+    point: StudyPoint
+    sources: Sequence[list[IncidentSource]]
+    seed: int
+    rough: bool
+
+
 class Tabulation(NamedTuple):
     """A table of incidents with the sources of each point that shares it, or why there is none."""
 
@@ -53,10 +77,10 @@ class Tabulation(NamedTuple):
     fallback: str = ""
 
 
-def group_points(study: Study) -> list[list[int]]:
+def group_points(points: Sequence[StudyPoint]) -> list[list[int]]:
     """Return the indices of the points that share each table."""
     groups: list[tuple[object, list[int]]] = []
-    for number, point in enumerate(study.points):
+    for number, point in enumerate(points):
         faults = {
             cause: (fault.model_copy(update={"every": None}), fault.every is None)
             for cause, fault in point.profile.faults.items()
@@ -69,28 +93,98 @@ def group_points(study: Study) -> list[list[int]]:
     return [members for _, members in groups]
 
 
-def estimate_study(
-    study: Study,
-    directory: Path | None = None,
-    map_over: MapInOrder = map,
-    progress: TaskProgress | None = None,
-) -> list[YearlyTotal]:
-    """Return the estimate of each point; tables are read from and saved in ``directory``.
+def estimate_year(
+    design: DesignSpec,
+    profile: ProfileSpec,
+    seed: int = 0,
+    *,
+    rough: bool = False,
+    sources: list[IncidentSource] | None = None,
+    on_progress: OnProgress = lambda share: None,
+) -> YearlyTotal:
+    """Estimate the annual harm of a design over its service life, as a study of one point.
 
-    Raises NotIntegrable if the model does not apply to some point, and StudyError if a file cannot
-    be written.
+    The result depends only on the arguments. With ``sources``, other faults may be left out.
     """
-    groups = {group[0]: [study.points[index] for index in group] for group in group_points(study)}
-    done = {first: _load(directory, first, points) for first, points in groups.items()}
-    missing = [first for first, tabulation in done.items() if tabulation is None]
-    for point in (point for first in missing for point in groups[first]):
-        require_integrable(point.design, list_sources(point.design, point.profile))
-    progress = progress or TaskProgress()
-    work = partial(tabulate, study.seed, on_progress=progress)
-    new = iter(map_over(work, [groups[first] for first in missing]))
+    sources = list_sources(design, profile) if sources is None else sources
+    point = StudyPoint("the design", design, "the profile", profile)
+    years = count_fallback_years(sources, rough=rough)
+    study = Study((point,), years, seed, life_runs=SERVICE_LIFE_YEARS, estimator="annual")
+    result = DeferredResult(study, partial(_simulate_years, study, on_progress))
+    workers = nullcontext((map, TaskProgress(1, on_progress)))
+    estimates = estimate_study(result, None, workers, rough=rough, sources=[sources])
+    return estimates[0] if estimates else read_total(result, sources, result.fallback)
+
+
+def _simulate_years(study: Study, on_progress: OnProgress) -> StudyResult:
+    from sengu.experiments.study.execution import Execution, run_study
+
+    chunks: list[int] = []
+
+    def count(runs: int) -> None:
+        chunks.append(runs)
+        on_progress(sum(chunks) / study.runs)
+
+    refuse_frequent_faults(study)
+    return run_study(study, Execution(on_error="raise", finished=count))
+
+
+def estimate_study(
+    result: StudyResult,
+    directory: Path | None,
+    workers: Workers | None = None,
+    *,
+    rough: bool = False,
+    sources: Sequence[list[IncidentSource]] = (),
+) -> list[YearlyTotal]:
+    """Return the model's estimate of each point, or nothing if whole years take its place.
+
+    This is the only fallback. Any other error of the model is raised, and StudyError if a file
+    cannot be written. Tables are read from and saved in ``directory``. ``sources`` are those of
+    each point, if they are known.
+    """
+    if (study := result.study) is None or study.estimator == "years":
+        return []
+    try:
+        with workers or nullcontext((map, TaskProgress())) as (map_over, progress):
+            tasks = _plan_tables(study, directory, sources, rough=rough)
+            return _estimate_points(study, directory, tasks, map_over, progress)
+    except NotIntegrable as error:
+        result.fallback = str(error)
+        return []
+
+
+def _plan_tables(
+    study: Study, directory: Path | None, known: Sequence[list[IncidentSource]], *, rough: bool
+) -> dict[tuple[int, ...], Tabulation | TableTask]:
+    """Return the stored table of each group of points, or else the task that simulates it."""
+    tasks: dict[tuple[int, ...], Tabulation | TableTask] = {}
+    for group in map(tuple, group_points(study.points)):
+        points = [study.points[index] for index in group]
+        if stored := _load(directory, group[0], points):
+            tasks[group] = stored
+            continue
+        sources = [
+            known[index] if known else list_sources(point.design, point.profile)
+            for index, point in zip(group, points, strict=True)
+        ]
+        require_integrable(points[0].design, [source for listed in sources for source in listed])
+        tasks[group] = TableTask(points[0], sources, study.seed, rough)
+    return tasks
+
+
+def _estimate_points(
+    study: Study,
+    directory: Path | None,
+    tasks: Mapping[tuple[int, ...], Tabulation | TableTask],
+    map_over: MapInOrder,
+    progress: TaskProgress,
+) -> list[YearlyTotal]:
+    missing = [task for task in tasks.values() if isinstance(task, TableTask)]
+    new = iter(map_over(partial(tabulate, on_progress=progress), missing))
     estimates: dict[int, YearlyTotal] = {}
-    for group in progress.track(group_points(study)):
-        if (tabulation := done[group[0]]) is None:
+    for group, tabulation in progress.track(tasks.items()):
+        if isinstance(tabulation, TableTask):
             _save(directory, group[0], tabulation := next(new))
         if tabulation.table is None:
             raise NotIntegrable(tabulation.fallback)
@@ -99,26 +193,26 @@ def estimate_study(
     return [estimates[index] for index in range(len(study.points))]
 
 
-def tabulate(seed: int, points: Sequence[StudyPoint], on_progress: OnProgress) -> Tabulation:
+def tabulate(task: TableTask, on_progress: OnProgress) -> Tabulation:
     """Simulate the incidents that serve some points; this is the task of a worker."""
-    sources = [list_sources(point.design, point.profile) for point in points]
-    by_rate = sorted(sources, key=lambda listed: sum(source.per_year for source in listed))
+    by_rate = sorted(task.sources, key=lambda listed: sum(source.per_year for source in listed))
     extremes = {tuple(source.per_year for source in listed): listed for listed in by_rate[::-1]}
     first, *others = extremes.values()
-    estimator = AnnualEstimator(points[0].design, points[0].profile, seed, first)
+    estimator = AnnualEstimator(task.point.design, task.point.profile, task.seed, first)
     try:
-        return Tabulation(estimator.tabulate(on_progress, other_rates=others[-1:]), sources)
+        table = estimator.tabulate(on_progress, rough=task.rough, other_rates=others[-1:])
     except NotIntegrable as error:
         return Tabulation(None, fallback=str(error))
-    except Exception as error:
-        # Whole years record such a failure with its traceback, and survive it.
-        return Tabulation(None, fallback=f"an incident failed with {type(error).__name__}")
+    return Tabulation(table, task.sources)
 
 
 def _save(directory: Path | None, first: int, tabulation: Tabulation) -> None:
     if directory is None:
         return
-    document: dict[str, Any] = {"fallback": tabulation.fallback}
+    document: dict[str, Any] = {
+        "study": _identify(directory, first),
+        "fallback": tabulation.fallback,
+    }
     if (table := tabulation.table) is not None:
         document |= asdict(table) | {"harms": harm_names(table.stores)}
         document["sources"] = [
@@ -127,9 +221,29 @@ def _save(directory: Path | None, first: int, tabulation: Tabulation) -> None:
         ]
     content = gzip.compress(json.dumps(document, default=np.ndarray.tolist).encode(), mtime=0)
     with translate_disk_errors(directory):
-        (directory / ANNUAL).mkdir(exist_ok=True)
-        with atomic_write(_path_of(directory, first), synced=True) as path:
-            path.write_bytes(content)
+        try:
+            (directory / ANNUAL).mkdir(exist_ok=True)
+            with atomic_write(_path_of(directory, first), synced=True) as path:
+                path.write_bytes(content)
+        except OSError as error:
+            # A read-only study still answers; it simulates the table again each time.
+            if error.errno not in (errno.EROFS, errno.EACCES, errno.EPERM):
+                raise
+
+
+def _identify(directory: Path, first: int) -> str:
+    """Return the label that ties a table to its study, and to its points there."""
+    return f"{digest((directory / SPEC).read_bytes())}/{first}"
+
+
+def _belongs(document: dict[str, Any], directory: Path, first: int, point: StudyPoint) -> bool:
+    """Return whether a stored table was simulated for this point.
+
+    The tables of format 6 may have no label; their data stores are all that can be checked.
+    """
+    if "study" in document or read_json_object(directory / SPEC)["format"] > 6:
+        return bool(document["study"] == _identify(directory, first))
+    return bool(document["fallback"]) or {*document["stores"]} == {*point.design.stores}
 
 
 def _path_of(directory: Path, first: int) -> Path:
@@ -137,11 +251,13 @@ def _path_of(directory: Path, first: int) -> Path:
 
 
 def _load(directory: Path | None, first: int, points: Sequence[StudyPoint]) -> Tabulation | None:
-    """Read a table; None if it is missing or damaged, since it can be simulated again."""
+    """Read a table; None if it is missing, damaged or foreign, since it can be simulated again."""
     if directory is None:
         return None
     try:
         document = json.loads(gzip.decompress(_path_of(directory, first).read_bytes()))
+        if not _belongs(document, directory, first, points[0]):
+            return None
         if document["fallback"]:
             return Tabulation(None, fallback=document["fallback"])
         sources = [

@@ -118,20 +118,9 @@ class StudyResult:
     @cached_property
     def estimates(self) -> Sequence[YearlyTotal]:
         """The annual estimate of each point; empty for a study of whole years. It may be set."""
-        if self.document["estimator"] == "years" or self.study is None:
-            return ()
-        return self.estimate(self.study, self.directory)
-
-    def estimate(self, study: Study, directory: Path | None, *how: Any) -> Sequence[YearlyTotal]:
-        """Return the result of `estimate_study`, or nothing if the model does not apply."""
-        from sengu.experiments.annual.incidents import NotIntegrable
         from sengu.experiments.study.annual_study import estimate_study
 
-        try:
-            return estimate_study(study, directory, *how)
-        except NotIntegrable as error:
-            self.fallback = str(error)
-            return ()
+        return estimate_study(self, self.directory)
 
     def annual_summaries(self) -> list[AnnualSummary]:
         """Return the summary of each annual estimate."""
@@ -139,13 +128,10 @@ class StudyResult:
         if self.estimates and threshold_s not in self._annual_summaries:
             from sengu.experiments.annual.summary import summarise_year
 
-            first, *others = (
+            self._annual_summaries[threshold_s] = [
                 summarise_year(point.design_name, point.profile_name, year, threshold_s)
                 for point, year in zip(self.points, self.estimates, strict=True)
-            )
-            if all(point.profile == first.profile and "=" in point.design for point in others):
-                others = [point.aligned_with(first) for point in others]  # A sweep.
-            self._annual_summaries[threshold_s] = [first, *others]
+            ]
         return self._annual_summaries.get(threshold_s, [])
 
     @cached_property

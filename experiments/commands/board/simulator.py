@@ -14,9 +14,9 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from sengu.experiments.annual.estimate import YearlyTotal
-from sengu.experiments.annual.estimator import estimate_year
 from sengu.experiments.commands.faults.answer import TRIALS
 from sengu.experiments.fmea.survey import TrialBatch
+from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.workers import (
     InlineExecutor,
     MapInOrder,

@@ -8,7 +8,6 @@ from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
-from sengu.experiments.annual.estimator import estimate_year
 from sengu.experiments.api.annual_results import AnnualResults, PointNumbers
 from sengu.experiments.api.annual_table import describe_year, yearly_row, yearly_table
 from sengu.experiments.api.answer import ExitStatus, Rows
@@ -17,7 +16,7 @@ from sengu.experiments.api.arguments import read_duration, read_integer, read_wo
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.display import Verbatim, format_paragraph
-from sengu.experiments.api.planning import build_study, describe_frequent_faults
+from sengu.experiments.api.planning import build_study
 from sengu.experiments.api.progress import print_status, show_annual_progress, show_progress
 from sengu.experiments.fmea.changes import OUTAGE, Change, change_headline, find_changes
 from sengu.experiments.fmea.clauses import affected_hosts, hosts_of_masters
@@ -63,6 +62,8 @@ from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.phrases import join_first, join_words
 from sengu.experiments.study.analysis.sweep import label
+from sengu.experiments.study.annual_study import estimate_year
+from sengu.experiments.study.frequent_faults import describe_frequent_faults
 from sengu.experiments.study.worker_map import worker_map
 from sengu.models.base.aliases import aliases, unlisted
 from sengu.sim.clock import NS_PER_S

@@ -11,11 +11,11 @@ from functools import partial
 from itertools import combinations
 from typing import Final, NamedTuple
 
-from sengu.experiments.annual.estimator import estimate_year
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.commands.improve.variant import NOTABLE, Variant, potential_gain
 from sengu.experiments.fmea.candidates import are_disjoint, proposed_changes
 from sengu.experiments.spec.profile import ProfileSpec
+from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.workers import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange

@@ -57,7 +57,8 @@ class FirstLook:
 
     def run(self, everything: bool) -> None:
         """Print each part as soon as it is simulated; with ``everything``, include the tables."""
-        from sengu.experiments.api.planning import build_study, describe_frequent_faults
+        from sengu.experiments.api.planning import build_study
+        from sengu.experiments.study.frequent_faults import describe_frequent_faults
 
         (point,) = build_study(self._design, self._profile, years=1).points
         emit(*format_notes([*describe_frequent_faults(point)]), "")

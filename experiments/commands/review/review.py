@@ -9,7 +9,6 @@ from itertools import product
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
-from sengu.experiments.annual.estimator import estimate_year
 from sengu.experiments.api.designs import Design, get_display_title
 from sengu.experiments.api.progress import print_status
 from sengu.experiments.api.studies import simulate_study
@@ -29,6 +28,7 @@ from sengu.experiments.study.analysis.recommendation import (
     recommend_by_year,
     recommend_by_years,
 )
+from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.claiming import claim_directory
 from sengu.experiments.study.worker_map import worker_map
 from sengu.sim.clock import parse_duration, to_seconds

@@ -7,6 +7,7 @@ from typing import Any, NamedTuple, cast
 
 from sengu.experiments.results.schema import CLASS_COLUMNS, RUNS, incident_id
 from sengu.experiments.simulation.recording.recorder import Incident, Recorder
+from sengu.experiments.simulation.recording.rest_state import read_masters
 from sengu.experiments.simulation.world.service_state import AvailabilityClass
 from sengu.models.base.stores.stages import STAGES
 from sengu.sim.clock import to_seconds
@@ -50,6 +51,7 @@ def run_row(point: Point, recorder: Recorder) -> Row:
         "unserved_s": recorder.unserved_s,
         "service_year": recorder.earlier_runs + 1,
         "escalated_s": recorder.escalated_s,
+        "masters": " ".join(read_masters(recorder.world)),
     }
 
 

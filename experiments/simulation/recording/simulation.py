@@ -8,7 +8,6 @@ from typing import NamedTuple
 
 from sengu.experiments.simulation.recording.driven_world import DrivenWorld, RunConfig, build_run
 from sengu.experiments.simulation.recording.garbage import collect_after_run
-from sengu.experiments.simulation.recording.rest_state import read_masters
 from sengu.experiments.simulation.recording.rows import (
     Point,
     Row,
@@ -25,11 +24,10 @@ from sengu.sim.trace import Record
 
 
 class RunRecord(NamedTuple):
-    """The rows of one run by table, its trace if one was requested, and its last masters."""
+    """The rows of one run by table, and its trace if one was requested."""
 
     rows: dict[str, list[Row]]
     trace: list[Record]
-    masters: tuple[str, ...] = ()
 
     @property
     def run(self) -> Row:
@@ -54,7 +52,7 @@ def simulate(
         "controls": control_rows(point, recorder),
         "stores": store_rows(point, recorder),
     }
-    return RunRecord(rows, world.trace.records, read_masters(world))
+    return RunRecord(rows, world.trace.records)
 
 
 def simulate_all(configs: Iterable[RunConfig], *, strict: bool = False) -> Iterator[RunRecord]:

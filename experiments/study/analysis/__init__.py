@@ -1,5 +1,6 @@
 """Analyses of a finished study: comparisons, sweeps, sensitivity and SLOs.
 
+whole_years.py         the annual harm of each fault in whole years
 paired_comparison.py   designs ranked by their paired differences
 comparison_table.py    rankings for the terminal and as JSON
 metric_table.py        the compact table of `compare` and `sweep`

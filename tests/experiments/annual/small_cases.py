@@ -1,7 +1,7 @@
 """Small designs and profiles whose annual figures are known exactly."""
 
 import sengu
-from sengu.experiments.annual.estimator import estimate_year
+from sengu.experiments.study.annual_study import estimate_year
 
 ALONE = {
     "hosts": {"db": "east", "web": "west"},

@@ -8,7 +8,7 @@ from scipy.stats import poisson, weibull_min
 
 import sengu
 from sengu import SpecError
-from sengu.experiments.annual.estimator import AnnualEstimator
+from sengu.experiments.annual.estimator import AnnualEstimator, summarise_table
 from sengu.experiments.annual.incidents import History, IncidentRunner
 from sengu.experiments.annual.sampling import Injection, PointSequence
 from sengu.experiments.annual.sources import list_sources
@@ -169,9 +169,11 @@ def test_the_full_estimate_does_not_depend_on_an_earlier_rough_one() -> None:
     """`sengu FILE`, which needs both, would print another figure than other commands."""
     rates = profile(crash=fault("down", ["a", "b"], "2y", {"law": "exponential", "mean": "1h"}))
     estimator = AnnualEstimator(sengu.Design.of(ONE_WAY).spec, sengu.Profile.of(rates).spec)
-    rough, full = estimator.estimate(rough=True), estimator.estimate()
-    assert rough.sample_size < full.sample_size
-    assert full.interval_of("down_s") == estimate(ONE_WAY, rates).interval_of("down_s")
+    rough, full = estimator.tabulate(rough=True), estimator.tabulate()
+    assert rough.size < full.size
+    year = estimate(ONE_WAY, rates)
+    extended = summarise_table(full, year.distribution.model.sources, 0)
+    assert extended.interval_of("down_s") == year.interval_of("down_s")
 
 
 @pytest.mark.usefixtures("few_trials")

@@ -1,17 +1,20 @@
 """Experiments use the annual model by default, store it, and keep whole years for their tables."""
 
+import errno
 import gzip
 import json
 import shutil
+from dataclasses import replace
+from functools import partial
 
 import pytest
 
 import sengu
 from sengu.experiments.annual import estimator
-from sengu.experiments.annual.summary import summarise_year
 from sengu.experiments.api import studies
 from sengu.experiments.api.planning import build_varied_study
 from sengu.experiments.study import annual_study
+from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.storage import read_document
 
 SHOP = {
@@ -28,7 +31,9 @@ QUORUM = "sentinel.shop.quorum"
 @pytest.fixture(autouse=True)
 def small_sample(monkeypatch):
     monkeypatch.setattr(estimator, "ROUGH", estimator.Effort(0.5, 500, min_occupancy=0.05))
-    monkeypatch.setattr(estimator, "FULL", estimator.Effort(0.1, 2500, min_occupancy=0.05))
+    monkeypatch.setattr(
+        estimator, "FULL", estimator.Effort(0.1, 2500, min_occupancy=0.05, years=100)
+    )
 
 
 @pytest.fixture
@@ -81,25 +86,25 @@ def test_comparisons_slos_and_sensitivities_need_no_whole_years() -> None:
     assert analysis.figure().figure.axes
 
 
-def test_the_points_of_a_sweep_agree_with_their_paired_difference() -> None:
-    """A curve would show a step between two equal designs, because one sample is larger."""
-    design, rates = sengu.Design.of(SHOP).set(QUORUM, 3).spec, sengu.Profile.of(CRASHES).spec
-    small, large = (
-        summarise_year("", "", estimator.estimate_year(design, rates, rough=is_rough))
-        for is_rough in (True, False)
+@pytest.mark.usefixtures("no_whole_years")
+def test_the_name_of_a_design_changes_no_figure() -> None:
+    """A design whose name looks like a point of a sweep would get other means."""
+    base = sengu.Design.of(SHOP)
+    plain, swept = (
+        sengu.run([base, base.set(QUORUM, 3, name=name)], CRASHES, workers=1).frame
+        for name in ("quorum 3", "quorum=3")
     )
-    name = "unserved_minutes_per_year"
-    assert large.numbers[name].estimate != pytest.approx(small.numbers[name].estimate)
-    aligned = large.aligned_with(small)
-    assert aligned.numbers[name].estimate == pytest.approx(small.numbers[name].estimate)
+    assert plain.drop(columns="design").equals(swept.drop(columns="design"))
 
 
 def test_a_sweep_of_a_rate_shares_its_incidents() -> None:
     """Each rate would cost a table of its own, and add noise to the curve."""
     points = [(mtbf, [f"profile.faults.crash.mtbf={mtbf}"]) for mtbf in ("500y", "1000y")]
     study = build_varied_study(SHOP, CRASHES, points, years=1)
-    assert annual_study.group_points(study) == [[0, 1]]
-    often, rarely = annual_study.estimate_study(study)
+    assert annual_study.group_points(study.points) == [[0, 1]]
+    often, rarely = studies.simulate_study(
+        replace(study, estimator="annual"), Execution()
+    ).estimates
     assert often.mean_of("down_s") == pytest.approx(2 * rarely.mean_of("down_s"), rel=0.01)
 
 
@@ -156,7 +161,10 @@ def test_whole_years_are_used_and_named_where_the_model_fails() -> None:
     downtime = results.summary().designs[0].numbers["unserved_minutes_per_year"]
     year = sengu.faults(SHOP, profile=rates, workers=1).year
     assert year.sample_size == estimator.FULL.years
-    assert downtime.low < year.mean_of("down_s") / 60 < downtime.high
+    assert year.interval_of("down_s") == downtime.scaled(60)
+    assert year.mean_of("down_s") == pytest.approx(60 * downtime.estimate)
+    assert year.risk() == results.summary().designs[0].numbers["p_long_split_brain"]
+    assert year.placements == {("redis@a",): 1.0}
 
 
 def test_a_contradiction_is_reported() -> None:
@@ -192,3 +200,64 @@ def test_an_overview_has_every_metric_of_the_summary() -> None:
     assert overview.loc[summary.index, "estimate"].equals(summary["estimate"])
     assert {*overview["runs"]} == {100}
     assert "split_brain_written_s_per_year" in overview.index
+
+
+def test_an_error_in_the_estimator_is_raised(monkeypatch) -> None:
+    """A bug would become a silent fallback to whole years, with exit code 0."""
+
+    def fail(*arguments, **options):
+        raise IndexError
+
+    monkeypatch.setattr(estimator.AnnualEstimator, "tabulate", fail)
+    with pytest.raises(IndexError):
+        sengu.run(SHOP, CRASHES, workers=1)
+
+
+@pytest.fixture
+def released(tmp_path, request):
+    """Return a copy of a study of format 6, whose table of incidents has no label."""
+    stored = request.config.rootpath / "tests/compatibility/releases/0.7.0/studies/annual/results"
+    return shutil.copytree(stored, tmp_path / "released")
+
+
+def test_a_table_of_format_6_is_read(released, monkeypatch) -> None:
+    """A released study would show the figures of later models."""
+    monkeypatch.delattr(estimator.AnnualEstimator, "tabulate")
+    assert "simulated incidents" in words(sengu.open_study(released))
+
+
+def test_a_table_of_another_study_is_simulated_again(tmp_path, released) -> None:
+    """A copied file would pass off the downtime of one design as that of another."""
+    base, out = sengu.Design.of(SHOP), tmp_path / "out"
+    saved = sengu.run([base, base.set(QUORUM, 3)], CRASHES, workers=1, out=out)
+    first, second = sorted((out / "annual").iterdir())
+    for foreign in (second, released / "annual" / first.name):
+        shutil.copy(foreign, first)
+        assert sengu.open_study(out).frame.equals(saved.frame)
+
+
+@pytest.mark.parametrize("code", [errno.EROFS, errno.EACCES, errno.ENOSPC])
+def test_a_read_only_study_answers_without_its_table(released, monkeypatch, code) -> None:
+    """An archived study would be useless, or a full disk would go unnoticed."""
+
+    def refuse(*arguments, **options):
+        raise OSError(code, "")
+
+    shutil.rmtree(released / "annual")
+    monkeypatch.setattr(annual_study, "atomic_write", refuse)
+    monkeypatch.setattr(estimator, "FULL", estimator.ROUGH)
+    if code == errno.ENOSPC:
+        with pytest.raises(sengu.StudyError, match="no space left"):
+            sengu.resume(released, workers=1)
+    else:
+        assert sengu.resume(released, workers=1).downtime.estimate > 0
+
+
+@pytest.mark.usefixtures("no_whole_years")
+@pytest.mark.parametrize("mtbf", ["1s", "1min"])
+def test_an_absurd_rate_is_refused(mtbf, tmp_path) -> None:
+    """A mistyped unit would keep the user waiting for days."""
+    rates = {"faults": {"crash": {"fault": "down", "on": "hosts", "mtbf": mtbf, "mttr": "1s"}}}
+    for ask in (sengu.run, partial(sengu.run, out=tmp_path), sengu.faults):
+        with pytest.raises(sengu.StudyRefused, match=r"'crash'\. The limit is 100,000 a year"):
+            ask(SHOP, profile=rates, workers=1)

@@ -21,11 +21,11 @@ import numpy as np
 import pandas as pd
 
 import sengu
-from sengu.experiments.annual.estimator import estimate_year
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.recording.garbage import collect_between_runs
+from sengu.experiments.study.annual_study import estimate_year
 from sengu.sim.streams import Streams
 
 HERE: Final = Path(__file__).parent

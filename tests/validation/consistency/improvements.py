@@ -11,12 +11,12 @@ from functools import partial
 from typing import Any, Final, NamedTuple
 
 import sengu
-from sengu.experiments.annual.estimator import estimate_year
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.commands.improve.answer import build_changed_design
 from sengu.experiments.commands.improve.variant import NOTABLE
 from sengu.experiments.fmea.candidates import proposed_changes
 from sengu.experiments.spec.profile import ProfileSpec
+from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.worker_map import worker_map
 from sengu.models.assembly.design.design import DesignSpec
 from tests.validation.report import Fact, Report

@@ -4,7 +4,6 @@ import re
 
 import pytest
 
-from sengu.experiments.annual.estimator import estimate_year
 from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.commands.review.assumptions import (
@@ -16,6 +15,7 @@ from sengu.experiments.commands.review.differences import describe_differences
 from sengu.experiments.commands.review.plan import plan_page
 from sengu.experiments.results.formatting import format_clock, format_elapsed
 from sengu.experiments.spec.catalogue import load_design, load_profile
+from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.assembly.systems import SYSTEMS
 from tests.support.paths import ROOT
 from tests.support.site_designs import THREE_ROOMS, TWO_ROOMS
