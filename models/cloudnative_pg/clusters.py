@@ -402,8 +402,9 @@ class Cluster(ManagerOf[PostgresqlStore]):
             self.target = replica.process.host.name
 
     def rebuild(self, server: Server) -> bool:
-        """Return True: the instance manager rewinds a server that has diverged."""
-        return True
+        """Return whether the instance manager repairs the server, as far as pg_rewind can."""
+        standby = self.store.servers[server.address]
+        return standby.needs_rewind(self.primary) or not standby.has_diverged_from(self.primary)
 
 
 def start_cloudnative_pg(

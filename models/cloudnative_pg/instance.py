@@ -284,7 +284,7 @@ class Instance(Entity):
         if primary is server:
             self.cluster.lease, self.cluster.is_lease_orphaned = self.host, False
             server.start(standby=False, primary=None)
-        elif not server.has_diverged_from(primary):
+        elif not server.needs_rewind(primary):
             server.start(standby=True, primary=primary)
         elif server.network.route(self.host, primary.process.host.name).tcp and primary.is_ready:
             self.process.record("rewinds")

@@ -92,7 +92,7 @@ class Rewind(Entity):
         if leader is None or leader is self.control.server:
             return False
         if self.status == "check" and self.can_query(leader) and not leader.in_recovery:
-            diverged = self.control.server.has_diverged_from(leader)
+            diverged = self.control.server.needs_rewind(leader)
             self.status = "need" if diverged else "not-need"
             if not diverged:
                 self.attempts.record_success()

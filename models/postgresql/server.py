@@ -50,6 +50,8 @@ class PostgresqlServer(ReplicatedData):
         checkpointed: whether the current shutdown has written its checkpoint.
         writes_stopped: whether ``default_transaction_read_only`` is set, before a switchover.
         own_timeline: its timeline while it is not streaming.
+        newest_known_timeline: the newest timeline whose history file it has fetched. A promotion
+            chooses a later one (``findNewestTimeLine`` in ``StartupXLOG``).
         synchronous_standby_names: the addresses of standbys, or ``("*",)`` for any.
         synchronous_number: how many of them a commit waits for.
         is_promotion_pending: whether a promotion was requested while it was starting.
@@ -68,6 +70,7 @@ class PostgresqlServer(ReplicatedData):
     checkpointed: bool = state(False)
     writes_stopped: bool = state(False)
     own_timeline: int = state(1)
+    newest_known_timeline: int = hidden(1)
     synchronous_standby_names: tuple[str, ...] = state(())
     synchronous_number: int = state(0)
     senders: tuple[WalSender, ...] = state(())
@@ -164,7 +167,7 @@ class PostgresqlServer(ReplicatedData):
 
     @property
     def timeline(self) -> int:
-        """The timeline ID: one more than the number of promotions in its history."""
+        """The timeline ID. Two servers that are promoted independently can choose the same."""
         source: PostgresqlServer = self
         visited: list[PostgresqlServer] = []
         while source.primary is not None and source.receiver.is_streaming and source not in visited:
@@ -281,7 +284,7 @@ class PostgresqlServer(ReplicatedData):
         self.stop_receiving()
         self.head = self.branches.fork(self.head)
         self.in_recovery, self.primary = False, None
-        self.own_timeline += 1
+        self.own_timeline = max(self.own_timeline, self.newest_known_timeline) + 1
         self.process.reveal_latent_faults()
         self.notify_role_listeners()
 
@@ -324,6 +327,14 @@ class PostgresqlServer(ReplicatedData):
         used_bytes = (start_bytes + self.position() * self.bytes_per_write) % _SEGMENT_BYTES
         skipped = (_SEGMENT_BYTES - used_bytes + _CHECKPOINT_END_BYTES) / self.bytes_per_write
         self.head = self.head._replace(padding=self.head.padding + skipped)
+
+    def needs_rewind(self, primary: PostgresqlServer) -> bool:
+        """Return whether ``pg_rewind`` would find a divergence from ``primary``.
+
+        If the timeline IDs are equal, it looks no further (``main`` in ``pg_rewind.c``), and
+        neither does Patroni (``_check_timeline_and_lsn`` in its ``postgresql/rewind.py``).
+        """
+        return self.timeline != primary.timeline and self.has_diverged_from(primary)
 
     def rewind(self, primary: PostgresqlServer) -> int:
         """Run ``pg_rewind``, which discards what ``primary`` lacks; return its duration in ns.

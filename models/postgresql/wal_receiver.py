@@ -141,6 +141,8 @@ class WalReceiver(Entity):
     def _connect(self) -> None:
         primary = self.server.primary
         assert primary is not None
+        # ``WalRcvFetchTimeLineHistoryFiles`` runs even if the standby cannot follow.
+        self.server.newest_known_timeline = max(self.server.newest_known_timeline, primary.timeline)
         if self.server.has_diverged_from(primary):
             self.diverged_from = (primary, primary.timeline)
             self.server.record("diverged", primary=primary.address)

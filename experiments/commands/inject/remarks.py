@@ -46,14 +46,8 @@ def list_remarks(trial: Trial) -> Iterator[str]:
         if _has_no_effect(trial, index, fault):
             yield f"{label}: no effect in this trial; {_explain_no_effect(trial, fault)}"
     for manager in trial.world.managers.values():
-        store, procedure = manager.store, "(pg_rewind, or pg_basebackup)"
-        if isinstance(manager, PatroniCluster):
-            procedure = "(patronictl reinit); with use-pg-rewind, Patroni does this automatically"
-        for address in store.diverged_servers if isinstance(store, PostgresqlStore) else ():
-            yield (
-                f"{address} no longer replicates: its WAL has diverged from the new primary's. "
-                f"An operator must rebuild it {procedure}"
-            )
+        if isinstance(manager.store, PostgresqlStore):
+            yield from _describe_diverged(manager.store, isinstance(manager, PatroniCluster))
     for record in trial.world.trace.records:
         if record.event == "escalated":
             at = format_duration((record.time_ns - trial.start_ns) // NS_PER_S * NS_PER_S)
@@ -109,6 +103,22 @@ def _explain_no_effect(trial: Trial, fault: FaultCommand) -> str:
 def _affects_no_link(trial: Trial, fault: FaultCommand) -> bool:
     targets = trial.world.targets
     return not targets.paths(resolve_target(fault.kind, fault.target, targets.names))
+
+
+def _describe_diverged(store: PostgresqlStore, has_patroni: bool) -> Iterator[str]:
+    for address in store.diverged_servers:
+        server = store.servers[address]
+        if server.primary is not None and server.primary.timeline == server.timeline:
+            command = "patronictl reinit" if has_patroni else "pg_basebackup"
+            procedure = f"({command}); pg_rewind cannot, as both are on timeline {server.timeline}"
+        elif has_patroni:
+            procedure = "(patronictl reinit); with use-pg-rewind, Patroni does this automatically"
+        else:
+            procedure = "(pg_rewind, or pg_basebackup)"
+        yield (
+            f"{address} no longer replicates: its WAL has diverged from the new primary's. "
+            f"An operator must rebuild it {procedure}"
+        )
 
 
 def _has_no_effect(trial: Trial, index: int, fault: FaultCommand) -> bool:
