@@ -56,6 +56,7 @@ class Check(Entity):
     Attributes:
         status: The agent's local status; None if the agent has deregistered the service.
         record: The status in the catalogue.
+        listed: The statuses with which the instance is in DNS.
         hanging: Set when a run gets no answer, and cleared when a run is answered.
         false_removals: How often a timeout has removed an instance that soon answered again.
     """
@@ -67,6 +68,7 @@ class Check(Entity):
     on_change: Final[Callable[[], object]]
     timeout_ns: Final[int]
     commit_ns: Final[int]
+    listed: Final[tuple[Status, ...]]
     ticker: Final[Ticker]
     thresholds: Final[Thresholds | None]
     reaper: Final[Reaper | None]
@@ -88,6 +90,7 @@ class Check(Entity):
         *,
         era: Era,
         commit_ns: int,
+        only_passing: bool,
     ) -> None:
         kernel: Kernel = process.kernel
         super().__init__(kernel, f"consul/{process.host.name}/check/{spec.check_id}")
@@ -98,6 +101,7 @@ class Check(Entity):
         self.on_change = on_change
         self.timeout_ns = spec.timeout_ns(era)
         self.commit_ns = commit_ns
+        self.listed = ("passing",) if only_passing else ("passing", "warning")
         self.status = spec.status
         is_damped = max(spec.success_before_passing, spec.failures_before_critical) > 1
         self.thresholds = Thresholds(kernel, f"{self.path}/counts", spec) if is_damped else None
@@ -200,10 +204,12 @@ class Check(Entity):
             self.unread_result = outcome
             return
         result: Status = "critical" if outcome == "hung" else outcome
-        is_counted = outcome != "hung" or self._counts_timeouts
-        if self.thresholds is not None and is_counted and not self.thresholds.count(result):
-            return
-        if outcome == "hung" and self.hanging and self.status == "passing":
+        if self.thresholds is not None and (outcome != "hung" or self._counts_timeouts):
+            if (status := self.thresholds.count(result)) is None:
+                return
+            result = status
+        is_removed = self.status in self.listed and result not in self.listed
+        if outcome == "hung" and self.hanging and is_removed:
             self.removed_at_ns = self.kernel.now
         if self.reaper is not None:
             self.reaper.on_status(result)

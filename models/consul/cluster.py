@@ -5,7 +5,7 @@ Model card: ``docs/models/consul.md``.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from functools import partial
 from itertools import combinations
 from typing import ClassVar, Final
@@ -67,6 +67,7 @@ class ConsulCluster(Entity):
         network: Network,
         spec: ConsulSpec,
         processes: Mapping[str, Process],
+        uncached_hosts: Collection[str] = (),
     ) -> None:
         super().__init__(kernel, "consul")
         missing = sorted(set(spec.servers) - set(processes))
@@ -101,7 +102,7 @@ class ConsulCluster(Entity):
             self._watch_member(host, gossip)
         if AUTOPILOT.applies_to(spec.version):
             self._start_autopilots()
-        self.dns = Dns(kernel, spec, self.servers, self.agents, self.catalogue)
+        self.dns = Dns(kernel, spec, self.servers, self.agents, self.catalogue, uncached_hosts)
         # Filled while the world is built. The answers depend on observable state only.
         self.name_servers = {}
         self._apis = {}
@@ -262,6 +263,7 @@ class ConsulCluster(Entity):
             agent.anti_entropy.push_change,
             era=self.spec.simulated_era,
             commit_ns=self.spec.commit_time,
+            only_passing=self.spec.dns_config.only_passing,
         )
         agent.add_check(check)
         return check

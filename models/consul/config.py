@@ -21,6 +21,7 @@ from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram, VersionMarkers, name_pattern
 from sengu.models.base.files.sourced import ASSUMED, as_name
 from sengu.models.base.files.values import is_enabled, read_int
+from sengu.models.consul.config_agents import AgentFiles, answering_agents, last_option
 from sengu.models.consul.config_services import (
     agent_host,
     draft_services,
@@ -37,7 +38,9 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.inventory import Inventory
     from sengu.models.consul.spec import CheckSpec
 
-AGENT: Final = Options("consul.ConsulSpec", separator="_", exclude=("era", "commit_time"))
+AGENT: Final = Options(
+    "consul.ConsulSpec", separator="_", exclude=("era", "commit_time", "recursors")
+)
 """The options of the agent and of its ``performance`` section."""
 
 GOSSIP: Final = Options("consul.GossipSpec", separator="_")
@@ -49,8 +52,10 @@ def _add(draft: Draft) -> None:
     """Add the cluster and its services."""
     if ("consul", "") not in draft.groups:
         return
-    agents = [config.root for config in draft.deployment.of(CONSUL_FILES)]
-    services = draft_services(draft, draft.deployment.of(CONSUL_FILES))
+    configs = draft.deployment.of(CONSUL_FILES)
+    agents, answering = [config.root for config in configs], answering_agents(configs)
+    dns_configs = [config for config in configs if any(config in files for files in answering)]
+    services = draft_services(draft, configs, dns_configs)
     _leave_out_failing_agents(draft)
     servers = draft.groups["consul", ""].listed
     block: dict[str, Any] = {**draft.version_option("consul", "1.19.2"), "servers": servers}
@@ -59,14 +64,17 @@ def _add(draft: Draft) -> None:
         for section, options, key in (
             ("performance", AGENT, ""),
             ("gossip_lan", GOSSIP, "gossip"),
-            ("dns_config", DNS, "dns-config"),
         ):
             subsection = agent.last(section)
             values = draft.options(options, subsection.inside) if subsection else {}
             if values:
                 block |= {key: block.get(key, {}) | values} if key else values
-        if soa := draft.options(SOA, agent.section("dns_config").inside_of("soa")):
-            block["dns-config"] = block.get("dns-config", {}) | {"soa": soa}
+    if dns_config := _draft_dns_config(draft, answering):
+        block["dns-config"] = dns_config
+    for config in configs:
+        if config not in dns_configs and (line := config.root.last("dns_config")):
+            unused = f"dns_config at {draft.place(line)}"
+            draft.guesses.append(f"that programs ask their local agent, which ignores {unused}")
     bootstraps = [
         line for agent in agents if (line := agent.last("bootstrap")) and is_enabled(line)
     ]
@@ -75,6 +83,20 @@ def _add(draft: Draft) -> None:
     if services:
         block["services"] = services
     draft.blocks["consul"] = {**block, **draft.restart_option("consul")}
+
+
+def _draft_dns_config(draft: Draft, agents: Sequence[AgentFiles]) -> dict[str, Any]:
+    """Return the DNS settings of the agents that answer; ``only_passing`` if all of them set it."""
+    options: dict[str, Any] = {}
+    for section in (config.root.section("dns_config") for files in agents for config in files):
+        options |= draft.options(DNS, section.inside)
+        if soa := draft.options(SOA, section.inside_of("soa")):
+            options["soa"] = soa
+    lines = [last_option(files, "dns_config", "only_passing") for files in agents]
+    if any(map(is_enabled, lines)) and not all(map(is_enabled, lines)):
+        options.pop("only-passing", None)
+        draft.guesses.append("that no agent has only_passing (only some of them set it)")
+    return options
 
 
 def _leave_out_failing_agents(draft: Draft) -> None:

@@ -17,7 +17,7 @@ from sengu.models.base.files.hosts import own_aliases
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.sourced import ASSUMED, Sourced, as_name
-from sengu.models.base.files.values import is_enabled
+from sengu.models.base.files.values import is_enabled, read_int
 from sengu.models.base.spec.assumed import PAGE
 from sengu.models.consul.config_scripts import MASTER, CheckScript, read_script
 
@@ -95,8 +95,10 @@ def script_commands(root: Directive) -> Iterator[Directive]:
             yield Directive(("script", *(line.value for line in lines)), lines[0].mark)
 
 
-def draft_services(draft: Draft, configs: Sequence[Config]) -> dict[str, Any]:
-    """Return the ``services`` block.
+def draft_services(
+    draft: Draft, configs: Sequence[Config], dns_configs: Sequence[Config]
+) -> dict[str, Any]:
+    """Return the ``services`` block. The TTLs come from ``dns_configs``.
 
     If the files define neither a service nor a data store, a service called ``web`` is assumed.
     """
@@ -110,7 +112,7 @@ def draft_services(draft: Draft, configs: Sequence[Config]) -> dict[str, Any]:
             copies = [other.config for other in definitions if other.name == name]
             hosts = _instance_hosts(draft, name, copies, configs)
             origin = draft.origin(*registration.service.each("name"), *check.each("http"))
-            options = draft.options(CHECK, check.inside)
+            options = _check_options(draft, check)
             if not check.last("http"):
                 draft.guesses.append(f"that the check of {name} passes while {name} responds")
                 options.setdefault("timeout", Sourced("30s", "the default of a script"))
@@ -121,12 +123,19 @@ def draft_services(draft: Draft, configs: Sequence[Config]) -> dict[str, Any]:
             continue
         draft.origin(*check.each("script"), *check.each("args"))
         _report_disabled_scripts(draft, check, configs)
-        services[name] |= _service_ttl(draft, name, configs)
+        services[name] |= _service_ttl(draft, name, dns_configs)
     if not services and not draft.stores:
         hosts = _instance_hosts(draft, "web", (), ())
         interval = {"interval": Sourced(PAGE["interval"], ASSUMED)}
         services["web"] = _build_application_service(draft, "web", hosts, ASSUMED, interval)
     return services
+
+
+def _check_options(draft: Draft, check: Directive) -> dict[str, Sourced]:
+    """Return a check's options, without a warning threshold that Consul refuses."""
+    warning = check.last("failures_before_warning")
+    is_valid = read_int(warning, 0) <= read_int(check.last("failures_before_critical"), 0)
+    return draft.options(CHECK, (line for line in check.inside if is_valid or line is not warning))
 
 
 def _find_application_check(registration: Registration) -> Directive | None:
@@ -206,7 +215,7 @@ def _build_redis_master_service(
     check, script = found
     if len(stores) > 1 and store != registration.name:
         draft.guesses.append(f"that the service {registration.name} is {store}")
-    options = draft.options(CHECK, check.inside) | _describe_script(draft, script)
+    options = _check_options(draft, check) | _describe_script(draft, script)
     tags = sorted(registration.tags, key=lambda tag: not MASTER.search(tag))  # the first is in DNS
     return check, {
         "of": Sourced(store, draft.origin(*service.each("name"))),

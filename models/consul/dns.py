@@ -8,8 +8,8 @@ its health. A name that has a TTL is cached on each host (``dns_cache.py``).
 Without ``dns_config.allow_stale``, every query goes to the leader. With it, a server that has lost
 the leader answers from its last state, until that is older than ``max_stale``. The model measures
 that age from the loss of contact, whereas Consul measures it from the last heartbeat. Since Consul
-0.7, a restarted server must first hear from a leader (``canServeReadRequest`` in
-``agent/consul/rpc.go``).
+1.2.3, a restarted server must first hear from a leader (``canServeReadRequest`` in
+``agent/consul/rpc.go``); the model applies that from 0.7.
 
 Left out: a follower's lag of up to 50 ms (since 0.7), the 7 s hold before a SERVFAIL (since 0.7),
 other record types, and prepared queries.
@@ -17,7 +17,7 @@ other record types, and prepared queries.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from functools import lru_cache, partial
 from typing import Final, Literal, NamedTuple
 
@@ -79,7 +79,7 @@ _UDP_ANSWER_LIMIT: Final = 3
 
 
 class Dns:
-    """The DNS interface of all agents of one cluster."""
+    """The DNS interface of all agents of one cluster. ``uncached_hosts`` ignore TTLs."""
 
     def __init__(
         self,
@@ -88,6 +88,7 @@ class Dns:
         servers: dict[str, Server],
         agents: dict[str, Agent],
         catalogue: Catalogue,
+        uncached_hosts: Collection[str],
     ) -> None:
         self.kernel = kernel
         self.spec = spec
@@ -103,7 +104,11 @@ class Dns:
             on_change = partial(self._on_contact_change, self._too_stale[host])
             Watch(kernel, f"{server.path}/ages", partial(_is_cut_off, server), on_change, False)
         self._caches = {
-            host: {question: self._cache(agent, question) for question in _cached_questions(spec)}
+            host: {
+                question: self._cache(agent, question)
+                for question in _cached_questions(spec)
+                if host not in uncached_hosts
+            }
             for host, agent in agents.items()
         }
 

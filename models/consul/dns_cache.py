@@ -10,6 +10,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.hosts.host import Host
+from sengu.sim.clock import NS_PER_S
 from sengu.sim.grid import Regular
 from sengu.sim.state import Entity, state
 from sengu.sim.ticker import Ticker
@@ -46,7 +47,7 @@ class CacheEntry(Entity):
         self.cached = None
 
     def _is_stale(self) -> bool:
-        return self.cached is not None and self.cached != self.query()
+        return self.cached is not None and self.cached != _as_cached(self.query())
 
     def _can_fill(self) -> bool:
         return self.cached is None and self.query().ttl_ns > 0
@@ -57,8 +58,13 @@ class CacheEntry(Entity):
 
     def _fetch(self) -> None:
         answer = self.query()
-        self.cached = answer if answer.ttl_ns else None
+        self.cached = _as_cached(answer) if answer.ttl_ns else None
         if left_ns := answer.ttl_ns:
             if not self.kernel.now:  # a run begins at a random point of the TTL
                 left_ns = self.kernel.stream(self.path).between(1, left_ns)
             self.expiry.reschedule_ticks(Regular(self.kernel.now + left_ns, answer.ttl_ns))
+
+
+def _as_cached(answer: DnsAnswer) -> DnsAnswer:
+    """Give an answer the shortest TTL, so that a second cache cannot outlast this one."""
+    return answer._replace(ttl_ns=min(answer.ttl_ns, NS_PER_S))

@@ -9,6 +9,7 @@ from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.base.files.values import is_enabled, read_time
 from sengu.models.consul.config import CONSUL_FILES
+from sengu.models.consul.config_agents import answering_agents, last_option
 from sengu.models.consul.config_services import registrations
 
 if TYPE_CHECKING:
@@ -41,16 +42,19 @@ def duration_without_unit(deployment: Deployment) -> Iterator[Breach]:
     source=f"{_SOURCE}/checks/check.go",
 )
 def role_check_only_warns(deployment: Deployment) -> Iterator[Breach]:
-    """Find role checks that exit with 1, unless ``only_passing`` is set."""
+    """Find role checks that exit with 1, unless each agent that answers has ``only_passing``."""
     configs = deployment.of(CONSUL_FILES)
-    options = (config.root.at("dns_config", "only_passing") for config in configs)
-    if any(is_enabled(line) or not is_filled_in(line) for line in options):
+    options = (
+        last_option(files, "dns_config", "only_passing") for files in answering_agents(configs)
+    )
+    if all(is_enabled(line) or not is_filled_in(line) for line in options):
         return
     for registration in registrations(configs):
         _, script = registration.find_role_check() or (None, None)
         if script is not None and script.exit_code == 1:
             values = f"{registration.name}: {script.file or 'the script'} fails with exit code 1"
             instead = "exit 2 in the script, or only_passing = true in dns_config"
+            instead += " of every agent that answers DNS queries"
             yield Breach(script.command.mark, values, instead)
 
 

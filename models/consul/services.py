@@ -34,7 +34,10 @@ def build_consul(
     nodes = {name: host for name, host in nodes.items() if name not in infra.hosts}
     spec = spec.model_copy(update={"external_nodes": nodes | spec.external_nodes})
     agents = {host: infra.table.make("consul", host, spec.restart) for host in infra.hosts}
-    cluster = ConsulCluster(infra.kernel, infra.trace, infra.network, spec, agents)
+    names, uncached = infra.design.names, []
+    if names is not None and not names.dnsmasq.caches(is_recursive=spec.recursors):
+        uncached = [*(infra.hosts if names.hosts is None else names.hosts)]
+    cluster = ConsulCluster(infra.kernel, infra.trace, infra.network, spec, agents, uncached)
     for name in sorted(spec.services):
         service = spec.services[name]
         if service.check is not None:

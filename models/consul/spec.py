@@ -49,6 +49,7 @@ _FIRST_RELEASE: Final = {
     "min_ttl": "1.3.0",
     "success_before_passing": "1.7.0",
     "failures_before_critical": "1.7.0",
+    "failures_before_warning": "1.11.0",
 }
 
 Era = Literal["2015", "new"]
@@ -59,6 +60,11 @@ Script = Literal["three-conditions", "role-only", "yield"]
 _SCRIPT_TIMEOUT_NS = from_seconds(30)
 # The default timeout of an HTTP check.
 _HTTP_TIMEOUT_NS = from_seconds(10)
+
+
+def _default(block: StrictModel, name: str) -> object:
+    field = type(block).model_fields.get(name)
+    return field and field.default
 
 
 class HooksSpec(StrictModel):
@@ -102,6 +108,11 @@ class AnyCheckSpec(StrictModel):
     """The consecutive failures after which the check becomes critical; 0 is the same as 1. A script
     that times out is critical at once. Needs Consul 1.7.
     """
+    failures_before_warning: int | None = Field(default=None, ge=0)
+    """The consecutive failures after which the check becomes a warning; 0 is the same as 1. With
+    `dns-config.only-passing`, this removes the instance from DNS. Needs Consul 1.11.
+    Default: `failures-before-critical`
+    """
     success_before_passing: int = Field(default=0, ge=0)
     """The consecutive successes after which the check passes again; 0 is the same as 1. Needs
     Consul 1.7.
@@ -110,6 +121,14 @@ class AnyCheckSpec(StrictModel):
     """Deregister an instance that has been critical for this long, but at least 1 min; `0s` means
     never. It returns only when its agent is reloaded or restarted. Needs Consul 0.7.
     """
+
+    @model_validator(mode="after")
+    def _order_thresholds(self) -> AnyCheckSpec:
+        """Refuse what ``CheckType.Validate`` in ``agent/structs/check_type.go`` refuses."""
+        if (self.failures_before_warning or 0) > self.failures_before_critical:
+            message = "Consul refuses a value above failures-before-critical"
+            raise FieldError(("failures_before_warning",), message)
+        return self
 
     @property
     def check_id(self) -> str:
@@ -212,7 +231,8 @@ class SoaSpec(StrictModel):
 class DnsConfigSpec(StrictModel):
     """DNS settings: `dns_config` in Consul's configuration.
 
-    Each host is assumed to have a resolver that caches an answer for its TTL, such as dnsmasq.
+    Each host is assumed to have a resolver that caches an answer for its TTL, such as dnsmasq
+    2.86 or later; see `names.dnsmasq.version`. All agents have the same settings.
     """
 
     kind: ClassVar[str] = "dns-config"
@@ -293,6 +313,10 @@ class ConsulSpec(StrictModel):
     """Failure detection between agents."""
     dns_config: DnsConfigSpec = DnsConfigSpec()
     """DNS settings."""
+    recursors: YesNo = False
+    """Whether the agents have `recursors`. Only then do their answers say "recursion available",
+    without which dnsmasq before 2.86 does not cache them.
+    """
     commit_time: Duration = from_seconds(0.05)
     """The duration of a write to the catalogue; typically 5 to 50 ms in a LAN."""
     external_nodes: dict[Name, Name] = Field(default={})
@@ -332,13 +356,14 @@ class ConsulSpec(StrictModel):
     @model_validator(mode="after")
     def _require_releases(self) -> ConsulSpec:
         """Raise FieldError for an option that this version of Consul lacks."""
-        blocks: dict[Place, object] = {("dns-config", "soa"): self.dns_config.soa}
+        blocks: dict[Place, StrictModel | None] = {("dns-config", "soa"): self.dns_config.soa}
         for name, service in self.services.items():
             blocks["services", name, "check"] = service.check
             blocks["services", name, "http-check"] = service.http_check
         for place, block in blocks.items():
             for name, first in _FIRST_RELEASE.items():
-                if getattr(block, name, 0) and not RELEASES.since(first).applies_to(self.version):
+                is_set = block is not None and getattr(block, name, None) != _default(block, name)
+                if is_set and not RELEASES.since(first).applies_to(self.version):
                     problem = f"Consul {self.version} has no {name}"
                     raise FieldError((*place, name), f"{problem}; it needs {first} or later")
         return self

@@ -1,8 +1,8 @@
-"""Flap damping of a check: ``success_before_passing`` and ``failures_before_critical``.
+"""Flap damping of a check: the thresholds for passing, warning and critical.
 
-Source: ``StatusHandler`` in ``agent/checks/check.go`` (1.7.3 and 1.19.2). A warning counts as a
-success. Both counters start at their thresholds, so the first result after a start or reload
-applies at once.
+Source: ``StatusHandler`` in ``agent/checks/check.go`` (1.7.3 and 1.19.2). A result of warning
+counts as a success. Both counters start at their thresholds, so the first result after a start or
+reload applies at once.
 """
 
 from __future__ import annotations
@@ -40,11 +40,16 @@ class Thresholds(Entity):
         """Return whether ``result`` would change a counter."""
         return self._counters_after(result) != (self.successes_left, self.failures_left)
 
-    def count(self, result: Status) -> bool:
-        """Count a result, and return whether it becomes the check's status."""
+    def count(self, result: Status) -> Status | None:
+        """Count a result, and return the check's new status, or None if it stays."""
         left = self.failures_left if result == "critical" else self.successes_left
         self.successes_left, self.failures_left = self._counters_after(result)
-        return left == 0
+        if left == 0:
+            return result
+        warns_after = self.spec.failures_before_warning
+        failures = self.spec.failures_before_critical - left
+        warns = result == "critical" and warns_after is not None and failures >= warns_after
+        return "warning" if warns else None
 
     def reset(self) -> None:
         """Let the next result apply at once."""

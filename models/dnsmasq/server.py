@@ -3,8 +3,8 @@
 Model card: ``docs/models/dnsmasq.md``. Source: the code of dnsmasq 2.66, and experiments with 2.90.
 The hosts file is read only at the start and on SIGHUP. All lines of a name are returned together,
 rotated by one for each query. Names under ``.consul`` are forwarded to the local agent, and cached
-for their TTL until the next start or SIGHUP. Other names go to the cloud's name servers, which know
-none of a design's names.
+for their TTL until the next start or SIGHUP (but see ``DnsmasqSpec.version``). Other names go to
+the cloud's name servers, which know none of a design's names.
 """
 
 from __future__ import annotations
@@ -37,6 +37,10 @@ class UpstreamAnswer(Protocol):
     def addresses(self) -> tuple[str, ...]:
         """The addresses, as host names."""
 
+    @property
+    def ttl_ns(self) -> int:
+        """How long the answer may be cached."""
+
 
 class Reply(NamedTuple):
     """A DNS reply from dnsmasq.
@@ -49,6 +53,7 @@ class Reply(NamedTuple):
     addresses: tuple[str, ...] = ()
     order: Literal["rotated", "shuffled"] = "rotated"
     limit: int = 0
+    ttl_ns: int = 0
 
 
 class Dnsmasq(Entity):
@@ -108,7 +113,7 @@ class Dnsmasq(Entity):
         # dnsmasq's socket is not connected, so it does not notice a closed port, and its client
         # times out.
         status: Status = "timeout" if answer.status == "refused" else answer.status
-        return Reply(status, answer.addresses, "shuffled", self.limit)
+        return Reply(status, answer.addresses, "shuffled", self.limit, answer.ttl_ns)
 
     # Restarts --------------------------------------------------------------------------------
 

@@ -2,11 +2,21 @@
 
 from __future__ import annotations
 
-from typing import ClassVar, Final, Literal
+from typing import Annotated, ClassVar, Final, Literal
 
-from sengu.models.base.spec.base import StrictModel, SupervisorDelay
+from pydantic import BeforeValidator
+
+from sengu.models.base.spec.base import RELEASE_SCHEMA, StrictModel, SupervisorDelay
+from sengu.models.base.spec.releases import Releases
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.distributions import Distribution, Fixed, Uniform
+
+RELEASES: Final = Releases("dnsmasq", {}, oldest="2.66", newest="2.90")
+
+_CACHES_ANY_REPLY: Final = RELEASES.since("2.86")
+"""``extract_addresses`` in ``rfc1035.c`` caches only replies with the RA bit ("recursion
+available"). Since 2.86, ``process_reply`` in ``forward.c`` sets that bit beforehand.
+"""
 
 Init = Literal["bare", "sysv-debian", "rhel", "systemd"]
 
@@ -44,9 +54,15 @@ class DnsmasqSpec(StrictModel):
     """
 
     kind: ClassVar[str] = "dnsmasq"
+    version: Annotated[str, BeforeValidator(RELEASES.read), RELEASE_SCHEMA] = RELEASES.newest
+    """The dnsmasq version. Before 2.86, it caches Consul's answers only with `consul.recursors`."""
     init: Init
     """The init system, which determines how long DNS is down during a restart: 11.5 ms for `bare`
     (no init system) and `rhel`, 2.01 s for `sysv-debian`, and 0.05 to 0.3 s for `systemd`. In 2015,
     `sysv-debian` and `rhel` were both common.
     """
     restart: SupervisorDelay = None
+
+    def caches(self, *, is_recursive: bool) -> bool:
+        """Return whether it caches the answers of a server that does or does not recurse."""
+        return is_recursive or _CACHES_ANY_REPLY.applies_to(self.version)

@@ -44,7 +44,7 @@ class CachedName(Entity):
         self.process = process
         self.resolver = resolver
         self.name = name
-        enable_nscd(resolver, name)
+        enable_nscd(resolver, name, process)
 
     @computed
     def answer(self) -> NameAnswer:

@@ -37,9 +37,11 @@ class ResolverSpec(StrictModel):
     attempts: int = Field(default=2, ge=1)
     """The number of attempts, as in resolv.conf."""
     nscd: YesNo = False
-    """Run nscd, which caches "not found"."""
+    """Run nscd. It caches failed lookups, and addresses that have a TTL."""
     negative_time_to_live: PositiveDuration = _NEGATIVE_TTL_NS
-    """How long nscd caches "not found", as for `hosts` in nscd.conf."""
+    """How long nscd caches a failed lookup, as for `hosts` in nscd.conf. Any entry lasts up to 15 s
+    longer than its TTL.
+    """
 
     @model_validator(mode="after")
     def _validate_nscd(self) -> ResolverSpec:

@@ -65,6 +65,10 @@ class DnsReply(Protocol):
     def limit(self) -> int:
         """The maximum number of addresses in one answer; 0 for no limit."""
 
+    @property
+    def ttl_ns(self) -> int:
+        """How long the addresses may be cached."""
+
 
 class SystemResolver(Entity):
     """The C library's resolver on one host. ``dns`` is None if it has no local name server."""
@@ -110,7 +114,11 @@ class SystemResolver(Entity):
     def answer(self, name: str) -> NameAnswer:
         """Return the current result of a lookup. It has no side effects, so guards may call it."""
         cache = self.nscd.get(name)
-        return NOT_FOUND if cache is not None and cache.is_negative else self.resolve_uncached(name)
+        return (cache and cache.cached) or self.resolve_uncached(name)
+
+    def dns_ttl_ns(self, name: str) -> int:
+        """Return the TTL of the name's addresses; 0 unless they come from the name server."""
+        return 0 if self.dns is None or self._addresses_in_file(name) else self.dns(name).ttl_ns
 
     def resolve_uncached(self, name: str) -> NameAnswer:
         """Return the result of a lookup that bypasses nscd."""

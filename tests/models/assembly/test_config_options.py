@@ -224,7 +224,7 @@ dns_config { allow_stale = false, max_stale = "10s", only_passing = true, node_t
 service {
   name = "web"
   check { http = "http://localhost/", interval = "4s", timeout = "2s", status = "passing"
-    failures_before_critical = 3, success_before_passing = 2
+    failures_before_warning = 2, failures_before_critical = 3, success_before_passing = 2
     deregister_critical_service_after = "5m" }
 }
 """
@@ -456,7 +456,7 @@ _FILE_TEMPLATES = {
         ("consul.hcl", 'service { check { %s = "a:1" } }', "udp", "notes"),
         ("consul.hcl", 'service { check { %s = "a:1" } }', "h2ping", "notes"),
         ("consul.hcl", 'service { check { %s = "a" } }', "os_service", "notes"),
-        ("consul.hcl", "service { check { failures_before_warning = %s } }", "3", "0"),
+        ("consul.hcl", "service { check { %s = 3 } }", "failures_before_warning", "notes"),
         ("consul.hcl", "service { check { disable_redirects = %s } }", "true", "false"),
         ("consul.hcl", "service { %s { warning = 0 } }", "weights", "meta"),
         ("consul.hcl", "service { enable_tag_override = %s }", "true", "false"),

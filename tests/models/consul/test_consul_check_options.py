@@ -229,3 +229,28 @@ def test_a_short_interval_causes_more_false_removals(tmp_path: Path) -> None:
         study = sengu.run(sengu.design(api_design(**check)), profile, years=1, workers=1)
         rates.append(study.tables.runs["false_removals"].sum())
     assert rates[1] > 3 * rates[0] > rates[2] == 0
+
+
+@pytest.mark.parametrize(
+    ("warning", "only_passing", "least_s"),
+    [(0, True, 0), (1, True, 0), (3, True, 20), (6, True, 50), (None, True, 50), (1, False, 50)],
+)
+def test_a_warning_threshold_removes_with_only_passing(
+    warning: int | None, only_passing: bool, least_s: float
+) -> None:
+    """If this fails, an instance would stay in DNS until its check is critical."""
+    dns = DnsConfigSpec(only_passing=only_passing)
+    world = redis_world(dns, failures_before_warning=warning, failures_before_critical=6)
+    world.redis["d"].role = "down"
+    assert least_s < wait_s(world, "") < least_s + 11
+
+
+@pytest.mark.parametrize(
+    ("version", "warning", "error"),
+    [("1.10.3", 0, "needs 1.11.0"), ("1.19.2", 4, "above failures-before-critical")],
+)
+def test_a_warning_threshold_that_consul_refuses(version: str, warning: int, error: str) -> None:
+    """If this fails, a check would be simulated with which the real agent does not start."""
+    design = api_design(version, failures_before_warning=warning, failures_before_critical=3)
+    with pytest.raises(sengu.SpecError, match=error):
+        sengu.design(design)

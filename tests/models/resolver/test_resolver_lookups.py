@@ -99,10 +99,16 @@ def test_a_host_without_the_programs_finds_nothing() -> None:
 
 
 @pytest.mark.parametrize(
-    ("options", "unknown_s"),
-    [({"nscd": "yes"}, 20.0), ({"nscd": "yes", "negative-time-to-live": "45s"}, 45.0), ({}, 3.0)],
+    ("options", "least_s", "most_s"),
+    [
+        ({"nscd": "yes"}, 20, 35),
+        ({"nscd": "yes", "negative-time-to-live": "45s"}, 45, 60),
+        ({}, 2.99, 3.01),
+    ],
 )
-def test_nscd_delays_the_return_of_a_name(options: dict[str, str], unknown_s: float) -> None:
+def test_nscd_delays_the_return_of_a_name(
+    options: dict[str, str], least_s: float, most_s: float
+) -> None:
     """If this fails, nscd's negative cache has no effect, or has one without nscd."""
     world = _world(**options)
     name = "foo-db-master.node.dc1.consul"
@@ -118,7 +124,7 @@ def test_nscd_delays_the_return_of_a_name(options: dict[str, str], unknown_s: fl
     catalogue.register_node("foo-db-master", "db02")
     world.run(60.0)
     assert [status for _, status in history] == ["found", "not-found", "found"]
-    assert history[2][0] - history[1][0] == pytest.approx(unknown_s, abs=0.01)
+    assert least_s < history[2][0] - history[1][0] <= most_s
 
 
 def test_nscd_is_flushed_when_the_file_changes() -> None:
