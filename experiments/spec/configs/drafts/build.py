@@ -85,6 +85,8 @@ def _format(draft: Draft) -> str:
         missing = ", ".join(
             program.name for program in STORE_PROGRAMS if program.name not in programs
         )
+        if "MySQL" in programs and {"Orchestrator", "mysqlfailover"}.isdisjoint(programs):
+            missing += ", Orchestrator or mysqlfailover"
         causes = (*draft.deployment.unread, *Summary(draft).uncertain)
         missing += "".join([f". Note: {cause}" for cause in causes if not NOISE.search(cause)][:1])
         subject = f"{' and '.join(programs)} alone"

@@ -107,7 +107,8 @@ def read_project(files: Sequence[str], parse: Parser) -> Project:
             reason = f"missing roles or tasks: {names}; try ansible-galaxy install -p roles"
             skipped.setdefault(next(iter(plays)), reason)
     unused = {
-        hosts.file: "Ansible installs no supported data store on these hosts"
+        hosts.file: "Ansible installs no supported data store on these hosts, so its templates "
+        "were not checked; for a monitor such as Orchestrator, pass the rendered file"
         for hosts in inventories
     }
     return Project([], ansible_files if sources.roles else set(), skipped or unused)
