@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
+from sengu.models.base.fencing.names import MAKE_WRITABLE
 from sengu.models.base.files.addresses import Address, address_of
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import (
@@ -233,8 +234,10 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     for name, monitor in writer.design.mysqlfailover.items():
         if monitor.of == store:
             path = ("mysqlfailover", name)
-            master = writer.line(path, "master", f"{writer.design.mysql[store].master}:3306")
-            yield writer.config(MYSQLFAILOVER_FILES, path, [master])
+            lines = [writer.line(path, "master", f"{writer.design.mysql[store].master}:3306")]
+            if any(MAKE_WRITABLE in actions for actions in monitor.hooks.values()):
+                lines.append(writer.line(path, "exec-after", MAKE_WRITABLE))
+            yield writer.config(MYSQLFAILOVER_FILES, path, lines)
             yield writer.unit("mysqlfailover", monitor, path)
 
 

@@ -79,7 +79,8 @@ _GTID_ROLLOUT_NOTE: Final = (
 def promoted_slave_stays_read_only(deployment: Deployment) -> Iterator[Breach]:
     """Find ``read_only`` on a server that mysqlfailover may promote."""
     monitors = deployment.of(MYSQLFAILOVER_FILES)
-    if any(monitor.root.last("exec-after") for monitor in monitors):
+    hooks = ("exec-after", "exec-post-failover")
+    if any(monitor.root.last(hook) for monitor in monitors for hook in hooks):
         return  # the script may turn read_only off
     for server in mysql_servers(deployment) if monitors else ():
         for name in ("read-only", "super-read-only"):

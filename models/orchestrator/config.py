@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
+from sengu.models.base.fencing.names import MAKE_WRITABLE, POWER_OFF, list_actions
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import Edit, format_like, insert_entry_before, replace_value
 from sengu.models.base.files.formats.hcl import read_hcl
@@ -184,6 +185,11 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     lines = writer.options(spec, path, OPTIONS)
     if spec.recover_master_cluster_filters:
         lines.append(writer.line(path, FILTERS, "*"))
+    if MAKE_WRITABLE in list_actions(spec.post_failover_processes):
+        lines.append(writer.line(path, "postfailoverprocesses", MAKE_WRITABLE))
+    before = list_actions(spec.pre_failover_processes)
+    if POWER_OFF in before and spec.fencing.on_failure != "continue":
+        lines.append(writer.line(path, "prefailoverprocesses", POWER_OFF))
     if spec.raft_enabled:
         lines.append(writer.line(path, "raftenabled", "true"))
         lines += [writer.line([*path, "hosts"], "raftnodes", host) for host in spec.hosts]

@@ -55,6 +55,7 @@ class Orchestrator(Entity):
 
     Attributes:
         operation: the failover or takeover in progress, if any.
+        demotion: the goroutine that sets the old source read-only after a failover.
         logged_analysis: the analysis that was logged last.
         warmed_up: due once the process has run for three poll intervals.
         grace_period: due when the grace period after a replication restart is over.
@@ -67,6 +68,7 @@ class Orchestrator(Entity):
     end: Final[End]
     probes: Final[Mapping[MySqlServer, Probe]]
     thread: Final[Thread]
+    demotion: Final[Thread]
     warmed_up: Final[Alarm]
     grace_period: Final[Alarm]
     restart_cooldown: Final[Alarm]
@@ -84,6 +86,7 @@ class Orchestrator(Entity):
             for server, lag in cluster.lag_alarms.items()
         }
         self.thread = Thread(f"{self.path}/recovery", process, lambda reason: None)
+        self.demotion = Thread(f"{self.path}/demotion", process, lambda reason: None)
         self.warmed_up = Alarm(kernel, f"{self.path}/ripe")
         self.grace_period = Alarm(kernel, f"{self.path}/graced")
         self.restart_cooldown = Alarm(kernel, f"{self.path}/may-restart")
@@ -251,12 +254,11 @@ class Orchestrator(Entity):
         if chosen is None or not self.probes[chosen].is_responsive:
             self.process.record("no-replica-promoted", server=dead.address)
             return
-        if applies:
+        if is_manual or self.spec.completes_promotion:
             self._promote(chosen)
-        after = list_actions(self.spec.post_failover_processes)
-        yield from self._run_hook(after, dead, chosen)
         if applies:
-            yield from self._demote_old_source(dead)
+            self.demotion.run(self._demote_old_source(dead))
+        yield from self._run_hook(list_actions(self.spec.post_failover_processes), dead, chosen)
 
     def _run_hook(
         self, actions: Iterable[str], old: MySqlServer, new: MySqlServer | None
@@ -332,7 +334,7 @@ class Orchestrator(Entity):
         self.probe_all()
 
     def _demote_old_source(self, old: MySqlServer) -> Work[None]:
-        """Make a single attempt to set the old source read-only."""
+        """Make a single attempt to set the old source read-only, while the hooks run."""
         probe = self.probes[old]
         if probe.outcome == "hung":
             yield Wait(self.kernel.now + TCP_TIMEOUT_NS, lambda: probe.outcome != "hung")
@@ -400,8 +402,10 @@ class Orchestrator(Entity):
     def on_stop(self) -> None:
         """Abandon any failover; without Raft, the next leader starts it again."""
         self.thread.stop()
+        self.demotion.stop()
         self.operation = ""
 
     def on_resume(self, paused_ns: int) -> None:
         """Continue any failover after a suspension."""
         self.thread.on_resume()
+        self.demotion.on_resume()

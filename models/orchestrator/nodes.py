@@ -222,7 +222,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
         )
         enough = 2 * remaining > len(self.programs) if self.spec.raft_enabled else remaining > 0
         allowed = self.candidate_selector(self.source).allows(self.store.servers[replica.address])
-        applies = self.spec.apply_mysql_promotion_after_master_failover
+        applies = self.spec.completes_promotion
         is_blocked = self.blocker or self.has_blocked_replica
         return self.has_manual_failover or (enough and allowed and applies and not is_blocked)
 

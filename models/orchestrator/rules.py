@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
+from sengu.models.base.fencing.names import POWER_OFF
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.placeholders import is_filled_in
@@ -133,7 +134,9 @@ def replica_cannot_be_a_source(deployment: Deployment) -> Iterator[Breach]:
     source=f"{_DOCS}/topology-recovery.md",
 )
 def old_source_starts_writable(deployment: Deployment) -> Iterator[Breach]:
-    """Find servers that start without ``read_only``."""
+    """Find servers that start without ``read_only``, unless a design powers the old source off."""
+    if any(POWER_OFF in root.values("prefailoverprocesses") for root in _settings(deployment)):
+        return
     for server in _monitored_servers(deployment):
         lines = filter(None, map(server.last, ("read-only", "super-read-only")))
         if not read_only_lines(server) and all(map(is_filled_in, lines)):
@@ -165,6 +168,31 @@ def replicas_notice_late(deployment: Deployment) -> Iterator[Breach]:
 
 
 _LAG_QUERIES: Final = ("replicationlagquery", "slavelagquery")
+
+
+@rule(
+    "warning",
+    "Orchestrator discards writes that semi-synchronous replication has acknowledged",
+    happens="A replica acknowledges a write when it is in its relay log. Orchestrator promotes a "
+    "lagging replica with RESET SLAVE ALL, which deletes the part that is not applied yet.",
+    source="https://github.com/openark/orchestrator/blob/v3.2.6/go/logic/topology_recovery.go",
+)
+def relay_log_discarded(deployment: Deployment) -> Iterator[Breach]:
+    """Find semi-sync without an option that delays or fails the promotion of a late replica."""
+    switches = (
+        server.last(f"rpl-semi-sync-{side}-enabled")
+        for server in _monitored_servers(deployment)
+        for side in ("master", "source")
+    )
+    # In a design, "master" enables it on the first source only.
+    if not any(line and (is_on(line) or line.value == "master") for line in switches):
+        return
+    delay, fail = (f"{verb}MasterPromotionIfSQLThreadNotUpToDate" for verb in ("Delay", "Fail"))
+    for root in _settings(deployment):
+        guards = [root.last(name.lower()) for name in (delay, fail)]
+        if not any(is_enabled(line) or not is_filled_in(line) for line in guards):
+            values = f"semi-sync is on, and neither {delay} nor {fail} is true"
+            yield Breach((guards[0] or root).mark, values, f'"{delay}": true')
 
 
 @rule(

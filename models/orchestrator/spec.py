@@ -10,7 +10,13 @@ from typing import TYPE_CHECKING, Annotated, ClassVar, Literal, Self
 
 from pydantic import Field, model_validator
 
-from sengu.models.base.fencing.names import ACTIONS, FENCING_ACTIONS, Action, list_actions
+from sengu.models.base.fencing.names import (
+    ACTIONS,
+    FENCING_ACTIONS,
+    MAKE_WRITABLE,
+    Action,
+    list_actions,
+)
 from sengu.models.base.fencing.spec import (
     FencingSpec,
     actions_validator,
@@ -107,7 +113,9 @@ class OrchestratorSpec(StrictModel):
     fail_master_promotion_if_sql_thread_not_up_to_date: YesNo = False
     """Abort the promotion if the chosen replica has not applied its relay log."""
     apply_mysql_promotion_after_master_failover: YesNo = True
-    """Make the chosen replica a writable source. Otherwise an operator has to do that."""
+    """Make the chosen replica a writable source. Otherwise an operator has to do that, or the hook
+    action `make-new-master-writable`.
+    """
     recover_non_writeable_master: YesNo = False
     """Turn `read_only` off on a source that has replicas, for example after a restart."""
     pre_failover_processes: Annotated[
@@ -136,6 +144,12 @@ class OrchestratorSpec(StrictModel):
             )
             raise FieldError(("fail_master_promotion_if_sql_thread_not_up_to_date",), message)
         return self
+
+    @property
+    def completes_promotion(self) -> bool:
+        """Whether the chosen replica becomes a writable source, through Orchestrator or a hook."""
+        has_hook = MAKE_WRITABLE in list_actions(self.post_failover_processes)
+        return self.apply_mysql_promotion_after_master_failover or has_hook
 
     def related_tunables(
         self, design: DesignSpec, name: str

@@ -66,6 +66,7 @@ def orchestrator(matches: str = "*", nodes: tuple[str, ...] = ()) -> str:
     return json.dumps({"RecoverMasterClusterFilters": [matches], **raft})
 
 
+DELAYED = orchestrator().replace("{", '{"DelayMasterPromotionIfSQLThreadNotUpToDate": true, ')
 UNAPPLIED = orchestrator().replace("{", '{"ApplyMySQLPromotionAfterMasterFailover": false, ')
 
 
@@ -596,6 +597,12 @@ CASES = {
         files(server="[mysqld]\nreplica_net_timeout = 60", watcher=orchestrator()),
         "replica_net_timeout 60",
         files(server="[mysqld]\nslave_net_timeout = 4", watcher=orchestrator()),
+    ),
+    "relay-log-discarded": Case(
+        files(server="[mysqld]\nrpl_semi_sync_source_enabled = 1", watcher=orchestrator()),
+        "semi-sync is on, and neither DelayMasterPromotionIfSQLThreadNotUpToDate nor "
+        "FailMasterPromotionIfSQLThreadNotUpToDate is true",
+        files(server="[mysqld]\nrpl_semi_sync_source_enabled = 1", watcher=DELAYED),
     ),
     "even-number-of-orchestrators": Case(
         files(watcher=orchestrator(nodes=(A, B))),

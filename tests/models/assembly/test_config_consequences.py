@@ -225,6 +225,8 @@ ELSEWHERE = {
     "command-renamed",
     # test_draft_agreement.py
     *("role-check-only-warns", "replica-deregistered"),
+    "promoted-slave-stays-read-only",  # test_design_findings.py
+    "relay-log-discarded",  # test_orchestrator.py
     "down-after-too-short",  # test_sentinel_second_failover.py
 }
 """Rules with a test of their own above."""
@@ -260,7 +262,6 @@ NOT_SIMULATED = {
     "a design begins with no instance fenced": {"instance-fenced"},
     "a group is bootstrapped by people": {"begins-a-second-group"},
     "replication has no errors of that kind": {"errors-skipped"},
-    "a design has no script that switches read-only off": {"promoted-slave-stays-read-only"},
     "Patroni takes the shortest session that Consul allows": {"session-too-short-for-consul"},
     "every request takes as long as the others": {"timeout-in-seconds"},
     "Patroni restarts a primary that becomes a replica": {"keeps-connections"},

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from random import Random
 
 import pytest
@@ -10,6 +11,7 @@ import sengu
 from sengu.experiments.api.configs import check_design
 from tests.support.config_advice_cases import ADVICE, design
 from tests.support.random_designs import as_text, random_design
+from tests.support.short_trials import run_faults
 
 OF_FILES_ALONE = (
     *("member-named-twice", "no-socket-timeout", "timeout-in-milliseconds", "takes-any"),
@@ -67,3 +69,43 @@ def test_any_design_can_be_checked() -> None:
         check_design(made)
         checked += 1
     assert checked > 30
+
+
+WRITABLE, POWER_OFF = "make-new-master-writable", "power-off-old-master"
+UNAPPLIED = {"apply-mysql-promotion-after-master-failover": "no"}
+
+
+@pytest.mark.parametrize(
+    ("rule", "read_only", "manager", "options", "hook"),
+    [
+        ("promoted-slave-stays-read-only", "yes", "mysqlfailover", {}, {"exec-after": WRITABLE}),
+        (
+            *("promoted-slave-stays-read-only", "yes", "mysqlfailover", {}),
+            {"exec-post-failover": [WRITABLE]},
+        ),
+        (
+            *("promotion-not-applied", "yes", "orchestrator", UNAPPLIED),
+            {"post-failover-processes": WRITABLE},
+        ),
+        (
+            *("old-source-starts-writable", "no", "orchestrator", {}),
+            {"pre-failover-processes": POWER_OFF, "fencing": {"power-control": "out-of-band"}},
+        ),
+    ],
+)
+def test_a_hook_that_prevents_the_harm_silences_the_rule(
+    rule: str, read_only: str, manager: str, options: dict[str, str], hook: dict[str, object]
+) -> None:
+    """If this fails, `check` would reject correct fencing, or accept a design without it."""
+    place = {"host": "c"} if manager == "mysqlfailover" else {"hosts": ["c"]}
+    for added in ({}, hook):
+        document = {
+            "hosts": ["a", "b", "c"],
+            "mysql": {"db": {"master": "a", "slaves": ["b"], "read-only": read_only}},
+            manager: {"db": {**place, **options, **added}},
+            "applications": {"app": ["c"]},
+        }
+        rules = {finding.rule.name for finding in check_design(sengu.design(document))}
+        trial = run_faults(json.dumps(document), "down a at 10s for 5min", until_s=600)
+        writers = [server.address for server in trial.world.stores["db"].writable_masters]
+        assert (rule not in rules) == (writers == ["mysql@b"]) == bool(added)

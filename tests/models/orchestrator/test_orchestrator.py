@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 import sengu
+from sengu.experiments.api.configs import check_design
 from sengu.experiments.commands.tune.timeouts import list_timeouts
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.configs.drafts.build import draft_yaml
@@ -279,3 +280,29 @@ def test_semi_sync_without_a_timeout_must_be_off_on_replicas(where: str, writing
     options = f"source-enabled={where}", "replica-enabled=yes", "source-timeout=infinite"
     settings = (f"mysql.db.rpl-semi-sync-{option}" for option in options)
     assert writers(run_faults(DEAD, *settings, lasts_s=1200)) == writing
+
+
+def test_the_old_source_is_demoted_while_the_hooks_run() -> None:
+    """If this fails, a slow hook would prolong the split brain with a source that has resumed."""
+    hook = (
+        f"{ORCHESTRATOR}.pre-failover-processes=30s",
+        f"{ORCHESTRATOR}.post-failover-processes=power-off-old-master",
+        f"{ORCHESTRATOR}.fencing={{power-control: out-of-band, power-off-time: 90s}}",
+    )
+    trial = run_faults("hang mysql@a at 10s for 30s", *hook, lasts_s=80)
+    assert trial.world.processes["mysql@a"].running
+    assert writers(trial) == "b"
+
+
+@pytest.mark.parametrize("guard", ["", "delay", "fail"])
+def test_check_warns_if_acknowledged_writes_would_be_discarded(guard: str) -> None:
+    """The rule must fire exactly where a lagging replica loses semi-synchronous writes."""
+    settings = [
+        *("mysql.db.rpl-semi-sync-master-enabled=master", "mysql.db.sql-thread-lag=60s"),
+        "mysql.db.rpl-semi-sync-slave-enabled=yes",
+    ]
+    if guard:
+        settings.append(f"{ORCHESTRATOR}.{guard}-master-promotion-if-sql-thread-not-up-to-date=yes")
+    rules = {finding.rule.name for finding in check_design(sengu.Design.of(SHORT, settings))}
+    lost = run_faults("down a at 100s for 1h", *settings, lasts_s=300).writes_lost
+    assert ("relay-log-discarded" in rules) == (lost > 100) == (not guard)
