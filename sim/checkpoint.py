@@ -1,24 +1,27 @@
 """Snapshot and restore a world, so that it can be reused without being rebuilt.
 
-A world is a graph of a few thousand objects. A checkpoint traverses it and saves every attribute,
-container entry and closure variable. Restoring writes them back in place, which takes a tenth of
-the time of building a world.
+A world is a graph of thousands of objects. A checkpoint traverses it and saves every attribute,
+container entry and closure variable. Restoring writes them back in place. Most containers are empty
+or `AppendOnly`; they are written only if their length has changed.
 
 State that cannot be restored, such as a generator, an iterator, a ``functools.cache`` or the fields
 of another C type, raises SnapshotError. Modules and classes are not saved, so they must hold no
 state of a world: a cache at that level may only map immutable values to immutable values.
+
+Objects are handled in batches of one type, so that the loops run in C.
 """
 
 from __future__ import annotations
 
 import builtins
 import copyreg
-import gc
-from collections import deque
-from collections.abc import Callable, Collection, Iterable
+from collections import defaultdict, deque
+from collections.abc import Callable, Iterable
 from enum import Enum
 from functools import cache, cached_property, partial
-from operator import call
+from gc import get_referents
+from itertools import chain, compress, filterfalse
+from operator import attrgetter, call, ne
 from types import (
     BuiltinFunctionType,
     CellType,
@@ -28,7 +31,15 @@ from types import (
     ModuleType,
     NoneType,
 )
-from typing import Any, Final, NamedTuple
+from typing import Annotated, Any, Final, NamedTuple, TypeAlias, TypeVar
+
+T = TypeVar("T")
+
+AppendOnly: TypeAlias = Annotated[T, "AppendOnly"]
+"""Marks, in a class body, a dict or list whose entries are never changed or removed.
+
+A checkpoint saves only its length. The attribute may still be assigned another container.
+"""
 
 _STATELESS: Final = (str, bytes, int, float, NoneType, type, ModuleType, Enum)
 """Types at which the traversal stops. It also stops at frozen pydantic models, such as a design."""
@@ -43,6 +54,8 @@ _IMMUTABLE_CONTAINERS: Final = (
 )
 """Types whose references never change."""
 
+_CONTAINERS: Final = (dict, set, list, deque)
+
 _WORD: Final = tuple.__itemsize__
 
 
@@ -54,28 +67,32 @@ class Checkpoint:
     """Snapshot of all mutable state reachable from a root object; may raise SnapshotError."""
 
     def __init__(self, root: object) -> None:
-        # To restore a container, call its clear method, then its fill method with the saved
-        # contents.
+        self._empty: list[Any] = []
+        self._append_only: list[Any] = []
+        # To restore another container, call its clear method, then its fill method with its copy.
         self._clears: list[Callable[[], None]] = []
         self._fills: list[Callable[[Any], None]] = []
-        self._saved_contents: list[object] = []
+        self._copies: list[object] = []
         self._cells: list[tuple[CellType, object]] = []
-        self._slots: dict[Callable[[list[tuple[object, ...]]], None], list[tuple[object, ...]]] = {}
+        self._slots: defaultdict[_Writer, list[tuple[object, ...]]] = defaultdict(list)
         self._unassigned: list[tuple[object, str]] = []
-        visited: dict[int, object] = {id(vars(builtins)): builtins}
-        pending: list[Any] = [root]
-        while pending:
-            obj = pending.pop()
-            # Most objects are numbers or strings.
-            if (save := _SAVERS[type(obj)]) is not None and id(obj) not in visited:
-                visited[id(obj)] = obj
-                pending += save(self, obj)
+        self._visited: dict[int, object] = {id(vars(builtins)): builtins}
+        self._traverse(root)
+        self._visited.clear()
+        self._lengths = list(map(len, self._append_only))
 
     def restore(self) -> None:
         """Restore every object to its saved state."""
-        # A fault search spends a quarter of its time here, so the loops run in C where possible.
+        for container in filter(None, self._empty):
+            container.clear()
+        has_grown = map(ne, map(len, self._append_only), self._lengths)
+        for index in compress(range(len(self._lengths)), has_grown):
+            container = self._append_only[index]
+            remove_last = container.popitem if isinstance(container, dict) else container.pop
+            for _ in range(len(container) - self._lengths[index]):
+                remove_last()
         deque(map(call, self._clears), maxlen=0)
-        deque(map(call, self._fills, self._saved_contents), maxlen=0)
+        deque(map(call, self._fills, self._copies), maxlen=0)
         for cell, value in self._cells:
             cell.cell_contents = value
         for write, rows in self._slots.items():
@@ -84,71 +101,89 @@ class Checkpoint:
             if hasattr(obj, name):
                 delattr(obj, name)
 
-    # Each of these methods saves an object's state and returns the objects that it references.
+    def _traverse(self, root: object) -> None:
+        visited, pending = self._visited, [root]
+        while pending:
+            batches: defaultdict[type, list[Any]] = defaultdict(list)
+            # Most objects are numbers or strings, which have no saver.
+            for obj in compress(pending, map(_SAVERS.__getitem__, map(type, pending))):
+                if (address := id(obj)) not in visited:
+                    visited[address] = obj
+                    batches[type(obj)].append(obj)
+            pending = []
+            for cls, objects in batches.items():
+                pending += _SAVERS[cls](self, objects)  # type: ignore[misc]
 
-    def _save_function(self, obj: FunctionType) -> Iterable[object]:
-        # The globals of a user's script belong to its world, not to an imported module.
-        own_globals = None if "__spec__" in obj.__globals__ else obj.__globals__
-        return (*(obj.__closure__ or ()), obj.__defaults__, obj.__kwdefaults__, own_globals)
+    # Each of these methods saves objects of one type, and returns the objects that they reference.
 
-    def _save_cell(self, obj: CellType) -> Iterable[object]:
+    def _save_functions(self, functions: list[FunctionType]) -> Iterable[object]:
+        references: list[object] = []
+        for function in functions:
+            references += function.__closure__ or ()
+            references += function.__defaults__, function.__kwdefaults__
+            # The globals of a user's script belong to its world, not to an imported module.
+            if "__spec__" not in function.__globals__:
+                references.append(function.__globals__)
+        return references
+
+    def _save_cells(self, cells: list[CellType]) -> Iterable[object]:
         try:
-            value = obj.cell_contents
+            values = [cell.cell_contents for cell in cells]
         except ValueError:
             raise SnapshotError("a closure variable has not been assigned yet") from None
-        self._cells.append((obj, value))
-        return (value,)
+        self._cells += zip(cells, values, strict=True)
+        return values
 
-    def _save_mapping(self, obj: dict[object, object]) -> Iterable[object]:
-        self._save_contents(obj.clear, obj.update, obj.copy())
-        return (*obj, *obj.values(), *self._save_subclass_state(obj))
+    def _save_containers(self, containers: list[Any]) -> Iterable[object]:
+        cls = type(containers[0])
+        filled = list(filter(None, containers))
+        self._empty += filterfalse(None, containers)
+        self._clears += map(attrgetter("clear"), filled)
+        if issubclass(cls, dict | set):
+            self._fills += map(attrgetter("update"), filled)
+            self._copies += map(dict if issubclass(cls, dict) else set, filled)
+        else:
+            self._fills += map(attrgetter("extend"), filled)
+            self._copies += map(tuple, filled)
+        if cls in _CONTAINERS:
+            return get_referents(*filled)
+        return chain(self._save_attributes(containers), get_referents(*containers))
 
-    def _save_set(self, obj: set[object]) -> Iterable[object]:
-        self._save_contents(obj.clear, obj.update, obj.copy())
-        return (*obj, *self._save_subclass_state(obj))
+    def _save_frozen(self, objects: list[object]) -> Iterable[object]:
+        return get_referents(*objects)
 
-    def _save_sequence(self, obj: list[object] | deque[object]) -> Iterable[object]:
-        self._save_contents(obj.clear, obj.extend, list(obj))
-        return (*obj, *self._save_subclass_state(obj))
-
-    def _save_subclass_state(self, obj: object) -> Iterable[object]:
-        if type(obj) in (dict, list, set, deque):
-            return ()
-        return (*self._save_attributes(obj), getattr(obj, "default_factory", None))
-
-    def _save_contents(
-        self, clear: Callable[[], None], fill: Callable[[Any], None], contents: Collection[object]
-    ) -> None:
-        self._clears.append(clear)
-        if contents:
-            self._fills.append(fill)
-            self._saved_contents.append(contents)
-
-    def _save_frozen(self, obj: object) -> Iterable[object]:
-        return gc.get_referents(obj)
-
-    def _save_attributes(self, obj: object) -> Iterable[object]:
-        cls = type(obj)
-        slots = _slots(cls)  # type: ignore[arg-type]
+    def _save_attributes(self, objects: list[Any]) -> Iterable[object]:
+        cls = type(objects[0])
+        layout = _layout(cls)
         try:
-            row, constant = slots.row(obj), slots.constant(obj)
+            references = self._save_slots(layout, objects)
         except AttributeError:
-            assigned = frozenset(name for name in _slot_names(cls) if hasattr(obj, name))
-            self._unassigned += ((obj, name) for name in _slot_names(cls) if name not in assigned)
-            slots = _slots(cls, assigned)  # type: ignore[arg-type]
-            row, constant = slots.row(obj), slots.constant(obj)
-        if len(row) > 1:
-            self._slots.setdefault(slots.write, []).append(row)
-        return (*row[1:], *constant[1:], getattr(obj, "__dict__", None))
+            references = []
+            for obj in objects:
+                unassigned = frozenset(name for name in _slot_names(cls) if not hasattr(obj, name))
+                self._unassigned += ((obj, name) for name in unassigned)
+                references += self._save_slots(_layout(cls, unassigned), [obj])
+        if cls.__dictoffset__:
+            references += map(vars, objects)
+        return references
+
+    def _save_slots(self, layout: _Layout, objects: list[object]) -> list[object]:
+        rows, references, append_only = layout.read(objects)
+        if layout.write is not None:
+            self._slots[layout.write] += rows
+        self._append_only += append_only
+        self._visited.update(zip(map(id, append_only), append_only, strict=True))
+        return references + get_referents(*append_only)
 
 
-Saver = Callable[[Checkpoint, Any], Iterable[object]]
+_Saver = Callable[[Checkpoint, list[Any]], Iterable[object]]
+_Writer = Callable[[list[tuple[object, ...]]], None]
 
 
-class _SaverCache(dict[type, Saver | None]):
+class _SaverCache(dict[type, _Saver | None]):
     """Map from a type to the function that saves its instances, or None if they are stateless."""
 
-    def __missing__(self, cls: type) -> Saver | None:
+    def __missing__(self, cls: type) -> _Saver | None:
         self[cls] = _find_saver(cls)
         return self[cls]
 
@@ -156,20 +191,16 @@ class _SaverCache(dict[type, Saver | None]):
 _SAVERS: Final = _SaverCache()
 
 
-def _find_saver(cls: type) -> Saver | None:
+def _find_saver(cls: type) -> _Saver | None:
     """Return the function that saves instances of a type, or None if they are stateless."""
     if issubclass(cls, _STATELESS) or getattr(cls, "model_config", {}).get("frozen"):
         return None
     if cls is FunctionType:
-        return Checkpoint._save_function
+        return Checkpoint._save_functions
     if cls is CellType:
-        return Checkpoint._save_cell
-    if issubclass(cls, dict):
-        return Checkpoint._save_mapping
-    if issubclass(cls, set):
-        return Checkpoint._save_set
-    if issubclass(cls, list | deque):
-        return Checkpoint._save_sequence
+        return Checkpoint._save_cells
+    if issubclass(cls, _CONTAINERS):
+        return Checkpoint._save_containers
     parameters = getattr(cls, "__dataclass_params__", None)
     is_frozen = parameters is not None and parameters.frozen and not _has_cached_property(cls)
     if issubclass(cls, _IMMUTABLE_CONTAINERS) or is_frozen:
@@ -195,46 +226,47 @@ def _count_visible_words(cls: type) -> int:
     )
 
 
-class _Slots(NamedTuple):
-    """Accessors for the slots of a type. A row is the object followed by its slot values.
+class _Layout(NamedTuple):
+    """Accessors for the instances of a type. A row is an object and its slots that are not `Final`.
 
     Attributes:
-        row: reads the mutable slots.
-        constant: reads the slots declared `Final`.
-        write: assigns the mutable slots from a list of rows.
+        read: returns the rows of some objects, the values of their slots other than `AppendOnly`
+            containers, and these containers.
+        write: assigns the slots from rows; None if all are `Final`.
     """
 
-    row: Callable[[object], tuple[object, ...]]
-    constant: Callable[[object], tuple[object, ...]]
-    write: Callable[[list[tuple[object, ...]]], None]
+    read: Callable[[list[object]], tuple[list[tuple[object, ...]], list[object], list[object]]]
+    write: _Writer | None
 
 
 @cache
-def _slots(cls: type, assigned: frozenset[str] | None = None) -> _Slots:
-    """Generate accessors for the slots of a type, or only for the ``assigned`` ones.
+def _layout(cls: type, unassigned: frozenset[str] = frozenset()) -> _Layout:
+    """Generate accessors for the slots of a type, except the ``unassigned`` ones.
 
-    The code is generated, as in `state.py`, because a world has ten thousand slots and ``setattr``
-    is three times slower. Each type gets its own functions so that the interpreter can specialise
-    them.
+    The writer is generated code, as in `state.py`, because a world has ten thousand slots and
+    ``setattr`` is three times slower. Each type gets its own, which the interpreter specialises.
     """
-    declared = (vars(base).get("__annotations__", {}) for base in cls.__mro__)
+    declared = (vars(base).get("__annotations__", {}) for base in reversed(cls.__mro__))
     hints = {name: str(hint) for annotations in declared for name, hint in annotations.items()}
-    names = [name for name in _slot_names(cls) if assigned is None or name in assigned]
-    constant = [name for name in names if hints.get(name, "").startswith("Final")]
-    mutable = [name for name in names if name not in constant]
+    append_only = [name for name, hint in hints.items() if "AppendOnly[" in hint]
+    names = [name for name in _slot_names(cls) if name not in unassigned]
+    mutable = [name for name in names if not hints.get(name, "").startswith("Final")]
+    getters = {name: attrgetter(name) for name in (*names, *append_only)}
+    others = [name for name in names if name not in append_only]
 
-    def join(slots: list[str], prefix: str) -> str:
-        return ", ".join(["obj", *(f"{prefix}{name}" for name in slots)])
+    def read(objects: list[object]) -> tuple[list[tuple[object, ...]], list[object], list[object]]:
+        columns = {name: [*map(getter, objects)] for name, getter in getters.items()}
+        return (
+            [*zip(objects, *map(columns.__getitem__, mutable), strict=True)],
+            [*chain.from_iterable(map(columns.__getitem__, others))],
+            [*chain.from_iterable(map(columns.__getitem__, append_only))],
+        )
 
     namespace: dict[str, Any] = {}
-    exec(
-        f"def row(obj):\n    return ({join(mutable, 'obj.')},)\n"
-        f"def constant(obj):\n    return ({join(constant, 'obj.')},)\n"
-        f"def write(rows):\n    for {join(mutable, 'new_')}, in rows:\n        "
-        + ("; ".join(f"obj.{name} = new_{name}" for name in mutable) or "pass"),
-        namespace,
-    )
-    return _Slots(namespace["row"], namespace["constant"], namespace["write"])
+    if mutable:
+        targets = ", ".join(f"obj.{name}" for name in mutable)
+        exec(f"def write(rows):\n    for obj, {targets} in rows:\n        pass", namespace)
+    return _Layout(read, namespace.get("write"))
 
 
 def _slot_names(cls: type) -> list[str]:

@@ -28,6 +28,7 @@ import simpy
 from simpy.core import EmptySchedule, SimTime
 from simpy.events import NORMAL, EventPriority
 
+from sengu.sim.checkpoint import AppendOnly
 from sengu.sim.control_variates import Controls
 from sengu.sim.state import Rechecked, _Cell, enforce_rules, recheck
 from sengu.sim.streams import Streams
@@ -132,6 +133,7 @@ class Kernel(simpy.Environment):
     # A plain attribute replaces SimPy's property, because nothing is read more often.
     now: int = 0
     """Simulated time in nanoseconds since the start of the run."""
+    _claimed: AppendOnly[dict[int, str]]
 
     def __init__(self, *, engine: Engine = "fast", seed: int = 0, replication: int = 0) -> None:
         super().__init__(initial_time=0)
@@ -151,7 +153,7 @@ class Kernel(simpy.Environment):
         self.cells: list[_Cell[Any]] = []
         self.sleepers: dict[Sleeper, None] = {}
         self.redraws: list[Callable[[], object]] = []
-        self._claimed: dict[int, str] = {}
+        self._claimed = {}
         # Models use plain calls, because SimPy processes are 1.2 to 1.4 times slower and need an
         # interrupt to be cancelled. SimPy events stay in SimPy's queue, which orders them; a call
         # in the kernel's queue then steps SimPy's.

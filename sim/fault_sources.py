@@ -23,10 +23,11 @@ from typing import Final
 
 from sengu.sim.control_variates import Arrivals
 from sengu.sim.distributions import Distribution, Fixed, Replay
-from sengu.sim.engine import Kernel, ScheduledCall
+from sengu.sim.engine import Kernel
 from sengu.sim.faults import Effect, Fault, FaultBoard
 from sengu.sim.repair import Crew
 from sengu.sim.streams import Stream
+from sengu.sim.timer import Timer
 
 _MAX_REDRAWS: Final = 100
 """The number of attempts to draw a new uptime that exceeds the elapsed time.
@@ -165,7 +166,6 @@ class FaultSource:
         "_life_ns",
         "_lifecycles",
         "_next_fault",
-        "_rank",
         "_since_ns",
         "driven",
         "every",
@@ -175,7 +175,7 @@ class FaultSource:
 
     _arrivals: Final[Arrivals | None]
     _lifecycles: Final[tuple[_Lifecycle, ...]]
-    _rank: Final[int]
+    _next_fault: Final[Timer]
     every: Final[Distribution]
     kernel: Final[Kernel]
     path: Final[str]
@@ -212,8 +212,10 @@ class FaultSource:
             for member in sorted(members, key=lambda member: member[0])
         )
         self._down = 0
-        self._rank = kernel.claim_rank(path)
+        self._next_fault = Timer(kernel, path)
         self._arrivals = None if driven else kernel.controls.arrivals(f"every/{cause}", every)
+        self._life_ns: Callable[[Stream], int] = every.first_residual_ns
+        self._since_ns = kernel.now
         if not driven:
             self._schedule_next(every.first_residual_ns)
             # A replayed trace cannot be redrawn.
@@ -259,8 +261,8 @@ class FaultSource:
 
     def disable_random_arrivals(self) -> None:
         """Stop drawing uptimes. A fault in progress runs to its end."""
-        if not self.driven and not self.is_active:
-            self._next_fault.cancel()
+        if not self.is_active:
+            self._next_fault.clear()
         self.driven = True
 
     def _schedule_next(self, life_ns: Callable[[Stream], int]) -> None:
@@ -270,8 +272,7 @@ class FaultSource:
         self._schedule_after(life_ns(self.kernel.stream(self.path, "every")))
 
     def _schedule_after(self, life_ns: int) -> None:
-        at_ns = self._since_ns + life_ns
-        self._next_fault: ScheduledCall = self.kernel.call_at(at_ns, self._rank, self._on_due)
+        self._next_fault.set(self._since_ns + life_ns, self._on_due)
 
     def _redraw(self) -> None:
         """Redraw the time of the next fault, conditional on its not having occurred yet."""
@@ -282,7 +283,6 @@ class FaultSource:
         lives_ns = (self._life_ns(stream) for _ in range(_MAX_REDRAWS))
         life_ns = next((drawn_ns for drawn_ns in lives_ns if drawn_ns > elapsed_ns), None)
         if life_ns is not None:
-            self._next_fault.cancel()
             self._schedule_after(life_ns)
 
     def _on_due(self) -> None:

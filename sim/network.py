@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import Final, Literal
 
+from sengu.sim.checkpoint import AppendOnly
 from sengu.sim.clock import from_seconds
 from sengu.sim.distributions import Distribution
 from sengu.sim.engine import Kernel
@@ -134,6 +135,9 @@ class Network:
     ``paths`` and ``routes`` hold the objects created so far.
     """
 
+    paths: AppendOnly[dict[tuple[str, str], Path]]
+    routes: AppendOnly[dict[tuple[str, str], Route]]
+
     def __init__(
         self,
         kernel: Kernel,
@@ -149,8 +153,8 @@ class Network:
         self.delay_ns = delay_ns
         self.reconnect_delay = reconnect_delay
         self.syns_ns = syns_ns
-        self.paths: dict[tuple[str, str], Path] = {}
-        self.routes: dict[tuple[str, str], Route] = {}
+        self.paths = {}
+        self.routes = {}
         hosts = tuple(self.site_of)
         self._peers = dict.fromkeys(hosts, hosts)
 

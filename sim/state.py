@@ -25,6 +25,7 @@ from types import FunctionType
 from typing import TYPE_CHECKING, Any, Final, Generic, NamedTuple, Protocol, TypeVar, cast, overload
 
 if TYPE_CHECKING:
+    from sengu.sim.checkpoint import AppendOnly
     from sengu.sim.engine import Kernel
 
 T = TypeVar("T")
@@ -185,13 +186,16 @@ class _Cell(Generic[T]):
 
     __slots__ = ("compute", "entity", "readers", "sources", "stale_cells", "status", "value")
 
+    compute: Final[Callable[[Any], T]]
+    readers: AppendOnly[dict[Reader, None]]
+    sources: AppendOnly[list[_Cell[Any]]]
     stale_cells: Final[list[_Cell[Any]]]
 
     def __init__(self, entity: Entity, compute: Callable[[Any], T]) -> None:
         self.entity = entity
         self.compute = compute
-        self.readers: dict[Reader, None] = {}
-        self.sources: list[_Cell[Any]] = []
+        self.readers = {}
+        self.sources = []
         self.status = _STALE
         self.stale_cells = entity.kernel.stale_cells
         self.value: T | None = None
@@ -348,6 +352,7 @@ class EntityType(type):
             if item.observable:
                 defaults |= {f"{key}_value": item.default, f"{key}_readers": _NO_READERS}
                 body[key] = _observable_property(key)
+                body.setdefault("__annotations__", {})[f"{key}_readers"] = "AppendOnly[dict]"
             else:
                 defaults[key] = item.default
                 del body[key]

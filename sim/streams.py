@@ -11,10 +11,13 @@ creating a generator takes at least 13 us, and most streams need only a few draw
 fetched block takes 0.04 us.
 
 Importing numpy takes as long as the first draws of 30,000 streams in pure Python. numpy is
-therefore imported only after a stream has served 256 numbers, so that checking a design stays fast.
+therefore used only if it is loaded already, or after a stream has served 256 numbers.
 """
 
+from __future__ import annotations
+
 import random
+import sys
 from collections.abc import Callable, Sequence
 from functools import cache
 from hashlib import blake2b
@@ -22,6 +25,8 @@ from math import factorial
 from random import Random
 from types import ModuleType
 from typing import TYPE_CHECKING, Any, Final, TypeVar
+
+from sengu.sim.checkpoint import AppendOnly
 
 if TYPE_CHECKING:
     from numpy.random import Generator, Philox
@@ -67,7 +72,7 @@ def _philox_python(key: int, drawn: int) -> list[float]:
 
 
 @cache
-def _generator() -> "tuple[Philox, Generator]":
+def _generator() -> tuple[Philox, Generator]:
     """Return the shared generator. Only one kernel runs at a time in a process."""
     from numpy.random import Generator, Philox
 
@@ -102,14 +107,16 @@ class Stream:
     index, so skipping a tick does not shift them.
     """
 
-    __slots__ = ("_block", "_drawn", "_key", "_ordinal", "_sequence")
+    __slots__ = ("_block", "_branches", "_drawn", "_key", "_ordinal")
 
-    def __init__(self, key: bytes) -> None:
-        """Create a stream. Raises ValueError unless the key has 16 bytes."""
+    _key: Final[bytes]
+
+    def __init__(self, key: bytes, branches: tuple[int, ...] = ()) -> None:
+        """Create a stream, after these `branch` calls; the key must have 16 bytes (ValueError)."""
         if len(key) != KEY_BYTES:
             raise ValueError(f"a stream's key must have {KEY_BYTES} bytes, not {len(key)}")
         self._key = key
-        self._sequence = key
+        self._branches = branches
         self._drawn = 0
         self._block: list[float] = []
         self._ordinal = 0
@@ -135,8 +142,13 @@ class Stream:
             self._block.pop()
 
     def _refill(self) -> None:
-        key = int.from_bytes(self._sequence, "little")
-        if self._drawn < BLOCK and not _generator.cache_info().currsize:
+        # Hash here, not in `branch`: most streams are not used between two branches.
+        sequence = self._key
+        for number in self._branches:
+            name = number.to_bytes(_INDEX_BYTES, "little")
+            sequence = blake2b(name, key=sequence, digest_size=KEY_BYTES).digest()
+        key = int.from_bytes(sequence, "little")
+        if self._drawn < BLOCK and "numpy" not in sys.modules:
             self._block = _philox_python(key, self._drawn)
         else:
             size = BLOCK if self._drawn else FIRST_BLOCK
@@ -170,7 +182,7 @@ class Stream:
             order[last], order[other] = order[other], order[last]
         return tuple(order)
 
-    def generator(self) -> "ArrayGenerator":
+    def generator(self) -> ArrayGenerator:
         """Return a NumPy generator with this stream's key, for draws of whole arrays."""
         from numpy.random import default_rng
 
@@ -181,8 +193,7 @@ class Stream:
 
         `number` is from 0 to 2**64 - 1. Branching twice gives yet another sequence.
         """
-        name = number.to_bytes(_INDEX_BYTES, "little")
-        self._sequence = blake2b(name, key=self._sequence, digest_size=KEY_BYTES).digest()
+        self._branches += (number,)
         self._drawn = 0
         self._block = []
 
@@ -275,12 +286,14 @@ class Streams:
 
     __slots__ = ("_branches", "_prefix", "_streams", "replication", "seed")
 
+    _streams: AppendOnly[dict[tuple[str, ...], Stream]]
+
     def __init__(self, seed: int, replication: int) -> None:
         """Create the streams for one replication of a study."""
         self.seed = seed
         self.replication = replication
         self._prefix = _encode_name((str(seed), str(replication)))
-        self._streams: dict[tuple[str, ...], Stream] = {}
+        self._streams = {}
         self._branches: tuple[int, ...] = ()
 
     def stream(self, *path: str) -> Stream:
@@ -295,10 +308,8 @@ class Streams:
                 raise ValueError("a stream needs a name that identifies its purpose")
             # The personalisation separates these hashes from others and versions the encoding.
             name = self._prefix + _encode_name(path)
-            stream = Stream(blake2b(name, digest_size=KEY_BYTES, person=b"sengu-stream-1").digest())
-            for number in self._branches:
-                stream.branch(number)
-            self._streams[path] = stream
+            key = blake2b(name, digest_size=KEY_BYTES, person=b"sengu-stream-1").digest()
+            stream = self._streams[path] = Stream(key, self._branches)
         return stream
 
     def branch(self, number: int) -> None:

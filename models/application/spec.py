@@ -249,6 +249,8 @@ class StoreUseSpec(StrictModel):
 
     def split_among(self, parts: int) -> StoreUseSpec:
         """Return the spec for one of ``parts`` servers that share the requests equally."""
+        if parts == 1:
+            return self
         reads = self.reads
         if reads is not None:
             reads = reads.model_copy(update={"rate": reads.rate / parts})

@@ -77,12 +77,14 @@ def test_block_size_does_not_affect_the_numbers() -> None:
     assert draws(stream, 1000) == np.random.Generator(philox).random(1000).tolist()
 
 
-def test_numbers_are_the_same_before_numpy_is_loaded() -> None:
+def test_numbers_are_the_same_before_numpy_is_loaded(monkeypatch: pytest.MonkeyPatch) -> None:
     """If this fails, a result would depend on what its process had drawn before."""
     stream = Streams(1, 0).stream("a")
     philox = np.random.Philox(key=int.from_bytes(stream.key, "little"))
     _generator.cache_clear()
-    first = draws(stream, BLOCK)
+    with monkeypatch.context() as patch:
+        patch.delitem(sys.modules, "numpy")
+        first = draws(stream, BLOCK)
     assert not _generator.cache_info().currsize
     assert first + draws(stream, 100) == np.random.Generator(philox).random(BLOCK + 100).tolist()
 

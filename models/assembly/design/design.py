@@ -167,12 +167,8 @@ class DesignSpec(StrictModel):
 
     def parts_of(self, name: str) -> tuple[str, ...]:
         """Return the data stores that a name refers to: the store itself, or a cluster's shards."""
-        blocks = (
-            block
-            for _, block_name, block in self.blocks()
-            if block_name == name and hasattr(block, "shard_specs")
-        )
-        return next((tuple(block.shard_specs(name)) for block in blocks), (name,))
+        cluster = self.redis_cluster.get(name)
+        return (name,) if cluster is None else tuple(cluster.shard_specs(name))
 
     @property
     def used_stores(self) -> tuple[str, ...]:

@@ -254,10 +254,17 @@ class Targets:
     pods: PodOperations = field(default_factory=PodOperations)
     members: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     leaders: Mapping[str, LeaderAlias] = field(default_factory=dict)
+    _names_by_count: dict[int, TargetNames] = field(default_factory=dict, init=False, repr=False)
 
     @property
     def names(self) -> TargetNames:
-        """The valid target names."""
+        """The valid target names. They change only when an operator adds a process."""
+        count = len(self.processes)
+        if count not in self._names_by_count:
+            self._names_by_count[count] = self._list_names()
+        return self._names_by_count[count]
+
+    def _list_names(self) -> TargetNames:
         processes, swapped = tuple(sorted(self.processes)), tuple(sorted(self.swaps))
         stores = tuple(sorted({*self.switchovers, *swapped}))
         runs = {name: process.runs for name, process in self.processes.items()}

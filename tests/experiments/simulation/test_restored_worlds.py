@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import gc
 import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
+from enum import Enum
 from functools import partial
+from types import FunctionType, ModuleType
 from typing import TypeVar
 
 import pytest
+from pydantic import BaseModel
 
 from sengu.experiments.simulation.recording.driven_world import (
     DrivenWorld,
@@ -49,11 +53,36 @@ def outcome(config: RunConfig, run: DrivenWorld) -> object:
     return repr(rows), list(trace), run.kernel.events, read_rest_state(run.world)
 
 
+def list_references(root: object) -> list[tuple[object, list[object]]]:
+    """Return each object of a world with what it refers to, without relying on the checkpoint."""
+    found, pending = {}, [root]
+    while pending:
+        obj = pending.pop()
+        if id(obj) not in found and not isinstance(obj, type | ModuleType | BaseModel | Enum):
+            references = references_of(obj)
+            found[id(obj)] = obj, references
+            pending += references
+    return [*found.values()]
+
+
+def references_of(obj: object) -> list[object]:
+    if isinstance(obj, FunctionType):
+        return [*(obj.__closure__ or ())]
+    if isinstance(obj, dict):
+        return [*obj, *obj.values()]
+    return sorted(obj, key=id) if isinstance(obj, set) else gc.get_referents(obj)
+
+
 def assert_restored_equals_new(build: Callable[[], T], trials: Sequence[Callable[[T], object]]):
     """Run each trial in one shared world, after itself and all others, and in a new world."""
     shared = Resettable(build)
     assert shared.reset() is shared.reset(), "the world cannot be restored"
+    saved = list_references(shared.reset())
     first = [trial(shared.reset()) for trial in trials]
+    shared.reset()
+    # This catches a wrong `Final` or `AppendOnly`, even if no outcome depends on it yet.
+    for obj, references in saved:
+        assert [*map(id, references_of(obj))] == [*map(id, references)], type(obj)
     for trial, earlier in reversed([*zip(trials, first, strict=True)]):
         assert trial(shared.reset()) == trial(build()) == earlier, trial
 
