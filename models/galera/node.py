@@ -15,7 +15,7 @@ from sengu.models.galera.member import Member, View
 from sengu.models.galera.spec import GaleraSpec
 from sengu.sim.distributions import Distribution, Uniform
 from sengu.sim.network import Network
-from sengu.sim.state import hidden, state
+from sengu.sim.state import computed, hidden, state
 
 if TYPE_CHECKING:
     from sengu.models.galera.store import GaleraStore
@@ -31,12 +31,13 @@ class GaleraNode(ConsensusData):
 
     ``synced`` is true while the node is a full member of the primary view (``wsrep_ready``), and
     ``synced_view`` is the number of the view in which it became synced. ``desynced`` is
-    ``wsrep_desync``.
+    ``wsrep_desync``. ``nodes`` are all database nodes of the cluster.
     """
 
     spec: Final[GaleraSpec]
     member: Final[Member]
     store: GaleraStore | None = hidden(None)
+    nodes: tuple[GaleraNode, ...] = state(())
     synced: bool = state(False)
     synced_view: int = hidden(0)
     desynced: bool = state(False)
@@ -76,12 +77,27 @@ class GaleraNode(ConsensusData):
     @property
     def accepts_writes(self) -> bool:
         """Whether a write that reaches it is acknowledged, after every other node has it."""
-        return self._may_write and self.member.is_operational
+        return self._may_write and self.member.is_operational and not self.blocking_disk
 
     @property
     def blocks_writes(self) -> bool:
-        """Whether writes block until an unresponsive node responds or is removed."""
-        return self._may_write and not self.member.is_operational
+        """Whether writes block until an unresponsive or stalled node continues or is removed."""
+        return self._may_write and not self.accepts_writes
+
+    @computed
+    def blocking_disk(self) -> str:
+        """The host of the stalled disk: its own, or that of a node that pauses the component.
+
+        A node that cannot apply writes sends flow control, unless it is desynced. That takes 16
+        writes times the square root of the number of members (``gcs_fc_stop_begin`` and
+        ``_set_fc_limits`` in ``gcs.cpp``), which are ignored here. The node still sends keepalives.
+        """
+        stalled = [node for node in (self, *self.nodes) if node.has_stalled_disk]
+        for node in stalled:
+            is_peer = node.synced and not node.desynced and node.member.view == self.member.view
+            if node is self or is_peer:
+                return node.process.host.name
+        return ""
 
     @property
     def refusal(self) -> tuple[str, str]:
@@ -109,7 +125,7 @@ class GaleraNode(ConsensusData):
         if not self.synced:
             view = self.member.view
             return "joining" if view is not None and view.primary else "non-primary"
-        return "synced" if self.member.is_operational else "waits"
+        return "synced" if self.member.is_operational and not self.blocking_disk else "waits"
 
     # Membership --------------------------------------------------------------------------------
 

@@ -60,7 +60,7 @@ class GaleraStore(BranchingStore[GaleraNode]):
         for process in (*processes, *arbitrators):
             process.start()
         for node in nodes.values():
-            node.store = self
+            node.store, node.nodes = self, tuple(nodes.values())
             node.settle()
         cluster.settle()
         no_source: GaleraNode | None = None

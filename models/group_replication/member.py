@@ -124,12 +124,27 @@ class GroupMember(ConsensusData):
             and not (self.super_read_only or self.offline_mode)
             and not (process.latent_noticed or process.disk_full)
             and self.has_consensus
+            and not self.blocking_disk
         )
 
     @property
     def blocks_writes(self) -> bool:
-        """Whether writes block waiting for other members instead of failing."""
-        return self.process.running and not (self.super_read_only or self.has_consensus)
+        """Whether writes block waiting for other members or a disk instead of failing."""
+        waits = not self.has_consensus or bool(self.blocking_disk)
+        return self.process.running and waits and not self.super_read_only
+
+    @property
+    def blocking_disk(self) -> str:
+        """The host of the stalled disk: its own or, with consistency ``AFTER``, any member's.
+
+        Consensus needs no disk, so a stalled member is not expelled.
+        """
+        if self.has_stalled_disk or not self.spec.waits_for_all_members:
+            return super().blocking_disk
+        members = self.group.members if self.group is not None else {}
+        peers = (members[address] for address in (self.view.members if self.view else ()))
+        online = (peer for peer in peers if peer.member_state == "ONLINE")
+        return next((peer.process.host.name for peer in online if peer.has_stalled_disk), "")
 
     @property
     def refusal(self) -> tuple[str, str]:

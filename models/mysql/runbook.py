@@ -43,8 +43,14 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         return [
             server
             for server in self.store.servers.values()
-            if not server.is_master and _is_up(server) and not server.process.latent_noticed
+            if not server.is_master and _is_up(server)
+            if not (server.process.latent_noticed or server.has_stalled_disk)
         ]
+
+    @property
+    def promotes_after_fencing(self) -> bool:
+        """True: the monitor may be stuck in a query to the stalled master."""
+        return True
 
     def in_sync_replicas(self) -> list[MySqlServer]:
         """Return the promotable replicas that are receiving a master's writes."""

@@ -27,11 +27,16 @@ from sengu.sim.watch import Watch
 if TYPE_CHECKING:
     from sengu.models.mysql.server import MySqlServer
 
-BLOCKED_REPLICA: Final = Cause(
-    "the replica cannot be promoted: with rpl_semi_sync_master_enabled and no timeout, it waits "
-    "forever for a replica of its own"
-)
-"""The reason why a failover is stuck, for a manager's ``obstacle``."""
+
+def describe_blocked_replica(servers: Iterable[MySqlServer]) -> Cause:
+    """Describe why a failover is stuck on a replica's SQL thread, for a manager's ``obstacle``."""
+    for server in servers:
+        if server.is_sql_thread_blocked and server.has_stalled_disk:
+            return Cause("the failover waits for the stalled disk of {}", (server.blocking_disk,))
+    return Cause(
+        "the replica cannot be promoted: with rpl_semi_sync_master_enabled and no timeout, it "
+        "waits forever for a replica of its own"
+    )
 
 
 class SemiSync(Entity):

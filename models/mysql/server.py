@@ -126,12 +126,27 @@ class MySqlServer(Transactions):
     def acknowledges_writes(self) -> bool:
         """Whether the server would acknowledge a write, whatever its role."""
         refuses = self.recovery.running or self.read_only or self.semisync.withholds_acks
-        return self.process.running and not (refuses or self.process.latent_noticed)
+        is_broken = self.process.latent_noticed or self.has_stalled_disk
+        return self.process.running and not (refuses or is_broken)
 
     @property
     def blocks_writes(self) -> bool:
-        """Whether commits wait for a replica, so that clients get no reply."""
-        return self.semisync.blocks_commits and not self.read_only
+        """Whether commits wait for a replica or for the disk, so that clients get no reply."""
+        return (self.semisync.blocks_commits or self.has_stalled_disk) and not self.read_only
+
+    @property
+    def has_stalled_disk(self) -> bool:
+        """Whether commits wait for its disk (``ordered_commit`` in ``sql/binlog.cc``)."""
+        return self.process.host.disk_stalls > 0 and self.spec.syncs_commits
+
+    @property
+    def blocks_status_queries(self) -> bool:
+        """Whether SHOW MASTER STATUS waits for ``LOCK_log``, which a stalled commit holds.
+
+        Since 5.7, the InnoDB log is synced under that lock (``process_flush_stage_queue``).
+        """
+        is_committing = self.has_stalled_disk and self.is_master and not self.read_only
+        return is_committing and self.process.alive and self.spec.version != "5.6"
 
     @property
     def is_sql_thread_blocked(self) -> bool:
@@ -140,7 +155,8 @@ class MySqlServer(Transactions):
         :meth:`stop_slave` assumes that its caller turns semi-sync off for the moment, as an
         operator would. Programs do not, so they must check this first.
         """
-        return self.process.alive and self.semisync.blocks_sql_thread
+        waits_for_disk = self.has_stalled_disk and self.master is not None and self.sql_running
+        return self.process.alive and (waits_for_disk or self.semisync.blocks_sql_thread)
 
     @property
     def refusal(self) -> tuple[str, str]:

@@ -211,6 +211,15 @@ class Connections:
             link.close()
         return answered
 
+    def await_status(self, link: Link) -> Work[None]:
+        """Wait while a stalled commit blocks SHOW MASTER STATUS. A timeout closes the link."""
+        server = link.server
+        if server.blocks_status_queries and self.is_responsive(link):
+            limit_ns = self._connector_deadline_ns(self.kernel.now)
+            yield Wait(limit_ns, lambda: not server.blocks_status_queries)
+            if server.blocks_status_queries:
+                link.close()
+
     def ping(self, server: MySqlServer, sent: int = 0, *, replied: bool = False) -> Work[bool]:
         """Run ``ping -w 3``, and return whether any echo request was answered.
 

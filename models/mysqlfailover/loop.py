@@ -242,6 +242,7 @@ class Loop:
 
     def _on_master_reported(self) -> Work[None]:
         if self._is_reporting:
+            yield from self.tool.connections.await_status(self.tool.master_link)
             yield from self._query_master()
 
     def _report_slaves(self) -> Work[None]:

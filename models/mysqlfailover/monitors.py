@@ -17,7 +17,7 @@ from sengu.models.base.system import Lane
 from sengu.models.consul.cluster import ConsulCluster
 from sengu.models.consul.http_api import HttpApi
 from sengu.models.consul.spec import HooksSpec
-from sengu.models.mysql.semisync import BLOCKED_REPLICA
+from sengu.models.mysql.semisync import describe_blocked_replica
 from sengu.models.mysql.store import MySqlStore
 from sengu.models.mysqlfailover.hooks import ActionScript, Hooks, MasterQuery
 from sengu.models.mysqlfailover.spec import MonitorSpec
@@ -86,7 +86,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
     def obstacle(self) -> Cause:
         """The reason why no monitor can fail over, if there is one."""
         if any(tool.is_blocked for tool in self.programs):
-            return BLOCKED_REPLICA
+            return describe_blocked_replica(self.store.servers.values())
         modes = {tool.mode for tool in self.programs if tool.process.alive}
         is_down = all(tool.phase in ("gone", "starting") for tool in self.programs)
         if is_down and self.fencing is not None and self.fencing.obstacle:

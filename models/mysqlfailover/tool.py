@@ -220,6 +220,7 @@ class MysqlFailover(Entity):
         return (
             isinstance(self.hooks.exec_fail_check, MasterQuery | None)
             and link.is_current
+            and not self.master.blocks_status_queries
             and self.connections.connect_outcome(self.master) == "open"
             and all(
                 self.responds_normally(slave) or self.stays_silent(slave) for slave in self.slaves

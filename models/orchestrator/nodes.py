@@ -18,7 +18,7 @@ from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters
 from sengu.models.base.system import Lane
 from sengu.models.consul.cluster import ConsulCluster
-from sengu.models.mysql.semisync import BLOCKED_REPLICA
+from sengu.models.mysql.semisync import describe_blocked_replica
 from sengu.models.mysql.server import MySqlServer
 from sengu.models.mysql.store import MySqlStore
 from sengu.models.orchestrator.choice import CandidateSelector
@@ -256,7 +256,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
         if self.leader.analysis == "DeadMasterAndReplicas":
             return Cause("Orchestrator reaches neither the source nor a replica")
         if self.has_blocked_replica and self.leader.analysis in DEAD:
-            return BLOCKED_REPLICA
+            return describe_blocked_replica(self.store.servers.values())
         if self.fencing is not None and self.fencing.obstacle and self.blocker:
             return self.fencing.obstacle
         return _BLOCKERS.get(self.blocker, NO_CAUSE)

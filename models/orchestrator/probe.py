@@ -78,11 +78,11 @@ class Probe(Entity):
 
     @computed
     def outcome(self) -> str:
-        """The result that a check would have now."""
+        """The result that a check would have now. It includes SHOW MASTER STATUS."""
         server = self.server
-        return self.end.call(
-            server.process, listening=server.listening and not server.refuses_logins
-        )
+        listening = server.listening and not server.refuses_logins
+        outcome = self.end.call(server.process, listening=listening)
+        return "hung" if outcome == "answered" and server.blocks_status_queries else outcome
 
     @property
     def is_responsive(self) -> bool:

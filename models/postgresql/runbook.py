@@ -51,7 +51,8 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
 
     def _is_eligible(self, standby: PostgresqlServer) -> bool:
         """Return whether the standby could serve, and the manager would accept it."""
-        return not standby.process.latent_noticed and self.manager.accepts(standby)
+        is_broken = standby.process.latent_noticed or standby.has_stalled_disk
+        return not is_broken and self.manager.accepts(standby)
 
     def promotable_replicas(self) -> list[PostgresqlServer]:
         """Return the eligible running standbys."""

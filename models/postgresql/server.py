@@ -130,21 +130,37 @@ class PostgresqlServer(ReplicatedData):
     def accepts_writes(self) -> bool:
         """Whether a write that reaches it is acknowledged.
 
-        A standby rejects writes (error 25006). A primary blocks writes while its synchronous
-        standby is unresponsive.
+        A standby rejects writes (error 25006). A primary blocks writes while its disk stalls
+        or its synchronous standby is unresponsive.
         """
         return (
             self.process.running
             and self.phase == "open"
             and not self.read_only
-            and not self.process.latent_noticed
+            and not (self.process.latent_noticed or self.has_stalled_disk)
             and self._has_enough_sync_standbys
         )
 
     @property
     def blocks_writes(self) -> bool:
-        """Whether commits wait for a synchronous standby, so that clients get no reply."""
-        return self.phase == "open" and not (self.read_only or self._has_enough_sync_standbys)
+        """Whether commits wait for the disk or a standby, so that clients get no reply."""
+        waits = self.has_stalled_disk or not self._has_enough_sync_standbys
+        return self.phase == "open" and waits and not self.read_only
+
+    @property
+    def has_stalled_disk(self) -> bool:
+        """Whether it waits in a WAL flush (``RecordTransactionCommit``, ``XLogWalRcvFlush``)."""
+        if not self.process.host.disk_stalls:
+            return False
+        return self.in_recovery or self.spec.synchronous_commit != "off"
+
+    @property
+    def blocking_disk(self) -> str:
+        """The host of the stalled disk: its own, or that of a standby that it waits for."""
+        if self.has_stalled_disk or self._has_enough_sync_standbys:
+            return super().blocking_disk
+        standbys = (sender.standby for sender in self.senders if self.waits_for(sender.standby))
+        return next((each.process.host.name for each in standbys if each.has_stalled_disk), "")
 
     @property
     def refusal(self) -> tuple[str, str]:

@@ -71,8 +71,9 @@ class WalReceiver(Entity):
 
     @computed
     def is_streaming(self) -> bool:
-        """Whether the standby is reading the primary's WAL."""
-        return self.server.process.running and self._is_receiving
+        """Whether the standby is reading the primary's WAL. It stops while a flush is pending."""
+        process = self.server.process
+        return process.running and not process.host.disk_stalls and self._is_receiving
 
     @property
     def _is_receiving(self) -> bool:
@@ -130,7 +131,7 @@ class WalReceiver(Entity):
             and primary is not None
             and server.in_recovery
             and server.process.running
-            and not server.process.disk_full
+            and not (server.process.disk_full or server.has_stalled_disk)
             and server.phase == "open"
             and primary.process.running
             and primary.phase == "open"

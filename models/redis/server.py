@@ -13,6 +13,7 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.base.stores.branches import EMPTY, Head
 from sengu.models.base.stores.receive_buffer import ReceiveBuffer
 from sengu.models.base.stores.replicated_data import ReplicatedData
+from sengu.models.redis.append_only_file import AppendOnlyFile
 from sengu.models.redis.history import NO_BACKLOG, History
 from sengu.models.redis.resync import Snapshots, bytes_since
 from sengu.models.redis.spec import RedisSpec
@@ -42,6 +43,7 @@ class RedisServer(ReplicatedData):
     spec: Final[RedisSpec]
     snapshots: Final[Snapshots]
     socket: Final[ReceiveBuffer]
+    synced_file: Final[AppendOnlyFile | None]
     history: History = hidden(History())
     run_id_offset: int = hidden(0)
     role: Role = state("master")
@@ -75,6 +77,8 @@ class RedisServer(ReplicatedData):
         self.socket = ReceiveBuffer(self, spec.dataset.write_size)
         self.load_timer = Timer(self.kernel, f"{self.path}/load")
         self.stop_timer = Timer(self.kernel, f"{self.path}/stop")
+        syncs, always = spec.appendonly and spec.appendfsync != "no", spec.appendfsync == "always"
+        self.synced_file = AppendOnlyFile(process, syncs_always=always) if syncs else None
         process.program = self
 
     # Observable state ------------------------------------------------------------------------
@@ -94,6 +98,11 @@ class RedisServer(ReplicatedData):
             and not (self.fenced or self.stopping)
             and self.good_replicas >= self.spec.min_replicas_to_write
         )
+
+    @property
+    def has_stalled_disk(self) -> bool:
+        """Whether the server hangs in a write to its append-only file."""
+        return self.synced_file is not None and self.synced_file.blocked > 0
 
     @property
     def refusal(self) -> tuple[str, str]:

@@ -11,13 +11,14 @@ from typing import Final
 
 from sengu.models.base.hosts.process import Process
 from sengu.sim.network import Network
-from sengu.sim.state import Entity, hidden
+from sengu.sim.state import Entity, hidden, state
 
 
 class EventLoop(Entity):
     """The thread that sends and receives messages. Messages are delayed while it is busy.
 
-    ``on_blocked(until_ns)`` is called at each configuration write.
+    ``on_blocked(until_ns)`` is called at each configuration write. ``waits_for_disk`` is true
+    while such a write waits for a stalled disk, so that clients get no answer.
     """
 
     process: Final[Process]
@@ -25,6 +26,7 @@ class EventLoop(Entity):
     fsyncs: Final[int]
     on_blocked: Final[Callable[[int], object]]
     busy_until_ns: int = hidden(0)
+    waits_for_disk: bool = state(False)
     rank: int = hidden(0)
 
     def __init__(
@@ -39,9 +41,16 @@ class EventLoop(Entity):
 
     def flush_config(self) -> None:
         """Write the configuration; the thread is busy until the last fsync has returned."""
-        start_ns = max(self.kernel.now, self.busy_until_ns)
-        self.busy_until_ns = start_ns + self.fsyncs * self.process.host.fsync_ns
+        host = self.process.host
+        start_ns = max(self.kernel.now + host.stall_left_ns, self.busy_until_ns)
+        self.busy_until_ns = start_ns + self.fsyncs * (host.base_fsync_ns + host.added_fsync_ns)
         self.on_blocked(self.busy_until_ns)
+        if host.disk_stalls and not self.waits_for_disk:
+            self.waits_for_disk = True
+            self._call_when_idle(self._end_disk_wait)
+
+    def _end_disk_wait(self) -> None:
+        self.waits_for_disk = False
 
     def send(self, target_host: str, rank: int, deliver: Callable[[], object]) -> None:
         """Send a message as soon as the thread is free."""

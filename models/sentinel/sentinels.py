@@ -165,7 +165,7 @@ class Sentinels(ManagerOf[RedisStore]):
         """Send SENTINEL get-master-addr-by-name to the first Sentinel that answers."""
         for sentinel in self.group.members:
             route = self.network.route(host, sentinel.process.host.name)
-            if sentinel.process.running and route.tcp:
+            if sentinel.process.running and route.tcp and not sentinel.event_loop.waits_for_disk:
                 return Resolution((self.store.servers[sentinel.reported_master],), checks_role=True)
         return Resolution(checks_role=True)
 

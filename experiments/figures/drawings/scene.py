@@ -173,7 +173,7 @@ def _infrastructure_scene(world: World) -> Scene:
         host = world.hosts[name]
         if host.down or host.paused:
             hosts[name] = "down" if host.down else "hung"
-        elif name in isolated or host.slow_factor > 1.0:
+        elif name in isolated or host.slow_factor > 1.0 or host.disk_stalls:
             hosts[name] = "partitioned" if name in isolated else "slow"
     return Scene(
         hosts=hosts,

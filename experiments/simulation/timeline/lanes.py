@@ -112,6 +112,8 @@ def _make_host_reader(world: World, host: Host) -> Callable[[], str]:
         closed = sum(not route.open for route in routes)
         if closed:
             return "isolated" if closed == len(routes) else "cut"
+        if host.disk_stalls:
+            return "disk stalled"
         return "slow" if host.slow_factor > 1.0 else "up"
 
     return condition

@@ -15,6 +15,7 @@ _BUILT_IN: Final[dict[str, States]] = {
     "host": {
         "up": "nominal",
         "down": "failed",
+        "disk stalled": "impaired",
         "frozen": "frozen",
         "isolated": "isolated",
         "cut": "cut",

@@ -186,6 +186,8 @@ class CauseRecorder:
         stage, first = blocker.stage, manager.store.first_master
         if cause := _describe_read_only_successor(manager):
             return cause, cause
+        if causes := _describe_stalled_disk(manager):
+            return causes
         if stage == "path":
             cause = self._describe_unreachable(blocker)
             if manager.store.writable_masters != (first,):
@@ -479,6 +481,23 @@ def _describe_read_only_successor(manager: Manager) -> Cause:
             text = f"{manager.title} promotes {{}}, but leaves it read-only"
             return Cause(text, (_host(server),)).suspecting(server.refusal[1])
     return NO_CAUSE
+
+
+def _describe_stalled_disk(manager: Manager) -> tuple[Cause, Cause] | None:
+    """Report a stalled disk that blocks all commits: without a later failover, and with one."""
+    store = manager.store
+    for master in () if store.writable_masters else store.servers.values():
+        is_current = master.is_master and master.process.alive and not manager.is_superseded(master)
+        if not is_current or not (host := master.blocking_disk):
+            continue
+        if not master.process.running:
+            cause = Cause("the master hangs while the disk of {} stalls", (host,))
+            return cause, Cause("{}, and {}", (cause, _describe_delay("detect", manager)))
+        cause = Cause("commits wait for the stalled disk of {}", (host,))
+        if not (manager.programs or manager.needs_bootstrap):
+            return cause, cause
+        return Cause(f"{{}}, and {manager.title} does not detect it", (cause,), "undetected"), cause
+    return None
 
 
 def _describe_hung_manager(manager: Manager) -> Cause:

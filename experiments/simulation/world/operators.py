@@ -18,6 +18,7 @@ from sengu.models.base.people.on_call import (
     add_dead_program_alert,
     add_promotion_alert,
     add_split_brain_alert,
+    add_stalled_disk_alert,
     add_stuck_client_alert,
     start_dead_programs,
 )
@@ -108,6 +109,7 @@ def start_operators(
             add_stuck_client_alert(on_call, _store_pools(world, name), runbook, static_address)
     for name, runbook in sorted(runbooks.items()):
         if on_call is not None:
+            add_stalled_disk_alert(on_call, runbook)
             if name in spec.promote_by_hand:
                 add_promotion_alert(on_call, runbook)
             if not runbook.manager.demotes_second_master:

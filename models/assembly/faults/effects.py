@@ -12,7 +12,6 @@ from typing import Final, TypeVar
 
 from sengu.models.assembly.faults.registry import FaultContext, combine_effects, register_effect
 from sengu.models.assembly.faults.targets import Target
-from sengu.sim.clock import from_seconds
 from sengu.sim.engine import Kernel
 from sengu.sim.faults import Effect
 from sengu.sim.network import Path
@@ -21,11 +20,6 @@ from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
 T = TypeVar("T")
-
-UNKNOWN_STALL_NS: Final = from_seconds(30)
-"""The fsync delay of an open-ended disk stall: Linux times out an NVMe or SCSI command after 30 s
-(``nvme_io_timeout``, ``SD_TIMEOUT``).
-"""
 
 _LOSSY: Final = "each packet is lost with probability `p-loss`, which delays replies"
 
@@ -255,24 +249,23 @@ def slow(fault: FaultContext) -> Effect:
 @register_effect(
     "disk-stall",
     "host",
-    during="the host responds, but each fsync is delayed by the duration of the stall (30 s if "
-    "the stall has no end time)",
-    after="fsync returns to its normal speed",
+    during="the host responds, but no fsync returns: commits block, while health checks that "
+    "only read still pass. A Redis server that syncs its append-only file hangs",
+    after="the pending fsyncs return, and commits continue",
 )
 def stall_disk(fault: FaultContext) -> Effect:
-    """Delay each fsync by the whole stall, as if it were issued at the start (the worst case)."""
+    """Block every fsync on the host until the stall ends."""
     host = fault.host
-    stall_ns = UNKNOWN_STALL_NS
 
     def set_duration(lasts_ns: int | None) -> None:
-        nonlocal stall_ns
-        stall_ns = UNKNOWN_STALL_NS if lasts_ns is None else lasts_ns
+        ends_ns = -1 if lasts_ns is None else host.kernel.now + lasts_ns
+        host.stall_ends_ns = max(ends_ns, host.stall_ends_ns if host.disk_stalls else -1)
 
     def begin() -> None:
-        host.added_fsync_ns += stall_ns
+        host.disk_stalls += 1
 
     def end() -> None:
-        host.added_fsync_ns -= stall_ns
+        host.disk_stalls -= 1
 
     return Effect(begin, end, set_duration)
 

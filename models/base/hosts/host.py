@@ -9,9 +9,15 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
+from sengu.sim.clock import NS_PER_S
 from sengu.sim.engine import Kernel
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.trace import Trace
+
+UNKNOWN_STALL_NS: Final = 30 * NS_PER_S
+"""The fsync delay of an open-ended disk stall: Linux times out an NVMe or SCSI command after 30 s
+(``nvme_io_timeout``, ``SD_TIMEOUT``).
+"""
 
 
 class Host(Entity):
@@ -23,7 +29,9 @@ class Host(Entity):
         halting: pending shutdown requests, which wait for the host's programs to exit.
         running: whether it executes code and answers packets.
         slow_factor: the multiplier of all work durations.
-        added_fsync_ns: the delay that a stalled disk adds to each fsync.
+        added_fsync_ns: the delay that a slow disk adds to each fsync.
+        disk_stalls: the number of active faults under which no fsync returns.
+        stall_ends_ns: the time at which the last of them ends, if that is known.
         resolv_conf_lost: resolv.conf was overwritten. The resolver then bypasses 127.0.0.1, so DNS
             cannot resolve the design's names.
     """
@@ -36,6 +44,8 @@ class Host(Entity):
     running: bool = state(True)
     slow_factor: float = state(1.0)
     resolv_conf_lost: int = state(0)
+    disk_stalls: int = state(0)
+    stall_ends_ns: int = hidden(0)
     base_fsync_ns: int = hidden(0)
     added_fsync_ns: int = hidden(0)
     power_listeners: tuple[Callable[[bool], object], ...] = hidden(())
@@ -49,8 +59,16 @@ class Host(Entity):
 
     @property
     def fsync_ns(self) -> int:
-        """The current duration of one fsync, in ns."""
-        return self.base_fsync_ns + self.added_fsync_ns
+        """The duration of an fsync that begins now, in ns."""
+        return self.stall_left_ns + self.base_fsync_ns + self.added_fsync_ns
+
+    @property
+    def stall_left_ns(self) -> int:
+        """The time until a stalled disk works again, in ns; 0 if it works. Not for guards."""
+        if not self.disk_stalls:
+            return 0
+        left_ns = self.stall_ends_ns - self.kernel.now
+        return left_ns if left_ns >= 0 else UNKNOWN_STALL_NS
 
     def power_off(self) -> None:
         """Power the host off, killing all its processes."""

@@ -71,8 +71,20 @@ class Server(Entity):
         return False
 
     @property
+    def has_stalled_disk(self) -> bool:
+        """Whether the disk of its own host is stalled, and a commit would wait for that disk."""
+        return self.process.host.disk_stalls > 0
+
+    @property
+    def blocking_disk(self) -> str:
+        """The host whose stalled disk blocks its commits, its own or a peer's; empty if none."""
+        return self.process.host.name if self.has_stalled_disk else ""
+
+    @property
     def refusal(self) -> tuple[str, str]:
         """The reason why a running master acknowledges no writes, and the responsible option."""
+        if host := self.blocking_disk:
+            return f"waits for the stalled disk of {host}", ""
         return "refuses writes", ""
 
     @property
@@ -103,9 +115,10 @@ class Server(Entity):
             listener()
 
     def draw_duration_ns(self, duration: Distribution) -> int:
-        """Draw the duration of some work in ns, scaled by the host's current slowdown."""
+        """Draw the duration of some disk work in ns. A slowdown scales it; a stall delays it."""
+        host = self.process.host
         drawn_ns = duration.sample_ns(self.kernel.stream(self.path, "work"))
-        return round(drawn_ns * self.process.host.slow_factor)
+        return host.stall_left_ns + round(drawn_ns * host.slow_factor)
 
     def on_resume(self, paused_ns: int) -> None:
         """Handle the end of a pause. By default nothing needs to be done."""

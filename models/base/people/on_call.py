@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.people.operator import Operator, OperatorSpec
+from sengu.models.base.people.stalled_disks import StalledServers
 from sengu.models.base.stores.fronts import StaticAddress
 from sengu.models.base.stores.runbook import Runbook
 from sengu.sim.clock import to_seconds
@@ -24,8 +25,9 @@ if TYPE_CHECKING:
 PROMOTE: Final = "promote"
 TWO_MASTERS: Final = "two-masters"
 REJOIN: Final = "rejoin"
+FENCE: Final = "stalled-disk"
 
-FAILOVER_JOBS: Final = (PROMOTE, TWO_MASTERS, REJOIN)
+FAILOVER_JOBS: Final = (PROMOTE, TWO_MASTERS, REJOIN, FENCE)
 """The kinds of job that change the master. Each takes as long as a manual failover."""
 
 
@@ -143,11 +145,12 @@ def add_promotion_alert(on_call: OnCall, runbook: Runbook) -> None:
     store = runbook.store
 
     def needs_promotion() -> bool:
-        return not (runbook.planned or store.writable_masters) and runbook.candidate() is not None
+        is_attended = runbook.planned or store.writable_masters or runbook.stalled_server()
+        return not is_attended and runbook.candidate() is not None
 
     def promote(operator: Operator) -> bool:
         candidate = runbook.candidate()
-        if store.writable_masters or candidate is None:
+        if store.writable_masters or candidate is None or runbook.stalled_server():
             return False
         operator.record("promotes", server=candidate.address)
         runbook.promote(candidate)
@@ -155,6 +158,12 @@ def add_promotion_alert(on_call: OnCall, runbook: Runbook) -> None:
         return needs_promotion()
 
     on_call.add_alert(f"{PROMOTE}/{store.name}", needs_promotion, promote, verify_first=False)
+
+
+def add_stalled_disk_alert(on_call: OnCall, runbook: Runbook) -> None:
+    """Add an alert that fences a server whose stalled disk blocks the commits of a store."""
+    fence = StalledServers(runbook, on_call.trace).fence
+    on_call.add_alert(f"{FENCE}/{runbook.store.name}", runbook.stalled_server, fence)
 
 
 def add_split_brain_alert(on_call: OnCall, runbook: Runbook) -> None:
@@ -227,8 +236,9 @@ def add_stuck_client_alert(
     is_manual = store.name in on_call.spec.promote_by_hand
 
     def is_failing() -> bool:
-        if runbook.planned or (is_manual and not store.writable_masters):
-            return False  # Planned work is in progress, or the promotion alert applies.
+        awaits_promotion = is_manual and not store.writable_masters
+        if runbook.planned or awaits_promotion or runbook.stalled_server():
+            return False  # Planned work is in progress, or another alert applies.
         return any(pool.process.running and pool.write_target is None for pool in pools)
 
     def reconnect(operator: Operator) -> bool:

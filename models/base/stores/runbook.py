@@ -132,6 +132,22 @@ class RunbookOf(Entity, Generic[D_co]):
 
     # Recovery ----------------------------------------------------------------------------------
 
+    def stalled_server(self) -> Server | None:
+        """Return a running server whose disk blocks all commits, if a spare can replace it."""
+        store = self.store
+        if self.planned or store.writable_masters:
+            return None
+        for master in store.servers.values():
+            host = master.blocking_disk if master.is_master and master.process.running else ""
+            if host and any(self.manager.would_promote(spare, host) for spare in store.spares):
+                return store.server_on(host)
+        return None
+
+    @property
+    def promotes_after_fencing(self) -> bool:
+        """Whether the operator who fences a master also promotes its successor."""
+        return self.manager.has_manual_failover
+
     def authoritative_server(self) -> Server | None:
         """Return the master that has not been replaced, even if it is dead, or None."""
         masters = (

@@ -98,7 +98,7 @@ class StoreOf(Entity, Generic[S_co]):
             server
             for server in self.servers.values()
             if server.process.running
-            and not server.process.latent_noticed
+            and not (server.process.latent_noticed or server.has_stalled_disk)
             and server.can_become_master
         ]
 

@@ -142,8 +142,8 @@ def test_a_starved_host_is_slow_in_both_ways_and_recovers_exactly() -> None:
     observed = []
     for until_s in (15.0, 26.0, 45.0, 55.0):
         world.run(until_s)
-        observed.append((host.slow_factor, host.added_fsync_ns // S))
-    assert observed == [(20.0, 2), (pytest.approx(22.0), 6), (1.1, 0), (1.0, 0)]
+        observed.append((host.slow_factor, host.fsync_ns // S))
+    assert observed == [(20.0, 2), (pytest.approx(22.0), 5), (1.1, 0), (1.0, 0)]
 
 
 def _starve(world: ConsulWorld, host: str, factor: float) -> Effect:

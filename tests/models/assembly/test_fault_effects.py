@@ -276,7 +276,7 @@ def test_slowness_and_stalls_of_a_host_add_up_and_end_exactly() -> None:
     assert observed == [
         (3.0, 0),
         (pytest.approx(3.3), 300 * NS_PER_MS),
-        (pytest.approx(3.3), 4 * S + 300 * NS_PER_MS),
+        (pytest.approx(3.3), 3 * S + 300 * NS_PER_MS),
         (1.1, 300 * NS_PER_MS),
         (1.0, 0),
     ]
@@ -287,7 +287,7 @@ def test_an_open_ended_stall_uses_the_linux_command_timeout() -> None:
     world = World()
     world.order("disk-stall", "a01", 10.0, None)
     world.run(11.0)
-    assert world.hosts["a01"].added_fsync_ns == 30 * S
+    assert world.hosts["a01"].stall_left_ns == 30 * S
 
 
 def test_delay_is_added_each_way() -> None:
