@@ -51,7 +51,7 @@ class Comparison(NamedTuple):
         predicted, measured = self.predicted, self.measured
         if not predicted or not measured:
             return False
-        if self.quantity in OUTCOMES:
+        if self.quantity not in SLACK:
             return {*measured} <= {*predicted} and all(
                 abs(predicted.count(value) / len(predicted) - measured.count(value) / len(measured))
                 <= 0.4
@@ -68,7 +68,7 @@ class Comparison(NamedTuple):
         return low - max(slack, low / 10) <= value <= high + max(slack, high / 10)
 
     def _describe(self, values: Sequence[Any]) -> str:
-        if self.quantity in OUTCOMES:
+        if self.quantity not in SLACK:
             return ", ".join(f"{value} {values.count(value)}" for value in sorted({*values}))
         if not values:
             return "never"
