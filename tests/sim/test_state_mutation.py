@@ -159,6 +159,9 @@ def run_worlds() -> None:
     # HAProxy routes to two masters for a while, and connections expire.
     lifetime = ("applications.app.stores.shop.max-lifetime=2s",)
     run_faults(PROXIED_REDIS, "down redis@a at 10s for 40s", until_s=100, sets=lifetime)
+    # Redis and a Sentinel wait for a disk.
+    synced = ("redis.shop.appendonly=yes", "applications.app.stores.shop.resolver=sentinel")
+    run_faults(PROXIED_REDIS, "disk-stall a at 10s for 40s", until_s=100, sets=synced)
     # A hook fails to fence the old master, and the recorder of causes reads why.
     fenced = design_of("deck-mysql", FENCING)
     script = parse_script(fenced, ("isolate db01 at 10s refuse",))

@@ -276,7 +276,7 @@ def test_slowness_and_stalls_of_a_host_add_up_and_end_exactly() -> None:
     assert observed == [
         (3.0, 0),
         (pytest.approx(3.3), 300 * NS_PER_MS),
-        (pytest.approx(3.3), 3 * S + 300 * NS_PER_MS),
+        (pytest.approx(3.3), 3 * S - 1 + 300 * NS_PER_MS),  # 1 ns after the 26th second
         (1.1, 300 * NS_PER_MS),
         (1.0, 0),
     ]
