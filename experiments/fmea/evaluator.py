@@ -31,6 +31,7 @@ from sengu.experiments.fmea.survey import FaultOutcome, survey_with
 from sengu.experiments.fmea.wording import LONG, fault_row
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.study.annual_study import estimate_year
+from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.changes import combine
 from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import NS_PER_S
@@ -41,6 +42,7 @@ if TYPE_CHECKING:
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.experiments.study.workers import MapInOrder
     from sengu.models.assembly.design.design import DesignSpec
+    from sengu.models.base.instructions import Step
     from sengu.models.base.system import ProposedChange
 
 TRIALS = 8
@@ -228,6 +230,13 @@ class FixEvaluator:
             for outcome in survey_with(self.map_over, design, missing, seeds):
                 cache[scenario, outcome.fault, seeds] = outcome
         return {name: cache[scenario, name, seeds] for name in names}
+
+    def list_steps(self, change: ProposedChange) -> tuple[Step, ...]:
+        """Return the lines and commands that apply a valid change to the real programs."""
+        before, after = self.build(BASELINE), self.build(Scenario(change.settings))
+        assert before is not None
+        assert after is not None
+        return list_steps(before, after)
 
     def regressions(
         self, change: ProposedChange, placement: Placement = INITIAL

@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.base.stores.cause import Cause
+    from sengu.models.base.instructions import Step
     from sengu.models.base.system import ProposedChange
 
 SHOWN: Final = 3
@@ -58,6 +59,7 @@ class Remedy(NamedTuple):
         remains: another fault of the finding that still does the harm, as a clause; or empty.
         regressions: the other faults that the change makes worse, the most serious first.
         annual: the annual estimates without and with the change.
+        steps: the lines and commands that apply the change to the real programs.
     """
 
     change: ProposedChange
@@ -65,6 +67,7 @@ class Remedy(NamedTuple):
     remains: str = ""
     regressions: tuple[Regression, ...] = ()
     annual: AnnualEffect | None = None
+    steps: tuple[Step, ...] = ()
 
     @property
     def costs(self) -> tuple[str, ...]:
@@ -93,6 +96,7 @@ class Remedy(NamedTuple):
         return {
             "change": self.change.text,
             "set": [*self.change.settings],
+            "apply": [step.to_json() for step in self.steps],
             "result": self.result,
             "remains": self.remains,
             "costs": [*self.costs],

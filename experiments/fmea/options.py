@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple, get_args, get_origin
 
 from sengu.experiments.spec.phrases import join_words
+from sengu.models.assembly.instructions import PACKAGES, find_renderer
 from sengu.models.base.spec.blocks import iter_blocks
 from sengu.models.base.spec.cache import cache_per_design
 from sengu.models.base.spec.quantities import file_key
@@ -24,6 +25,7 @@ SHORT_TIMER_NS: Final = 5 * NS_PER_S
 """Heuristic: the value proposed for a slow timer. `sengu tune` searches for the best one."""
 
 _YES_NO: Final = {True: "yes", False: "no"}
+_SWITCHES: Final[Mapping[str, object]] = {"yes": True, "no": False}
 
 Options = Mapping[str, object]
 """New values for some keys of one block."""
@@ -35,6 +37,7 @@ class OptionBlock(NamedTuple):
     path: str
     spec: StrictModel
     fields: tuple[str, ...]
+    version: str = ""
 
     def propose(self, choices: Iterable[Options]) -> Iterator[ProposedChange]:
         """Yield a change for each choice of options, without those that are set already."""
@@ -42,10 +45,9 @@ class OptionBlock(NamedTuple):
         for choice in choices:
             options = {key: value for key, value in choice.items() if current.get(key) != value}
             if options:
-                words = join_words([f"{key} to {value}" for key, value in options.items()])
                 settings = tuple(f"{self.path}.{key}={value}" for key, value in options.items())
                 price = "it turns off a safeguard" * self._weakens(options)
-                yield ProposedChange(f"Set {words} in {self.path}", settings, price=price)
+                yield ProposedChange(self._describe_change(options), settings, price=price)
 
     def list_defaults(self) -> Iterator[Options]:
         """Yield the default of each boolean, integer or enum option that the design overrides."""
@@ -100,6 +102,15 @@ class OptionBlock(NamedTuple):
                 return f"{parent}{key}: {self._format(name)}"
         return ""
 
+    def _describe_change(self, options: Options) -> str:
+        """Return the sentence for some options, in the real program's names and units."""
+        renderer = find_renderer(self.path.partition(".")[0])
+        values = {key: _SWITCHES.get(str(value), value) for key, value in options.items()}
+        words = join_words([renderer.phrase(*option, self.version) for option in values.items()])
+        if all(key in renderer.flags and not value for key, value in values.items()):
+            return f"Remove {words} from {self.path}"
+        return f"Set {words} in {self.path}"
+
     def _format(self, name: str) -> str:
         value = getattr(self.spec, name)
         return format_duration(value) if self._is_duration(name) else _format_value(value)
@@ -133,9 +144,14 @@ def list_option_blocks(design: DesignSpec) -> list[OptionBlock]:
     for program in design.programs():
         facts.setdefault(file_key(str(program.place[0])), {"version"}).update(program.system.facts)
     return [
-        OptionBlock(".".join(path), block, _list_options(path, block, facts[path[0]]))
+        OptionBlock(
+            ".".join(path),
+            block,
+            _list_options(path, block, facts[path[0]]),
+            str(getattr(block, "version", "")),
+        )
         for path, block in iter_blocks(design)
-        if path and path[0] in facts
+        if path and path[0] in facts and path[0] in PACKAGES
     ]
 
 

@@ -308,6 +308,7 @@ def _evaluate(
         _describe_result(finding, outcomes[fault]),
         next(remaining, ""),
         tuple(sorted(regressions.values(), key=lambda regression: regression.priority)),
+        steps=evaluator.list_steps(change),
     )
     return remedy, outcomes[fault]
 

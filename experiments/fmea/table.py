@@ -15,10 +15,13 @@ from sengu.experiments.fmea.wording import FaultRow, fault_row
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.wrapping import fill
 from sengu.experiments.spec.phrases import pluralise
+from sengu.models.assembly.instructions import format_steps
 from sengu.models.script.code import available_files, format_script_args
 
 if TYPE_CHECKING:
     from rich.table import Table
+
+    from sengu.models.base.instructions import Step
 
 HEADS: Final = ("down", "2 masters", "writes lost", "service returns")
 
@@ -55,7 +58,13 @@ def format_fix(finding: Finding, earlier: Sequence[Finding] = ()) -> list[str]:
     for number, other in enumerate(earlier, 1):
         if remedy and other.remedy and other.remedy.change == remedy.change:
             return [_wrap_item(f"   Fix: As for {number}. Then {remedy.result}.")]
-    return [_wrap_item(f"   Fix: {finding.advice}")]
+    return [_wrap_item(f"   Fix: {finding.advice}"), *indent_steps(remedy.steps if remedy else ())]
+
+
+def indent_steps(steps: Iterable[Step], indent: int = 5) -> list[str]:
+    """Format the steps of a fix for a terminal; only their comments are wrapped."""
+    lines = format_steps(steps, _count_columns() - indent)
+    return [Verbatim("\n".join(" " * indent + line for line in lines))] * bool(lines)
 
 
 def format_other_findings(findings: Sequence[Finding]) -> Iterator[str]:
@@ -70,9 +79,13 @@ def format_other_findings(findings: Sequence[Finding]) -> Iterator[str]:
         yield _wrap_item(f"{text}; split brain also {'; '.join(splits)}." if splits else f"{text}.")
 
 
+def _count_columns() -> int:
+    return max(40, width() if is_command_line() else WIDTH)
+
+
 def _wrap_item(text: str) -> str:
     """Wrap a list item with a hanging indent."""
-    columns = max(40, width() if is_command_line() else WIDTH)
+    columns = _count_columns()
     return Verbatim(
         fill(text, columns, subsequent_indent="   ", break_long_words=False, break_on_hyphens=False)
     )

@@ -5,9 +5,10 @@ The client options were tried on the real clients (``tests/fidelity/data/hosts-r
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Final
 
+from sengu.models.application.instructions import JVM_PROPERTIES, format_call_timeout
 from sengu.models.base.changes import remove_static_name, require_consul
 from sengu.models.base.system import ProposedChange, System
 from sengu.sim.clock import NS_PER_S
@@ -32,8 +33,8 @@ def propose_next_address(design: DesignSpec, system: System) -> Iterator[Propose
             continue  # HttpURLConnection has no such option
         addresses = len(design.applications[callee].instances)
         timeouts = _advised_timeouts(call, addresses)
-        settings = [f"{path}.{key}={seconds}s" for key, _, seconds in timeouts]
-        options = [f"{option} {seconds} s" for _, option, seconds in timeouts]
+        settings = [f"{path}.{key}={seconds}s" for key, seconds in timeouts]
+        options = [format_call_timeout(call, key, seconds * NS_PER_S) for key, seconds in timeouts]
         if not call.tries_next_address:
             settings.insert(0, f"{path}.tries-next-address=yes")
         # Go reads all lines of the hosts file itself.
@@ -42,15 +43,30 @@ def propose_next_address(design: DesignSpec, system: System) -> Iterator[Propose
             options.append("multi on in /etc/host.conf")
         if addresses > 1 and settings:
             text = f"Make {name} try the next address of {callee} if it cannot connect"
-            if skips_hung := bool(call.library.fail_timeout_ns):
+            if call.library.fail_timeout_ns:
                 text += " or gets no reply"
             yield ProposedChange(
                 f"{text}, with {' and '.join(options)}" if options else text,
                 tuple(settings),
-                price="slow requests are sent twice"
-                if skips_hung
-                else "a silent host delays new connections, and a hung instance is not skipped",
+                price=_describe_price(call, dict(timeouts)),
             )
+
+
+def _describe_price(call: CallSpec, timeouts_s: Mapping[str, int]) -> str:
+    """Return the harm of trying the next address that no simulated fault shows."""
+    if call.library.fail_timeout_ns:
+        # With max_fails=1, one timeout marks a server as failed (ngx_http_upstream_round_robin.c).
+        read_s = timeouts_s.get("read-timeout", call.read_timeout // NS_PER_S)
+        return (
+            f"one request that takes longer than {read_s} s is sent to each instance in turn and "
+            "marks them all as failed, so other requests fail for up to 10 s (max_fails, "
+            "fail_timeout)"
+        )
+    price = "a silent host delays new connections, and a hung instance is not skipped"
+    if call.client == "urllib" and (connect_s := timeouts_s.get("connect-timeout")):
+        # socket.create_connection leaves the timeout on the socket.
+        price += f"; the timeout also limits reads, so a reply that takes over {connect_s} s fails"
+    return price
 
 
 def propose_generated_names(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -76,8 +92,8 @@ def propose_no_dns_cache(design: DesignSpec, system: System) -> Iterator[Propose
     """Propose that a JVM looks up the name of a called application for each connection."""
     for path, name, _, call in _calls_by_name(design):
         if call.runtime == "jvm":
-            options = "networkaddress.cache.ttl=0 and networkaddress.cache.negative.ttl=0"
-            yield ProposedChange(f"Set {options} in the JVM of {name}", (f"{path}.runtime=libc",))
+            text = f"Set {' and '.join(JVM_PROPERTIES)} in the java.security of {name}"
+            yield ProposedChange(text, (f"{path}.runtime=libc",))
 
 
 def _calls_by_name(design: DesignSpec) -> Iterator[tuple[str, str, str, CallSpec]]:
@@ -88,8 +104,8 @@ def _calls_by_name(design: DesignSpec) -> Iterator[tuple[str, str, str, CallSpec
                 yield f"applications.{name}.calls.{callee}", name, callee, call
 
 
-def _advised_timeouts(call: CallSpec, addresses: int) -> list[tuple[str, str, int]]:
-    """Return the timeouts to shorten: the design's key, the client's option, and the seconds.
+def _advised_timeouts(call: CallSpec, addresses: int) -> list[tuple[str, int]]:
+    """Return the timeouts to shorten: the design's key, and the seconds.
 
     A silent address should cost 1 s, or the 2 s that are Go's minimum. curl needs more than 4 s
     in all, or it fails at the second address.
@@ -102,8 +118,8 @@ def _advised_timeouts(call: CallSpec, addresses: int) -> list[tuple[str, str, in
     if call.connect_timeout > connect_s * NS_PER_S or (
         is_assumed and call.connect_timeout == NS_PER_S
     ):
-        timeouts.append(("connect-timeout", client.connect_option, connect_s))
+        timeouts.append(("connect-timeout", connect_s))
     read_s = max(min(_MAX_READ_TIMEOUT_S, call.deadline_ns // 2 // NS_PER_S), 1)
     if client.fail_timeout_ns and call.read_timeout > read_s * NS_PER_S:
-        timeouts.append(("read-timeout", "proxy_read_timeout", read_s))
+        timeouts.append(("read-timeout", read_s))
     return timeouts

@@ -10,8 +10,7 @@ from sengu.models.application.call_advice import (
     propose_next_address,
     propose_no_dns_cache,
 )
-from sengu.models.application.connections.driver import KERNEL, READ_TIMEOUT_KEYS, Driver
-from sengu.models.application.connections.drivers import DRIVERS, find_driver_name
+from sengu.models.application.instructions import find_driver, find_role_option, find_timeout_option
 from sengu.models.application.log_lines import APPLICATION_LOG
 from sengu.models.base.changes import (
     describe_location,
@@ -49,12 +48,10 @@ def propose_master_discovery(design: DesignSpec, system: System) -> Iterator[Pro
                 use.resolver == "fixed"
                 and store in design.postgresql
                 and design.postgresql[store].replicas
+                and (role := find_role_option(find_driver(design, store, use.client)))
             ):
-                driver = _find_driver(design, store, use.client)
-                role = ("target_session_attrs", "read-write") if driver is None else driver.role
-                if role is not None:
-                    text = f"Give the clients of {name} a list of all hosts, with {'='.join(role)}"
-                    yield ProposedChange(text, (f"{path}=hosts",))
+                text = f"Give the clients of {name} a list of all hosts, with {role}"
+                yield ProposedChange(text, (f"{path}=hosts",))
 
 
 def propose_client_timeout(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -62,7 +59,7 @@ def propose_client_timeout(design: DesignSpec, system: System) -> Iterator[Propo
     for name, application in design.applications.items():
         for store, use in application.stores.items():
             if min(use.read_timeout, use.tcp_user_timeout) > _ADVISED_TIMEOUT_NS:
-                option, key = _timeout_option(_find_driver(design, store, use.client))
+                option, key = find_timeout_option(find_driver(design, store, use.client))
                 if key:
                     path = f"applications.{name}.stores.{store}.{key}=30s"
                     yield ProposedChange(f"Set {option} in the clients of {name}", (path,))
@@ -122,32 +119,6 @@ def propose_instance(design: DesignSpec, system: System) -> Iterator[ProposedCha
             (setting, f"applications.{name}.instances={{{listed}}}"),
             struck=(*hosts, *sites),
         )
-
-
-def _find_driver(design: DesignSpec, store: str, client: str | None) -> Driver | None:
-    """Return the driver that a client library uses for a store, or None if it is unknown.
-
-    The options depend on the kind of store: HikariCP's ``socketTimeout=30`` is 30 s with
-    PostgreSQL, and 30 ms with MySQL.
-    """
-    is_redis = store in design.redis or store in design.redis_cluster
-    kind = "postgresql" if store in design.postgresql else "redis" if is_redis else "mysql"
-    return DRIVERS.get(find_driver_name(kind, client) or "") if client else None
-
-
-def _timeout_option(driver: Driver | None) -> tuple[str, str]:
-    """Return the client's option for timing out an unresponsive host, and its design key.
-
-    Both are empty if the client has no such option.
-    """
-    if driver is None:
-        return "tcp_user_timeout 30 s", "tcp-user-timeout"
-    for option, value in driver.advised.items():
-        if (key := driver.options[option].key) in READ_TIMEOUT_KEYS:
-            return f"{option}={value}", key
-    if not driver.code or driver.code == KERNEL:
-        return "", ""
-    return driver.code, "tcp-user-timeout" if "tcp_user" in driver.code else "read-timeout"
 
 
 APPLICATION: Final = System(

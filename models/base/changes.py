@@ -187,9 +187,7 @@ def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedC
             text = f"Put the {system.singular} of {moved.host} on a new host"
             settings = (setting, _format_move_setting(place, group, moved, host))
             location = describe_location(design, free[0])
-            yield ProposedChange(
-                f"{text} {location}", settings, "down_s", (site,), note=system.removal_note
-            )
+            yield ProposedChange(f"{text} {location}", settings, "down_s", (site,))
 
 
 def _format_move_setting(

@@ -147,7 +147,6 @@ class System:
             afterwards. With ``package`` and ``reload``, the package restarts or reloads it.
         upgraded_with: a process on the same host whose package must have the same version.
         upgrade_note: the main warning of its upgrade guide.
-        removal_note: how an operator removes a departed member from the quorum.
         health_command: a health command, then ``   # `` and its expected output. ``<hosts>`` stands
             for all hosts of the program, and ``<host>`` for the first.
         away: the collective name of its programs, if an upgrade stops them all for minutes.
@@ -186,7 +185,6 @@ class System:
     upgrade: Literal["stop", "restart", "package", "reload"] = "restart"
     upgraded_with: str = ""
     upgrade_note: str = ""
-    removal_note: str = ""
     health_command: str = ""
     away: str = ""
     in_words: Callable[[str, str], str] = lambda command, version: command

@@ -42,7 +42,7 @@ UNSIMULATED: Final = (
 )
 """Fields that can affect the result but are not simulated."""
 
-_NESTED_OPTIONS: Final = {
+NESTED_OPTIONS: Final = {
     "isolation-check": ("probes", "liveness", "isolationCheck", "enabled"),
     "lease-duration": ("primaryLease", "leaseDurationSeconds"),
     "lease-retry-period": ("primaryLease", "retryPeriodSeconds"),
@@ -86,7 +86,7 @@ def _add(draft: Draft) -> None:
         parameters = spec.at("postgresql", "parameters")
         server |= draft.options(SERVER, parameters.inside if parameters else ())
         draft.blocks["postgresql"] = {name: server}
-        nested = ((key, spec.at(*path)) for key, path in _NESTED_OPTIONS.items())
+        nested = ((key, spec.at(*path)) for key, path in NESTED_OPTIONS.items())
         others = [Directive((key, line.value), line.mark) for key, line in nested if line]
         cluster: dict[str, Any] = {
             **draft.version_option("cloudnative-pg"),

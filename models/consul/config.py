@@ -175,7 +175,9 @@ def _locate(inventory: Inventory) -> None:
             inventory.host(name, inventory.label(config.name))
 
 
-def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+def _iter_edits(
+    deployment: Deployment, path: Sequence[str], name: str, value: str
+) -> Iterator[Edit]:
     """Yield the edits that change an option of a service's check."""
     for registration in registrations(deployment.of(CONSUL_FILES)):
         if registration.name != as_name(path[path.index("services") + 1]):
@@ -184,9 +186,9 @@ def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iter
             if line := check.last(path[-1]):
                 # Consul refuses a duration without a unit (Go, ``time.ParseDuration``).
                 text = format_like(value, line.value, "s")
-                text = format_like(value, "1s", "s") if text.isdecimal() else text
+                text = value if text.isdecimal() else text
                 change = manual_edit if line.value.isdecimal() else replace_value(line.words, text)
-                yield Edit(line.mark, change, f"{path[-1]} {text}")
+                yield Edit(line.mark, change, f"{name} {text}")
 
 
 def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.edits import Edit, LineEdit, format_like, insert_line_after
+from sengu.models.base.files.edits import Edit, LineEdit, insert_line_after
 from sengu.models.base.files.formats.sections import read_ini
 from sengu.models.base.files.hosts import host_aliases, host_in_path, host_of
 from sengu.models.base.files.known_options import KnownOptions
@@ -21,7 +21,7 @@ from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_filled_in, is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.servers import Roster, Server
-from sengu.models.base.files.sourced import ASSUMED, Sourced, Values, as_name
+from sengu.models.base.files.sourced import ASSUMED, Sourced, as_name
 from sengu.models.mysql.config import (
     MYSQL_FILES,
     STORE,
@@ -65,10 +65,6 @@ def provider_options(server: Directive) -> Iterator[Directive]:
 def provider_option_name(key: str) -> str:
     """Convert a design key to Galera's name, such as ``evs.suspect_timeout``."""
     return key.replace("-", ".", 1).replace("-", "_")
-
-
-def _format_option(key: str, value: str) -> str:
-    return f"{provider_option_name(key)}=PT{format_like(value, '1s', 's').upper()}"
 
 
 def _period_to_seconds(value: str) -> str:
@@ -204,9 +200,11 @@ def _locate(inventory: Inventory) -> None:
     inventory.add(replace(group, line=first, voters=voters, title="Galera"))
 
 
-def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+def _iter_edits(
+    deployment: Deployment, path: Sequence[str], name: str, value: str
+) -> Iterator[Edit]:
     """Yield edits of each node's provider options, adding the line if it is missing."""
-    name, wanted = provider_option_name(path[-1]), _format_option(path[-1], value)
+    wanted = f"{name}={value}"
     for node in nodes(deployment):
         line = node.last(_OPTIONS)
         if line is not None:
@@ -228,14 +226,6 @@ def _set_provider_option(name: str, wanted: str) -> LineEdit:
         return f"{begin[1]}{wanted}; {line[begin.end() :]}" if begin else None
 
     return edit_line
-
-
-def _iter_commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """Yield ``SET GLOBAL``, which takes effect at once and lasts until the next restart."""
-    for path, value in values.items():
-        if path[0] == "galera":
-            option = _format_option(path[-1], value)
-            yield f"mysql -e \"SET GLOBAL wsrep_provider_options = '{option}'\"   # on each node"
 
 
 def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
@@ -260,7 +250,6 @@ GALERA_FILES: Final = ConfiguredProgram(
     add=_add,
     tuned=("evs-suspect-timeout", "evs-keepalive-period"),
     edits=_iter_edits,
-    commands=_iter_commands,
     written=_to_configs,
 )
 

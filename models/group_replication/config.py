@@ -7,12 +7,12 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.edits import Edit, format_like
+from sengu.models.base.files.edits import Edit
 from sengu.models.base.files.hosts import host_aliases
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.servers import Roster, Server
-from sengu.models.base.files.sourced import ASSUMED, Sourced, Values
+from sengu.models.base.files.sourced import ASSUMED, Sourced
 from sengu.models.mysql.config import (
     MYSQL_FILES,
     STORE,
@@ -152,20 +152,13 @@ def _servers_with_files(inventory: Inventory) -> Iterator[Server]:
         yield Server(aliases, [*filter(None, address_lines)][:1], first=first, settings=server)
 
 
-def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+def _iter_edits(
+    deployment: Deployment, path: Sequence[str], name: str, value: str
+) -> Iterator[Edit]:
     """Yield edits that set an option on each member, adding the line if it is missing."""
-    key, written = path[-1], format_like(value, "", "s")
     for server in group_members(deployment):
         first = next((line for line in server.inside if "group" in line.words[0]), server.inside[0])
-        yield timeout_edit(server.last(key), first, key.replace("-", "_"), written)
-
-
-def _iter_commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """Yield ``SET PERSIST``, which must be run on each member."""
-    for path, value in values.items():
-        if path[0] == "group-replication":
-            option = f"{path[-1].replace('-', '_')} = {format_like(value, '', 's')}"
-            yield f'mysql -e "SET PERSIST {option}"   # on each member'
+        yield timeout_edit(server.last(path[-1]), first, name, value)
 
 
 def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
@@ -187,6 +180,5 @@ GROUP_FILES: Final = ConfiguredProgram(
     add=_add,
     tuned=("group-replication-member-expel-timeout",),
     edits=_iter_edits,
-    commands=_iter_commands,
     written=_to_configs,
 )

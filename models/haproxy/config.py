@@ -243,13 +243,13 @@ def _proxy_ports(deployment: Deployment) -> set[str]:
     return {address.port for proxy in others for address in proxy.listens(deployment)}
 
 
-def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+def _iter_edits(
+    deployment: Deployment, path: Sequence[str], name: str, value: str
+) -> Iterator[Edit]:
     """Yield edits of an option on each server, or on the section's ``default-server``."""
     for backend in backends(deployment):
         if as_name(backend.section.words[1]) == path[-2]:
-            edits = (
-                _build_server_edit(backend, server, path[-1], value) for server in backend.servers
-            )
+            edits = (_build_server_edit(backend, server, name, value) for server in backend.servers)
             yield from {(edit.mark, edit.wanted): edit for edit in edits}.values()
 
 

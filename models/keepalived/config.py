@@ -14,7 +14,6 @@ from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import (
     Edit,
-    format_like,
     insert_line_before,
     manual_edit,
     replace_value,
@@ -24,7 +23,7 @@ from sengu.models.base.files.local_scripts import read_local_script
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.programs import ConfiguredProgram, line_pattern
 from sengu.models.base.files.servers import Server
-from sengu.models.base.files.sourced import ASSUMED, Sourced, Values, as_name
+from sengu.models.base.files.sourced import ASSUMED, Sourced, as_name
 from sengu.models.keepalived.braces import read_braces
 from sengu.models.keepalived.config_hosts import PROXIES, find_hosts, locate
 from sengu.models.keepalived.config_instance import TRACKED, TRACKS, Instance
@@ -285,46 +284,23 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
             yield writer.config(KEEPALIVED_FILES, path, [*scripts, instance])
 
 
-def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+def _iter_edits(
+    deployment: Deployment, path: Sequence[str], name: str, value: str
+) -> Iterator[Edit]:
     """Yield edits of the named script, or of the instances that share the address."""
-    key, written = path[-1].replace("-", "_"), format_like(value, "", "s")
-    wanted = f"{key} {written}"
+    wanted = f"{name} {value}"
     sections = [instance.line for instance in instances_of_first_address(deployment)]
     if "track-script" in path:
         files = (config.root for config in deployment.of(KEEPALIVED_FILES))
         scripts = (script for root in files for script in root.each("vrrp_script"))
         sections = [script for script in scripts if as_name(script.value) == path[-2]]
     for section in sections:
-        if line := section.last(key):
-            yield Edit(line.mark, replace_value(line.words, written), wanted)
+        if line := section.last(name):
+            yield Edit(line.mark, replace_value(line.words, value), wanted)
         elif section.inside:
             first = section.inside[0].mark
             is_below = first.line > section.mark.line
             yield Edit(first, insert_line_before(wanted) if is_below else manual_edit, wanted)
-
-
-_ADVERT_INT: Final = (
-    "# keepalived: hosts with different advert_int values all claim the address. Therefore:",
-    "#   1. stop keepalived on the hosts without the address",
-    "#   2. write the new value on every host",
-    "#   3. reload keepalived on the host with the address",
-    "#   4. start the others",
-)
-
-
-def _iter_commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """Yield the steps to change ``advert_int`` safely.
-
-    VRRP version 2 drops advertisements with another interval (``keepalived/vrrp/vrrp.c``,
-    ``vrrp_check_packet``).
-    """
-    files = deployment.of(KEEPALIVED_FILES) if deployment else []
-    versions = [config.root.at("global_defs", "vrrp_version") for config in files]
-    is_version_3 = bool(versions) and all(
-        version is not None and version.value == "3" for version in versions
-    )
-    if any(path[-1] == "advert-int" for path in values) and not is_version_3:
-        yield from _ADVERT_INT
 
 
 def _read_container(container: Container) -> Iterator[Directive]:
@@ -362,5 +338,4 @@ KEEPALIVED_FILES: Final = ConfiguredProgram(
     written=_to_configs,
     tuned=("advert-int", "interval", "timeout", "fall", "rise", "weight"),
     edits=_iter_edits,
-    commands=_iter_commands,
 )

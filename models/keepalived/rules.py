@@ -9,6 +9,7 @@ from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.values import format_seconds, read_int, time_setting
 from sengu.models.haproxy.config import HAPROXY_FILES
 from sengu.models.keepalived.config import KEEPALIVED_FILES, TRACKED, TRACKS, Instance, instances
+from sengu.models.keepalived.instructions import HAPROXY_IS_ALIVE
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -161,11 +162,9 @@ def nothing_tracked(deployment: Deployment) -> Iterator[Breach]:
 
 
 _TRACK_HAPROXY: Final = (
-    'vrrp_script haproxy { script "/usr/bin/pgrep -x haproxy" }, and track_script { haproxy } in '
+    f'vrrp_script haproxy {{ script "{HAPROXY_IS_ALIVE}" }}, and track_script {{ haproxy }} in '
     "the instance"
 )
-"""The suggested check. ``killall -0`` would fail on every host if the user may not signal HAProxy.
-"""
 
 
 def _script_security_advice(config: Config) -> str:

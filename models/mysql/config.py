@@ -36,12 +36,17 @@ if TYPE_CHECKING:
 STORE: Final = "mysql"
 """The name of the data store in a draft, for every kind of MySQL cluster."""
 
+ENDLESS_TIMEOUT_MS: Final = 2**32 - 1
+"""A semi-sync timeout that stands for "never": 49 days, the most that 32 bits hold."""
+
 SERVER: Final = Options(
     "mysql.MySqlSpec",
     synonyms={"slave": "replica", "master": "source"},
     exclude=("master", "rpl_user"),
     rpl_semi_sync_master_timeout=lambda line: (
-        "infinite" if re.fullmatch(r"\d{13,}", line.value) else to_duration(line.value, "ms")
+        "infinite"
+        if line.value == str(ENDLESS_TIMEOUT_MS) or re.fullmatch(r"\d{13,}", line.value)
+        else to_duration(line.value, "ms")
     ),
 )
 """The option names of MySQL 5.6 to 8."""

@@ -8,13 +8,13 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.edits import Edit, format_like
+from sengu.models.base.files.edits import Edit
 from sengu.models.base.files.groups import Group, Member
 from sengu.models.base.files.hosts import host_aliases
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.servers import Roster, Server
-from sengu.models.base.files.sourced import ASSUMED, Sourced, Values
+from sengu.models.base.files.sourced import ASSUMED, Sourced
 from sengu.models.mysql.config import (
     SERVER,
     STORE,
@@ -32,7 +32,7 @@ from sengu.models.mysql.config import (
 )
 from sengu.models.mysql.images import has_replication_option
 from sengu.models.mysql.topology import topology_lines
-from sengu.models.mysql.versions import Version, command_for_version
+from sengu.models.mysql.versions import Version
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
@@ -269,35 +269,12 @@ def net_timeout_line(server: Directive) -> Directive | None:
     return server.last("replica-net-timeout") or server.last("slave-net-timeout")
 
 
-def net_timeout_name(deployment: Deployment | None) -> str:
-    """Return the name of the network timeout: the new one since 8.0.26, otherwise the old one."""
-    is_new = deployment is not None and deployment.older("mysql", "8.0.26") is False
-    return "replica_net_timeout" if is_new else "slave_net_timeout"
-
-
-def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    name, new_value = net_timeout_name(deployment), format_like(value, "", "s")
+def _iter_edits(
+    deployment: Deployment, path: Sequence[str], name: str, value: str
+) -> Iterator[Edit]:
     for server in mysql_servers(deployment):
         if server.inside:
-            yield timeout_edit(net_timeout_line(server), server.inside[0], name, new_value)
-
-
-def _iter_commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """Yield commands that set the network timeout and a matching heartbeat period.
-
-    MySQL does not adjust the heartbeat period when the timeout changes. Source: "CHANGE REPLICATION
-    SOURCE TO", SOURCE_HEARTBEAT_PERIOD.
-    """
-    for path, value in values.items():
-        if path[0] == "mysql":
-            timeout_s = int(format_like(value, "", "s"))
-            yield "# on each replica; without a shorter heartbeat, an idle source would time out"
-            command = (
-                f'mysql -e "SET GLOBAL {net_timeout_name(deployment)} = {timeout_s}; STOP SLAVE; '
-                f'CHANGE MASTER TO MASTER_HEARTBEAT_PERIOD = {timeout_s / 2:g}; START SLAVE"'
-            )
-            is_old = deployment is not None and deployment.older("mysql", "8.0.26")
-            yield command if is_old else command_for_version(command, "8.0")
+            yield timeout_edit(net_timeout_line(server), server.inside[0], name, value)
 
 
 REPLICATION_FILES: Final = ConfiguredProgram(
@@ -307,5 +284,4 @@ REPLICATION_FILES: Final = ConfiguredProgram(
     add=_add,
     tuned=("slave-net-timeout",),
     edits=_iter_edits,
-    commands=_iter_commands,
 )

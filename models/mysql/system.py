@@ -47,7 +47,6 @@ def propose_orchestrator(design: DesignSpec, system: System) -> Iterator[Propose
                 f"Add Orchestrator on a new host {describe_location(design, site)} "
                 f"to fail over {name}",
                 (host_setting, f"orchestrator.{name}={block}", *needed),
-                note="Orchestrator needs GTIDs, and read_only in each my.cnf",
             )
 
 
@@ -71,10 +70,8 @@ def propose_semi_sync(design: DesignSpec, system: System) -> Iterator[ProposedCh
         settings = tuple(f"mysql.{name}.rpl-semi-sync-{side}-enabled=yes" for side in group.roles)
         slower_ns = min(round_trip_ns(design, group.master, host) for host in group.slaves)
         text = f"Turn on semi-synchronous replication in MySQL {name}"
-        # "Semisynchronous Replication Installation": MySQL does not start with the options alone.
-        note = "each my.cnf must also load the semi-sync plugins with plugin_load_add"
-        if group.rpl_semi_sync_master_timeout != "infinite":
-            note += ". Without replicas, a master accepts writes again after the semi-sync timeout"
+        falls_back = group.rpl_semi_sync_master_timeout != "infinite"
+        note = "without replicas, a master accepts writes again after the timeout" * falls_back
         yield ProposedChange(text, settings, "writes_lost", (), slower_ns, note=note)
 
 
@@ -103,7 +100,7 @@ def propose_lossless_semi_sync(design: DesignSpec, system: System) -> Iterator[P
             tuple(f"mysql.{name}.rpl-semi-sync-{option}" for option in changed),
             "down_s" if is_blocked else "writes_lost",
             slower_ns=slower_ns if group.semi_sync == "off" else 0,
-            note="each my.cnf must load the semi-sync plugins. Keep "
+            note="keep "
             f"rpl_semi_sync_{master}_enabled off on every {replica}, where it blocks the failover, "
             f"and move it to the new {master} once that has a {replica}",
         )
@@ -115,7 +112,7 @@ def propose_semi_sync_timeout(design: DesignSpec, system: System) -> Iterator[Pr
         if group.semi_sync != "off" and group.semi_sync_never_times_out:
             option = f"rpl-semi-sync-{group.roles[0]}-timeout"
             yield ProposedChange(
-                f"Set {option} to 10s in MySQL {name}",
+                f"Set {option.replace('-', '_')} to 10000 in MySQL {name}",
                 (f"mysql.{name}.{option}=10s",),
                 price="after the timeout, a failover can lose acknowledged writes",
             )

@@ -12,7 +12,6 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import (
     Edit,
     LineEdit,
-    format_like,
     insert_after_word,
     replace_value,
 )
@@ -211,13 +210,15 @@ def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
             yield from (address_of(word, "3306") for word in config.root.values(name))
 
 
-def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    key, new_value = path[-1], format_like(value, "", "s")
+def _iter_edits(
+    deployment: Deployment, path: Sequence[str], name: str, value: str
+) -> Iterator[Edit]:
+    key = path[-1]
     for config in deployment.of(MYSQLFAILOVER_FILES)[:1]:
-        wanted = f"--{key}={new_value}"
+        wanted = f"{name}={value}"
         line = config.root.last(key)
         if line is not None:
-            yield Edit(line.mark, _replace_option(key, line.value, new_value), wanted)
+            yield Edit(line.mark, _replace_option(key, line.value, value), wanted)
         elif config.root.inside:
             first = config.root.inside[0].mark
             yield Edit(first, insert_after_word("mysqlfailover", wanted), wanted)

@@ -71,6 +71,21 @@ _GTID_ROLLOUT_NOTE: Final = (
 
 @rule(
     "error",
+    "mysqlfailover refuses these options together",
+    happens="The monitor exits at once, so no replica is promoted when the master fails.",
+    source=f"{_TOOL.removesuffix('/mysql/utilities')}/scripts/mysqlfailover.py",
+)
+def fail_check_with_retry(deployment: Deployment) -> Iterator[Breach]:
+    """Find ``--exec-fail-check`` together with ``--master-fail-retry``."""
+    for monitor in deployment.of(MYSQLFAILOVER_FILES):
+        retry = monitor.root.last("master-fail-retry")
+        if retry and retry.value != "0" and monitor.root.last("exec-fail-check"):
+            values = f"--exec-fail-check and --master-fail-retry={retry.value}"
+            yield Breach(retry.mark, values, "no --master-fail-retry; retry in the script")
+
+
+@rule(
+    "error",
     "After a failover, the new master refuses writes",
     happens="mysqlfailover promotes a replica without changing read_only. Writes fail until an "
     "operator turns it off.",

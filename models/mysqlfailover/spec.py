@@ -30,6 +30,7 @@ from sengu.models.base.spec.base import (
     YesNo,
 )
 from sengu.models.base.spec.blocks import Place, listed, require_server
+from sengu.models.base.spec.remarks import warn_once
 from sengu.models.base.system import PlacedProgram
 from sengu.models.mysqlfailover.system import MYSQLFAILOVER
 from sengu.sim.clock import NS_PER_S, from_seconds
@@ -292,6 +293,11 @@ class MonitorSpec(MysqlFailoverSpec):
             raise FieldError(
                 (*place, "exec_fail_check"),
                 "mysqlfailover 1.5.3 accepts this script but never runs it; use 1.6.2 or later",
+            )
+        if self.exec_fail_check is not None and self.master_fail_retry is not None:
+            warn_once(
+                "mysqlfailover does not start with both exec-fail-check and master-fail-retry; "
+                "it is simulated as if it did"
             )
         monitors = (other for other in design.mysqlfailover.values() if other.of == self.of)
         all_actions = {action for monitor in monitors for action in monitor.actions}

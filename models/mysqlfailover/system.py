@@ -49,10 +49,14 @@ def propose_fail_check(design: DesignSpec, system: System) -> Iterator[ProposedC
     """Propose a check script with a timeout, which replaces the second round of reconnects."""
     for name, monitor in design.mysqlfailover.items():
         if monitor.exec_fail_check is None and monitor.version != "1.5.3":
+            has_retry = monitor.master_fail_retry is not None  # The tool refuses both together.
             yield ProposedChange(
                 f"Check the master of {monitor.of} with an --exec-fail-check script that has a "
                 f"timeout of {format_duration(monitor.fencing.timeout)}",
-                (f"mysqlfailover.{name}.exec-fail-check=query-master",),
+                (
+                    *[f"mysqlfailover.{name}.master-fail-retry=null"] * has_retry,
+                    f"mysqlfailover.{name}.exec-fail-check=query-master",
+                ),
             )
 
 
@@ -93,15 +97,15 @@ def propose_hooks(design: DesignSpec, system: System) -> Iterator[ProposedChange
         writable = () if is_made_writable else (after.prepend(MAKE_WRITABLE),)
         if group.starts_read_only and writable:
             text = f"Turn read_only off on the new master of {spec.of} in --exec-after"
-            yield ProposedChange(text, writable, note="the script runs SET GLOBAL read_only = 0")
+            yield ProposedChange(text, writable)
         if group.read_only is not True:
             yield ProposedChange(
                 f"Start each server of {spec.of} read-only, and make the new master writable "
                 "in --exec-after",
                 (f"mysql.{spec.of}.read-only=yes", *writable),
                 "split_brain_s",
-                note="set read_only in each my.cnf; the script runs SET GLOBAL read_only = 0. A "
-                "master that restarts before it is replaced stays read-only until an operator acts",
+                note="a master that restarts before it is replaced stays read-only until an "
+                "operator acts",
             )
         fences = propose_power_off(spec.of, before, spec.fencing)
         if spec.host != group.master:

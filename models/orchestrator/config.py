@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.fencing.names import MAKE_WRITABLE, POWER_OFF, list_actions
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.edits import Edit, format_like, insert_entry_before, replace_value
+from sengu.models.base.files.edits import Edit, insert_entry_before, replace_value
 from sengu.models.base.files.formats.hcl import read_hcl
 from sengu.models.base.files.groups import Group
 from sengu.models.base.files.hosts import host_aliases
@@ -33,7 +33,7 @@ OPTIONS: Final = Options(
     "orchestrator.OrchestratorSpec",
     separator="",
     synonyms={"replication_lag_query": "slave_lag_query"},
-    exclude=("raft_enabled", "recover_master_cluster_filters"),
+    exclude=("raft_enabled", "fences_takeovers", "recover_master_cluster_filters"),
     replication_lag_query=lambda line: "no" if line.value in ("", "false") else "yes",
 )
 """The options by lower-case name, since Go's JSON decoder ignores case."""
@@ -162,17 +162,18 @@ def _promotion_rules(draft: Draft, root: Directive, hosts: Sequence[str]) -> dic
     return {"promotion-rules": Sourced(rules, draft.place(lines[0]))} if rules else {}
 
 
-def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    name, new_value = path[-1].title().replace("-", ""), format_like(value, "", "s")
+def _iter_edits(
+    deployment: Deployment, path: Sequence[str], name: str, value: str
+) -> Iterator[Edit]:
     for config in deployment.of(ORCHESTRATOR_FILES):
-        wanted = f'"{name}": {new_value}'
+        wanted = f'"{name}": {value}'
         if line := config.root.last(name.lower()):
-            yield Edit(line.mark, replace_value(line.words, new_value), wanted)
+            yield Edit(line.mark, replace_value(line.words, value), wanted)
         elif config.root.inside:
             alone = len(config.root.inside) == 1
             yield Edit(
                 config.root.inside[0].mark,
-                insert_entry_before(name, new_value, alone=alone),
+                insert_entry_before(name, value, alone=alone),
                 wanted,
             )
 

@@ -223,10 +223,7 @@ class Orchestrator(Entity):
             # leader is therefore blocked too, if this leader is lost during the recovery.
             self.cluster.block_recoveries(started_ns)
         self.process.record("recover-dead-master", server=dead.address)
-        before = self.spec.pre_failover_processes
-        if not isinstance(before, str | tuple):
-            yield self._sleep(before)
-        elif not (yield from self._run_hook(list_actions(before), dead, None)):
+        if not (yield from self._run_pre_failover_hook(dead, fences=True)):
             # The recovery stays registered, so it is retried only after its active period.
             self.cluster.block_recoveries(started_ns)
             return
@@ -259,6 +256,14 @@ class Orchestrator(Entity):
         if applies:
             self.demotion.run(self._demote_old_source(dead))
         yield from self._run_hook(list_actions(self.spec.post_failover_processes), dead, chosen)
+
+    def _run_pre_failover_hook(self, old: MySqlServer, *, fences: bool) -> Work[bool]:
+        """Run ``PreFailoverProcesses``, and return whether the recovery continues."""
+        before = self.spec.pre_failover_processes
+        if isinstance(before, str | tuple):
+            return (yield from self._run_hook(list_actions(before) if fences else (), old, None))
+        yield self._sleep(before)
+        return True
 
     def _run_hook(
         self, actions: Iterable[str], old: MySqlServer, new: MySqlServer | None
@@ -363,6 +368,12 @@ class Orchestrator(Entity):
         self.process.record("graceful-master-takeover", server=chosen.address)
         old.set_read_only(True)
         yield Wait(self.kernel.now + chosen.io_lag_ns() + chosen.fetch_from(old))
+        # ``GracefulMasterTakeover`` calls ``ForceExecuteRecovery``, which runs the same hooks.
+        fences = self.spec.fences_takeovers
+        if not (yield from self._run_pre_failover_hook(old, fences=fences)):
+            if self.probes[old].is_responsive:
+                old.set_read_only(False)
+            return
         yield self._sleep(_STATEMENTS_DURATION)
         if not self.probes[chosen].is_responsive:
             return  # and the source stays read-only
@@ -378,7 +389,7 @@ class Orchestrator(Entity):
                 server.start_slave()
         after = list_actions(self.spec.post_failover_processes)
         yield from self._run_hook(
-            [name for name in after if name not in FENCING_ACTIONS], old, chosen
+            [name for name in after if fences or name not in FENCING_ACTIONS], old, chosen
         )
 
     # Process lifecycle -------------------------------------------------------------------------

@@ -14,6 +14,7 @@ from sengu.models.base.fencing.names import (
     ACTIONS,
     FENCING_ACTIONS,
     MAKE_WRITABLE,
+    POWER_OFF,
     Action,
     list_actions,
 )
@@ -128,7 +129,10 @@ class OrchestratorSpec(StrictModel):
     post_failover_processes: Annotated[
         Action | tuple[Action, ...] | None, actions_validator(ACTIONS)
     ] = None
-    """The actions that run after a promotion. A planned takeover runs them too, but fences nothing.
+    """The actions that run after a promotion."""
+    fences_takeovers: YesNo = True
+    """Whether the fencing actions also hit the healthy source in a planned takeover, which runs
+    both hooks. Set `no` if the scripts skip them when `ORC_COMMAND` is `graceful-master-takeover`.
     """
     fencing: FencingSpec = FencingSpec()
     """The options of these actions. By default, a failover is aborted if fencing fails."""
@@ -150,6 +154,12 @@ class OrchestratorSpec(StrictModel):
         """Whether the chosen replica becomes a writable source, through Orchestrator or a hook."""
         has_hook = MAKE_WRITABLE in list_actions(self.post_failover_processes)
         return self.apply_mysql_promotion_after_master_failover or has_hook
+
+    @property
+    def fences_healthy_source(self) -> bool:
+        """Whether a planned takeover powers the old source off."""
+        hooks = (self.pre_failover_processes, self.post_failover_processes)
+        return self.fences_takeovers and any(POWER_OFF in list_actions(hook) for hook in hooks)
 
     def related_tunables(
         self, design: DesignSpec, name: str

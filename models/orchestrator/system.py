@@ -27,9 +27,8 @@ def propose_advised_settings(design: DesignSpec, system: System) -> Iterator[Pro
             yield ProposedChange(text, (f"{prefix}.recover-master-cluster-filters=yes",))
         if servers.net_timeout_ns > from_seconds(10):
             settings = tuple(f"mysql.{name}.{option}" for option in FAST_DETECTION)
-            yield ProposedChange(
-                f"Set slave_net_timeout to 4 s on the replicas of {name}", settings
-            )
+            option = f"{servers.roles[1]}_net_timeout"
+            yield ProposedChange(f"Set {option} to 4 on the replicas of {name}", settings)
         starts_writable = servers.read_only is not True and not servers.super_read_only
         makes_writable = f"{prefix}.recover-non-writeable-master=yes"
         price = "making a source writable blocks automatic failovers for a while"
@@ -49,7 +48,16 @@ def propose_hooks(design: DesignSpec, system: System) -> Iterator[ProposedChange
             f"orchestrator.{name}", "pre-failover-processes", spec.pre_failover_processes
         )
         after = HookSetting(before.block, "post-failover-processes", spec.post_failover_processes)
-        yield from propose_power_off(name, before, spec.fencing)
+        guard = f"{before.block}.fences-takeovers=no"
+        for change in propose_power_off(name, before, spec.fencing):
+            if spec.fences_takeovers and not spec.fences_healthy_source:
+                text = f"{change.text}, except in a planned takeover"
+                yield change._replace(text=text, settings=(*change.settings, guard))
+            else:
+                yield change
+        if spec.fences_healthy_source:
+            text = f"Skip the fencing of {name} if ORC_COMMAND is graceful-master-takeover"
+            yield ProposedChange(text, (guard,))
         yield from propose_address_move(design, name, after)
 
 
@@ -99,7 +107,7 @@ ORCHESTRATOR: Final = System(
         label_by_name,
     ),
     log=ORCHESTRATOR_LOG,
-    facts=("fencing",),
+    facts=("fencing", "fences-takeovers"),
     changes=(
         propose_advised_settings,
         propose_hooks,

@@ -12,7 +12,6 @@ from sengu.models.base.files.addresses import Address, address_of
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import (
     Edit,
-    format_like,
     insert_entry_before,
     insert_inline_entry,
     replace_value,
@@ -21,7 +20,7 @@ from sengu.models.base.files.formats.mappings import read_yaml
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.programs import ConfiguredProgram, key_pattern
-from sengu.models.base.files.sourced import ASSUMED, Sourced, Values
+from sengu.models.base.files.sourced import ASSUMED, Sourced
 from sengu.models.base.files.values import TimeSetting, is_enabled, read_int, time_setting
 from sengu.models.etcd.config import ETCD_FILES, ETCD_MEMBER
 from sengu.models.kubernetes.config import add_control_plane, add_service
@@ -33,7 +32,6 @@ from sengu.models.patroni.config_hosts import (
     member_lines,
 )
 from sengu.models.patroni.config_variables import read_container, spilo_settings
-from sengu.models.patroni.system import PATRONICTL
 from sengu.models.patroni.timers import DEFAULTS_S
 from sengu.models.postgresql.config import SERVER
 
@@ -224,28 +222,28 @@ def _iter_groups(deployment: Deployment) -> Iterator[dict[str, Address]]:
     yield from groups.values()
 
 
-def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+def _iter_edits(
+    deployment: Deployment, path: Sequence[str], name: str, value: str
+) -> Iterator[Edit]:
     """Yield edits of ``bootstrap.dcs``, or of the output of ``patronictl show-config``."""
-    key = path[-1].replace("-", "_")
     for config in deployment.of(PATRONI_FILES):
         section = config.root.at("bootstrap", "dcs") or config.root
         if section is config.root and not section.last("ttl"):
             continue
-        line = section.last(key)
-        written = format_like(value, line.value if line else "", "s")
-        wanted = f"{key}: {written}"
+        line = section.last(name)
+        wanted = f"{name}: {value}"
         if line is not None:
-            yield Edit(line.mark, replace_value(line.words, written), wanted)
+            yield Edit(line.mark, replace_value(line.words, value), wanted)
         elif section.inside and section.inside[0].mark.line > section.mark.line:
             is_only_entry = len(section.inside) == 1
             yield Edit(
                 section.inside[0].mark,
-                insert_entry_before(key, written, alone=is_only_entry),
+                insert_entry_before(name, value, alone=is_only_entry),
                 wanted,
             )
         else:
-            name = section.words[0] if section.words else ""
-            yield Edit(section.mark, insert_inline_entry(name, key, written), wanted)
+            parent = section.words[0] if section.words else ""
+            yield Edit(section.mark, insert_inline_entry(parent, name, value), wanted)
 
 
 def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
@@ -286,22 +284,6 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     yield writer.unit("patroni", spec, path)
 
 
-def _iter_commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """Yield the command that changes timers; a running cluster reads them from the DCS.
-
-    Source: Patroni's documentation, "Dynamic Configuration Settings".
-    """
-    options = [
-        f"-s {path[-1].replace('-', '_')}={format_like(value, '', 's')}"
-        for path, value in values.items()
-        if path[0] == "patroni" and path[-1] in TUNED
-    ]
-    if options:
-        # patronictl needs a file to find the cluster (``CONFIG_FILE_PATH`` in ``ctl.py``).
-        yield "# on a Patroni host, using its configuration file:"
-        yield f"{PATRONICTL} edit-config {' '.join(options)}"
-
-
 PATRONI_FILES: Final = ConfiguredProgram(
     "Patroni",
     read_yaml,
@@ -331,7 +313,6 @@ PATRONI_FILES: Final = ConfiguredProgram(
     tuned=TUNED,
     edits=_iter_edits,
     written=_to_configs,
-    commands=_iter_commands,
     from_command=read_container,
     in_container=spilo_settings,
 )

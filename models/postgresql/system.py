@@ -71,5 +71,6 @@ POSTGRESQL: Final = System(
     },
     marks={"writes-lost": label_lost_writes},
     log=POSTGRESQL_LOG,
+    facts=("wal-per-write",),
     changes=(propose_replica, propose_fewer_replicas, propose_restart_without_patroni),
 )

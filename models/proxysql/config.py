@@ -11,7 +11,6 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import (
     Edit,
     LineEdit,
-    format_like,
     insert_line_before,
     manual_edit,
     replace_value,
@@ -25,7 +24,7 @@ from sengu.models.base.files.options import Options
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.servers import Server
 from sengu.models.base.files.shell.files import lines_at
-from sengu.models.base.files.sourced import ASSUMED, Sourced, Values, as_name
+from sengu.models.base.files.sourced import ASSUMED, Sourced, as_name
 from sengu.models.mysql.config import STORE
 from sengu.models.mysql.sql import client_input
 from sengu.models.proxysql.admin_sql import TABLES, read_statements
@@ -160,14 +159,15 @@ def _weights(draft: Draft, config: Config) -> dict[str, Any]:
     return {"weights": weights} if weights and "galera" in draft.blocks else {}
 
 
-def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+def _iter_edits(
+    deployment: Deployment, path: Sequence[str], name: str, value: str
+) -> Iterator[Edit]:
     """Yield an edit of a variable in ``mysql_variables``, or a new line in that section."""
-    name, written = path[-1].replace("-", "_"), format_like(value, "", "ms")
-    wanted = f"{name}={written}"
+    wanted = f"{name}={value}"
     for config in deployment.of(PROXYSQL_FILES):
         variables = config.root.inside_of("mysql_variables")
         if line := next((variable for variable in variables if variable.words[0] == name), None):
-            yield Edit(line.mark, replace_value(line.words, written), wanted)
+            yield Edit(line.mark, replace_value(line.words, value), wanted)
         elif variables:
             yield Edit(variables[-1].mark, _make_insertion(wanted), wanted)
         else:
@@ -176,16 +176,6 @@ def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iter
 
 def _make_insertion(wanted: str) -> LineEdit:
     return lambda line: None if "{" in line else insert_line_before(wanted)(line)
-
-
-def _iter_commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """Yield admin commands, as ProxySQL reads its file only at the first start (``FAQ.md``)."""
-    for path, value in values.items():
-        if path[0] == "proxysql":
-            assignment = f"SET mysql-{path[-1].replace('-', '_')} = {format_like(value, '', 'ms')}"
-            load_and_save = "LOAD MYSQL VARIABLES TO RUNTIME; SAVE MYSQL VARIABLES TO DISK"
-            yield "# on each ProxySQL: it reads its file only at the first start"
-            yield f'mysql -h 127.0.0.1 -P 6032 -u admin -p -e "{assignment}; {load_and_save}"'
 
 
 PROXYSQL_FILES: Final = ConfiguredProgram(
@@ -206,7 +196,6 @@ PROXYSQL_FILES: Final = ConfiguredProgram(
     listens=_listen_addresses,
     tuned=tuple(INTERVALS.values()),
     edits=_iter_edits,
-    commands=_iter_commands,
     known_options=KnownOptions("proxysql"),
 )
 

@@ -14,6 +14,7 @@ from sengu.models.base.changes import (
 )
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, ProposedChange, System, label_lost_writes
+from sengu.models.redis.instructions import RENDERER
 from sengu.models.redis.log_lines import REDIS_LOG
 
 if TYPE_CHECKING:
@@ -25,7 +26,8 @@ def propose_min_replicas(design: DesignSpec, system: System) -> Iterator[Propose
     for name, group in design.redis.items():
         if group.replicas and not group.min_replicas_to_write:
             path = f"redis.{name}.min-replicas-to-write=1"
-            text = f"Set min-replicas-to-write to 1 in Redis {name}"
+            option = RENDERER.name(("min-replicas-to-write",), group.version)
+            text = f"Set {option} to 1 in Redis {name}"
             yield ProposedChange(text, (path,), "writes_lost")
 
 
@@ -34,9 +36,8 @@ def propose_append_only(design: DesignSpec, system: System) -> Iterator[Proposed
     for name, group in design.redis.items():
         if not group.appendonly:
             path = f"redis.{name}.appendonly=yes"
-            note = "on a running server, use CONFIG SET first, or the server restarts without data"
             text = f"Set appendonly to yes in Redis {name}"
-            yield ProposedChange(text, (path,), "writes_lost", note=note)
+            yield ProposedChange(text, (path,), "writes_lost")
 
 
 def propose_fsync(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -63,7 +64,7 @@ def propose_sentinels(design: DesignSpec, system: System) -> Iterator[ProposedCh
         if group.replicas and name not in {*design.sentinel, *design.endpoint}:
             clients = tuple(reroute_clients(design, name, "sentinel"))
             yield ProposedChange(
-                f"Monitor {name} with three Sentinels ({', '.join(hosts)}; down after 5 s)"
+                f"Monitor {name} with three Sentinels ({', '.join(hosts)})"
                 + ", and make the clients ask them for the master" * bool(clients),
                 (*added, f"sentinel.{name}={block}", *clients),
             )
@@ -73,7 +74,8 @@ def propose_promotable_replicas(design: DesignSpec, system: System) -> Iterator[
     """Propose the default priority for each server that Sentinel may never promote."""
     for name, group in design.redis.items():
         for host in (host for host, priority in group.replica_priorities.items() if not priority):
-            text = f"Set replica-priority to 100 in Redis {name} on {host}"
+            option = RENDERER.name(("replica-priority",), group.version)
+            text = f"Set {option} to 100 in Redis {name} on {host}"
             yield ProposedChange(text, (f"redis.{name}.replica-priorities.{host}=100",))
 
 

@@ -8,13 +8,13 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.edits import Edit, format_like, insert_line_after, replace_value
+from sengu.models.base.files.edits import Edit, insert_line_after, replace_value
 from sengu.models.base.files.formats.lines import read_lines
 from sengu.models.base.files.groups import Group, Member
 from sengu.models.base.files.hosts import is_generic_host
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.programs import ConfiguredProgram
-from sengu.models.base.files.sourced import Sourced, Values
+from sengu.models.base.files.sourced import Sourced
 from sengu.models.redis.config import REDIS_FILES, report_left_out, server_options
 from sengu.models.redis_cluster.creation import (
     find_created_nodes,
@@ -174,14 +174,15 @@ def _options(draft: Draft) -> dict[str, Sourced]:
     return server_options(draft, files, SERVER)
 
 
-def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    key, written = path[-1], format_like(value, "", "ms")
+def _iter_edits(
+    deployment: Deployment, path: Sequence[str], name: str, value: str
+) -> Iterator[Edit]:
     for config in deployment.of(REDIS_FILES):
-        enabled, line = config.root.last("cluster-enabled"), config.root.last(key)
+        enabled, line = config.root.last("cluster-enabled"), config.root.last(name)
         if line is not None:
-            yield Edit(line.mark, replace_value(line.words, written), f"{key} {written}")
+            yield Edit(line.mark, replace_value(line.words, value), f"{name} {value}")
         elif enabled is not None:
-            yield Edit(enabled.mark, insert_line_after(f"{key} {written}"), f"{key} {written}")
+            yield Edit(enabled.mark, insert_line_after(f"{name} {value}"), f"{name} {value}")
 
 
 def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
@@ -201,15 +202,7 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     yield writer.unit("redis-server", spec, path)
 
 
-def _iter_commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """Yield a command that sets the value on all nodes."""
-    for path, value in values.items():
-        if path[0] == "redis-cluster":
-            config_set = f"CONFIG SET {path[-1]} {format_like(value, '', 'ms')}"
-            yield f"redis-cli --cluster call {_any_node_address(deployment)} {config_set}"
-
-
-def _any_node_address(deployment: Deployment | None) -> str:
+def any_node_address(deployment: Deployment | None) -> str:
     """Return the address of a node, from which ``redis-cli --cluster call`` finds the others."""
     shards = next(clusters(deployment), ()) if deployment else ()
     return shards[0].master.words[1].partition("@")[0] if shards else "NODE:6379"
@@ -228,5 +221,4 @@ CLUSTER_NODES: Final = ConfiguredProgram(
     tuned=("cluster-node-timeout",),
     edits=_iter_edits,
     written=_to_configs,
-    commands=_iter_commands,
 )

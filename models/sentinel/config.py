@@ -39,7 +39,7 @@ from sengu.models.sentinel.blockers import (
     unresolved_masters,
 )
 from sengu.models.sentinel.container_settings import read_cli_settings, read_container_settings
-from sengu.models.sentinel.tuning import TUNED, iter_commands, iter_edits
+from sengu.models.sentinel.instructions import TUNED, iter_edits
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -422,6 +422,5 @@ SENTINEL_FILES: Final = ConfiguredProgram(
     tuned=TUNED,
     edits=iter_edits,
     written=_to_configs,
-    commands=iter_commands,
     from_command=lambda container: command_line_options(container, sentinel=True),
 )

@@ -13,6 +13,7 @@ from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.base.files.values import is_enabled, read_int
 from sengu.models.redis.config import REDIS_FILES, master_line, min_replicas_line
 from sengu.models.sentinel.config import SENTINEL_FILES
+from sengu.models.sentinel.instructions import format_set
 from sengu.models.sentinel.write_quorum import Topology, smallest_topology
 
 if TYPE_CHECKING:
@@ -41,7 +42,7 @@ def too_few_sentinels_left(deployment: Deployment) -> Iterator[Breach]:
             values = f"{count} known - {on_host} on {host} = {count - on_host} < {word} {needed}"
             name, setting = group.title.rpartition(" ")[2], f"quorum {group.majority}"
             instead = (
-                f"{setting}; on each running Sentinel: sentinel set {name} {setting}"
+                f"{setting}; on each running Sentinel: {format_set(name, 'quorum', group.majority)}"
                 if on_host == 1 and count > 2
                 else "a Sentinel on each of 3 hosts"
             )
@@ -79,10 +80,10 @@ def down_after_too_short(deployment: Deployment) -> Iterator[Breach]:
     for config in deployment.of(SENTINEL_FILES) if not deployment.older("redis", "3.2") else ():
         for line in config.root.each("sentinel", "down-after-milliseconds"):
             if len(line.words) == 4 and line.value.isdecimal() and 0 < read_int(line, 0) < 1000:
-                setting = f"{line.words[2]} down-after-milliseconds 2000"
+                command = format_set(line.words[2], "down-after-milliseconds", 2000)
                 instead = "down-after-milliseconds 2000 or more; on each running Sentinel: "
                 values = f"{line.words[2]}: down-after-milliseconds {line.value}"
-                yield Breach(line.mark, values, f"{instead}sentinel set {setting}")
+                yield Breach(line.mark, values, f"{instead}{command}")
 
 
 @rule(

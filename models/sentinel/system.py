@@ -40,7 +40,6 @@ def propose_separate_hosts(design: DesignSpec, system: System) -> Iterator[Propo
             yield ProposedChange(
                 f"Move one Sentinel of {name} from {group.processes[key]} to {spare}",
                 (f"sentinel.{name}.processes.{key}={spare}",),
-                note=system.removal_note,
             )
 
 
@@ -76,12 +75,6 @@ SENTINEL: Final = System(
         "done   # from every Sentinel: slave, without s_down"
     ),
     upgrade="package",
-    # sentinelGetLeader counts every Sentinel that was ever seen. See "Adding or removing Sentinels"
-    # in the manual.
-    removal_note=(
-        "then run SENTINEL RESET on each of the other Sentinels, 30 s apart, so that they forget "
-        "the old Sentinel"
-    ),
     # Debian 12: redis-server and redis-sentinel both need the same version of redis-tools.
     upgraded_with="redis",
     lanes={

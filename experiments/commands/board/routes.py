@@ -37,6 +37,7 @@ from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
 from sengu.experiments.fmea.survey import survey_with
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.study.analysis.assumed_rates import KINDS
+from sengu.models.assembly.instructions import format_steps
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.board.state import BoardState
@@ -150,7 +151,8 @@ def _handle_remedy(board: BoardState, body: Body, send: Send) -> None:
         *_, completed = complete_findings([*earlier, finding], evaluator)
         remedy = completed.remedy
         fix = {"text": remedy.text, "settings": remedy.change.settings} if remedy else {}
-        send({"cause": completed.cause, **fix})
+        lines = format_steps(remedy.steps) if remedy else []
+        send({"cause": completed.cause, **fix, "lines": lines})
 
 
 def _handle_year(board: BoardState, body: Body, send: Send) -> None:

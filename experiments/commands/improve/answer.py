@@ -38,9 +38,11 @@ from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
 from sengu.experiments.fmea.findings import SHOWN
 from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
 from sengu.experiments.fmea.survey import sort_worst_first
+from sengu.experiments.fmea.table import indent_steps
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.study.analysis.assumed_rates import describe_rates
 from sengu.experiments.study.worker_map import worker_map
+from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.system import ProposedChange
 
@@ -181,6 +183,7 @@ class Improvements(Rows):
         return {
             "change": variant.text,
             "set": list(variant.settings),
+            "apply": [step.to_json() for step in list_steps(self.design.spec, variant.design)],
             **self._harm_columns(variant, "downtime", "class_down_s"),
             **self._harm_columns(variant, "unserved", "down_s"),
             "split_brain_s_per_year": round(variant.mean_of("split_brain_s"), 3),
@@ -227,6 +230,7 @@ class Improvements(Rows):
         for number, variant in enumerate(helpful, start=1):
             price = describe_price(variant, baseline, self._prices)
             yield f"{number}. {describe_result(variant, baseline)}{price}"
+            yield from indent_steps(list_steps(baseline.design, variant.design), 3)
         if self.found.best is not None:
             changes = [variant.changes for variant in self.found.helpful]
             number = changes.index(self.found.best.changes) + 1

@@ -174,6 +174,13 @@ class Plan(Rows):
             for command in step.commands
         ):
             items.append("Replace USER and PASSWORD with those of the replication account.")
+        items += (
+            f"Orchestrator's hooks also run in a takeover, and power off the healthy master of "
+            f"{name}. Make the script exit with 0 if ORC_COMMAND is graceful-master-takeover, and "
+            f"plan again with `--set orchestrator.{name}.fences-takeovers=no`."
+            for name, orchestrator in self.design.spec.orchestrator.items()
+            if orchestrator.fences_healthy_source
+        )
         # A failover since the files were written would make this runbook begin with the master.
         if self.masters:
             replan = "If not, plan again with `--master HOST`"

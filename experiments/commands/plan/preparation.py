@@ -9,6 +9,7 @@ from sengu.experiments.api.designs import Design
 from sengu.experiments.commands.plan.strategies import RolloutStrategy, simulate_strategy
 from sengu.experiments.simulation.world.planned_rounds import CAREFUL, Work
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.instructions import find_renderer
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.changes import propose_more_voters
 from sengu.models.base.system import ProposedChange
@@ -70,7 +71,8 @@ def _propose_changes(design: DesignSpec) -> Iterator[ProposedChange]:
     for name, group in design.redis.items():
         if 0 < len(group.replicas) <= group.min_replicas_to_write:
             fewer = len(group.replicas) - 1
-            text = f"Set min-replicas-to-write {fewer} in Redis {name} during the maintenance"
+            option = find_renderer("redis").name(("min-replicas-to-write",), group.version)
+            text = f"Set {option} {fewer} in Redis {name} during the maintenance"
             caveat = (
                 "also change it in redis.conf; a crash may then lose writes, "
                 "so revert the setting afterwards"

@@ -55,10 +55,13 @@ from sengu.experiments.commands.tune.wording import (
     describe_baseline,
     describe_result,
 )
+from sengu.experiments.fmea.table import indent_steps
 from sengu.experiments.study.analysis.assumed_rates import describe_rates
 from sengu.experiments.study.analysis.sweep import read_variation
 from sengu.experiments.study.worker_map import worker_map
+from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.files.errors import SpecError
+from sengu.models.base.instructions import Step
 from sengu.models.base.spec.quantities import format_value
 
 if TYPE_CHECKING:
@@ -336,7 +339,12 @@ class Tuning(Rows):
     def json(self) -> object:
         """Return the settings, the steps that apply them, and the rows."""
         instructions = {"commands": self.commands, "steps": self.steps}
-        return {"set": self.settings, **instructions, "choices": self.rows}
+        apply = [step.to_json() for step in self._list_design_steps()]
+        return {"set": self.settings, **instructions, "apply": apply, "choices": self.rows}
+
+    def _list_design_steps(self) -> tuple[Step, ...]:
+        """Return the lines and commands for the best values, without reference to any file."""
+        return list_steps(self.design.spec, Design.of(self.design, self.settings).spec)
 
     def next_steps(self, written: Mapping[str, Path]) -> Iterator[str]:
         others = {option: path for option, path in written.items() if option != "patch"}
@@ -374,6 +382,9 @@ class Tuning(Rows):
             if self.steps:
                 lines = (f"  {wrap_long_command(step)}" for step in self.steps)
                 yield "\n".join(["On a running system:", *lines])
+        elif self._changes:
+            yield "To apply the best values:"
+            yield from indent_steps(self._list_design_steps(), 2)
 
     def __repr__(self) -> str:
         return f"<timeouts of {self.design.name}: {', '.join(self.settings) or 'unchanged'}>"

@@ -60,6 +60,4 @@ def propose_address_move(
         yield ProposedChange(
             f"Move the address {address} to the new master of {store} in {hook.key}",
             (hook.prepend(MOVE_ADDRESS),),
-            note="the script runs ip address del on the old master, then ip address add and "
-            "arping on the new one",
         )

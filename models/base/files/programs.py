@@ -28,7 +28,6 @@ if TYPE_CHECKING:
     from sengu.models.base.files.groups import Group
     from sengu.models.base.files.hosts import HostAliases
     from sengu.models.base.files.shell.utilities import Command
-    from sengu.models.base.files.sourced import Values
 
 Paths = tuple[tuple[str, ...], ...]
 
@@ -85,9 +84,8 @@ class ConfiguredProgram:
         before: for a proxy or manager, yields each list of servers that it connects to. The second
             argument is the design key of the data store.
         tuned: the timeouts that ``sengu tune`` can write to its files.
-        edits: yields the file edits that set a path of the design to a value.
-        commands: yields the shell commands that apply such values at run time. Lines that begin
-            with ``#`` are comments.
+        edits: yields the file edits that set a path of the design, given the option's name and
+            value as its ``Renderer`` spells them.
     """
 
     name: str
@@ -121,8 +119,7 @@ class ConfiguredProgram:
     groups: Callable[[Deployment], Iterator[Mapping[str, Address]]] = lambda deployment: iter(())
     before: Callable[[Deployment, str], Iterator[Iterable[Server]]] = lambda *asked: iter(())
     tuned: tuple[str, ...] = ()
-    edits: Callable[[Deployment, Sequence[str], str], Iterator[Edit]] = lambda *args: iter(())
-    commands: Callable[[Values, Deployment | None], Iterator[str]] = lambda *args: iter(())
+    edits: Callable[[Deployment, Sequence[str], str, str], Iterator[Edit]] = lambda *args: iter(())
 
     # Kept for compatibility with 0.4.0; sengu itself uses the attributes above.
 

@@ -187,6 +187,24 @@ def test_a_takeover_loses_nothing_and_turns_the_source_into_a_replica() -> None:
     assert down_s(trial) < 5
 
 
+@pytest.mark.parametrize(("fences", "replicas"), [("yes", 1), ("no", 2)])
+def test_a_takeover_runs_the_fencing_hook(fences: str, replicas: int) -> None:
+    """If this fails, a script that powers off the healthy source would look harmless."""
+    hook = ("pre-failover-processes=power-off-old-master", f"fences-takeovers={fences}")
+    trial = run_faults("switchover db at 10s", *(f"{ORCHESTRATOR}.{option}" for option in hook))
+    store = trial.world.stores["db"]
+    assert writers(trial) == "b"
+    assert len([*store.in_sync_replicas(store.writable_masters[0])]) == replicas
+    assert (down_s(trial) > 7) == (fences == "yes")
+
+
+def test_a_takeover_is_undone_if_its_hook_fails() -> None:
+    """If this fails, the source would stay read-only, though Orchestrator makes it writable."""
+    hook = ("pre-failover-processes=power-off-old-master", "fencing.p-failure=1")
+    trial = run_faults("switchover db at 10s", *(f"{ORCHESTRATOR}.{option}" for option in hook))
+    assert writers(trial) == "a"
+
+
 @pytest.mark.parametrize(("count", "stops"), [(1, False), (2, True)])
 def test_commit_waits_for_the_configured_number_of_replicas(count: int, stops: bool) -> None:
     """If this fails, waiting for both of two replicas would appear to cost nothing."""

@@ -170,6 +170,11 @@ TRIALS: Final[Mapping[str, Trial]] = {
         (Change("monitor.sh", MONITOR, "", in_words=True),),
         tried=MYSQLFAILOVER_DATA,
     ),
+    "fail-check-with-retry": Trial(
+        {"monitor.sh": MONITOR.replace("\n", " --exec-fail-check=check --master-fail-retry=9\n")},
+        (Change("monitor.sh", " --master-fail-retry=9", ""),),
+        tried=NO_PROGRAM,
+    ),
     "promoted-slave-stays-read-only": Trial(
         {"my.cnf": f"{_MYSQL}{_GTIDS}read_only = ON\n", "monitor.sh": MONITOR},
         (Change("monitor.sh", "--master", "--exec-after=/bin/true --master", in_words=True),),

@@ -37,7 +37,8 @@ function renderRemedy(finding) {
   const remedy = remedies.get(finding.key);
   if (remedy?.text) {
     const apply = button("Try", () => edit({ settings: remedy.settings }), { id: "try" });
-    return make("p", {}, apply, " ", joinUnits(remedy.text));
+    const lines = make("pre", { className: "steps" }, remedy.lines.join("\n"));
+    return make("div", {}, make("p", {}, apply, " ", joinUnits(remedy.text)), lines);
   }
   if (remedy === undefined) findRemedy(finding);
   const text = remedy ? "None of the simulated changes fixes this." : "Simulating changes …";

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.experiments.api.answer import ExitStatus, Rows
-from sengu.experiments.api.display import Verbatim
+from sengu.experiments.api.display import WIDTH, Verbatim
 from sengu.experiments.commands.faults.search.chain import Chain, format_as_seconds
 from sengu.experiments.commands.faults.search.experiment import WORLDS, Run
 from sengu.experiments.commands.faults.search.explore import Search
@@ -21,6 +21,7 @@ from sengu.experiments.fmea.evaluator import list_costs, summarise_costs
 from sengu.experiments.spec.completion import leaves
 from sengu.experiments.spec.phrases import join_words, pluralise
 from sengu.models.base.stores.cause import Cause
+from sengu.models.assembly.instructions import format_steps
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -239,6 +240,7 @@ class FaultChains(Rows):
             and {
                 "text": remedy.change.text,
                 "settings": [*remedy.change.settings],
+                "apply": [step.to_json() for step in remedy.steps],
                 "searched": remedy.searched,
                 "harm": round(remedy.harm, 3),
                 "remaining": remedy.remaining and [*remedy.remaining.chain.texts],
@@ -291,6 +293,8 @@ def _rate_text(rate: YearlyRate, profile: str) -> str:
 def _remedy_lines(remedy: Remedy, goal: Goal) -> Iterator[str]:
     change, remaining = remedy.change, remedy.remaining
     yield f"Fix:    {change.text}"
+    yield from (f"        {line}" for line in format_steps(remedy.steps, WIDTH - 11))
+    yield "        # to simulate it:"
     yield "        " + shlex.join(
         word for setting in change.settings for word in ("--set", setting)
     )

@@ -20,6 +20,7 @@ from sengu.experiments.fmea.evaluator import FixEvaluator, Regression, Scenario
 from sengu.experiments.fmea.remedies import MAX_EVALUATED
 from sengu.experiments.study.workers import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base import instructions
 from sengu.models.base.system import ProposedChange
 from sengu.sim.streams import Stream, Streams
 
@@ -47,6 +48,7 @@ class Remedy(NamedTuple):
         remaining: the shortest harmful chain that the new search found, if any.
         crashed: the number of chains on which the simulator failed.
         alternatives: other changes that do as well at all timings, and have no serious regression.
+        steps: the lines and commands that apply the change to the real programs.
     """
 
     change: ProposedChange
@@ -56,6 +58,7 @@ class Remedy(NamedTuple):
     remaining: Run | None = None
     crashed: int = 0
     alternatives: tuple[ProposedChange, ...] = ()
+    steps: tuple[instructions.Step, ...] = ()
 
     @property
     def sort_key(self) -> tuple[bool, int, float]:
@@ -91,6 +94,7 @@ def find_remedies(
             searches[best.change] = Search(changed, space, search.depth).run(budget, map_over)
         verification = searches[best.change]
         remedies[run.chain] = best._replace(
+            steps=evaluator.list_steps(best.change),
             searched=verification.searched.total(),
             remaining=next(iter(verification.harmful_runs), None),
             crashed=len(verification.crashes),

@@ -1,20 +1,21 @@
-"""Apply new timers to Sentinels: as edits of their files, and as commands at run time."""
+"""The text of a change for Sentinel: edits of its files, and commands at run time."""
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, ClassVar, Final, NamedTuple
 
 from sengu.models.base.files.edits import (
     Edit,
-    format_like,
     insert_line_after,
     manual_edit,
     replace_value,
 )
 from sengu.models.base.files.hosts import own_aliases
 from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.base.files.sourced import Values, as_name
+from sengu.models.base.files.sourced import as_name
+from sengu.models.base.instructions import BlockChange, Renderer, Step
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -29,44 +30,79 @@ def _files(deployment: Deployment | None) -> list[Config]:
     return [config for config in configs if config.program.block == "sentinel"]
 
 
-def iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+def iter_edits(deployment: Deployment, path: Sequence[str], key: str, value: str) -> Iterator[Edit]:
     """Yield the edits of Sentinel files that set a path of the design to this value."""
-    key, file_value = path[-1], format_like(value, "", "ms")
     for config in _files(deployment):
         monitors = [*config.root.each("sentinel", "monitor")]
         for monitor in monitors:
             name = monitor.words[2]
             if as_name(name) != path[1] and len(monitors) > 1:
                 continue
-            wanted = f"sentinel {key} {name} {file_value}"
+            wanted = f"sentinel {key} {name} {value}"
             line = config.root.last("sentinel", key, name)
             if key == "quorum":
-                wanted = " ".join(("sentinel", *monitor.words[1:5], file_value))
-                yield Edit(monitor.mark, replace_value(monitor.words[4:], file_value), wanted)
+                wanted = " ".join(("sentinel", *monitor.words[1:5], value))
+                yield Edit(monitor.mark, replace_value(monitor.words[4:], value), wanted)
             elif line is None:
                 yield Edit(monitor.mark, insert_line_after(wanted), wanted)
             else:  # Sentinel does not start with a trailing comment.
                 has_no_comment = len(line.words) == 4
-                change = (
-                    replace_value(line.words[1:], file_value) if has_no_comment else manual_edit
-                )
+                change = replace_value(line.words[1:], value) if has_no_comment else manual_edit
                 yield Edit(line.mark, change, wanted)
 
 
-def iter_commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """Yield a ``SENTINEL SET`` command for each Sentinel; Sentinels do not share their settings.
+def format_set(master: str, name: str, value: object) -> str:
+    """Return the command that changes an option of one running Sentinel."""
+    return shlex.join(("sentinel", "set", master, name, str(value)))
 
-    Each Sentinel then rewrites its file (``sentinelSetCommand`` and ``sentinelFlushConfig`` in
-    ``src/sentinel.c``; "Reconfiguring Sentinel at Runtime").
-    """
-    files = _files(deployment)
-    for path, value in values.items():
-        if path[0] == "sentinel" and path[-1] in TUNED:
-            setting = f"{path[-1]} {format_like(value, '', 'ms')}"
-            for sentinel in _sentinels(files, path[1]):
-                if sentinel.location:
-                    yield f"# on the host of {sentinel.location}:"
-                yield f"redis-cli {sentinel.options} sentinel set {sentinel.master} {setting}"
+
+class _SentinelRenderer(Renderer):
+    """Sentinel, which ignores a suffix: it reads ``5s`` as 5 ms (``atoi`` in ``sentinel.c``)."""
+
+    unit = "ms"
+    members = ("processes",)
+    joining = (
+        "start a Sentinel on {hosts} with the monitor line and the options of the others, but "
+        "without their myid and known-* lines; add it to the clients' list of Sentinels"
+    )
+    # sentinelGetLeader counts every Sentinel that was ever seen. See "Adding or removing Sentinels"
+    # in the manual.
+    leaving = (
+        "then stop the old Sentinel on {hosts}, and run SENTINEL RESET on each of the others, 30 s "
+        "apart, so that they forget it"
+    )
+    risks: ClassVar = {
+        "down-after-milliseconds": "a command that blocks the master for {value} starts a failover"
+    }
+
+    def steps(self, change: BlockChange) -> Iterator[Step]:
+        if not change.is_new:
+            yield from super().steps(change)
+            return
+        options = self.spell(change.split(*self.members, "quorum", "version")[1]).items()
+        lines = (
+            f"sentinel monitor {change.name} MASTER_ADDRESS 6379 {change.new.quorum}",
+            *(f"sentinel {name} {change.name} {value}" for name, value in options),
+        )
+        text = f"in sentinel.conf {change.where}, which Sentinel must be able to write"
+        yield Step(text, lines, "sentinel.conf")
+
+    def commands(self, change: BlockChange) -> Iterator[Step]:
+        """Yield ``SENTINEL SET`` for each Sentinel; Sentinels do not share their settings.
+
+        Each Sentinel then rewrites its file (``sentinelSetCommand`` and ``sentinelFlushConfig`` in
+        ``src/sentinel.c``; "Reconfiguring Sentinel at Runtime").
+        """
+        options = self.spell(change).items()
+        for sentinel in _sentinels(_files(change.deployment), change.name):
+            lines = (
+                f"redis-cli {sentinel.options} {format_set(sentinel.master, name, value)}"
+                for name, value in options
+            )
+            yield Step(sentinel.location and f"on the host of {sentinel.location}", tuple(lines))
+
+
+RENDERER: Final = _SentinelRenderer()
 
 
 class _Sentinel(NamedTuple):

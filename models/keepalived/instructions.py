@@ -1,0 +1,94 @@
+"""The text of a change for keepalived: its ``vrrp_instance`` and its ``vrrp_script`` blocks."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import ClassVar, Final
+
+from sengu.models.base.instructions import (
+    BlockChange,
+    Renderer,
+    Step,
+)
+from sengu.models.keepalived.config import KEEPALIVED_FILES
+
+HAPROXY_IS_ALIVE: Final = "/usr/bin/pgrep -x haproxy"
+"""The check of a process. ``killall -0`` would fail on every host if the user may not signal it."""
+
+_ADVERT_INT: Final = (
+    "keepalived: hosts with different advert_int values all claim the address. Therefore:",
+    "  1. stop keepalived on the hosts without the address",
+    "  2. write the new value on every host",
+    "  3. reload keepalived on the host with the address",
+    "  4. start the others",
+)
+
+_DUTIES: Final = {
+    "alive": "the process of {} runs",
+    "answers": "{} answers a request on this host",
+    "role:master": "the local server of {} is the master",
+}
+
+
+class _KeepalivedRenderer(Renderer):
+    file = "keepalived.conf"
+    separator = "_"
+    flags = ("nopreempt",)
+    has_fractions = True
+    members = ("priority",)
+    advice: ClassVar = {"state": "set state BACKUP on every host"}
+    risks: ClassVar = {"timeout": "a check that takes {value} under load moves the address"}
+
+    def commands(self, change: BlockChange) -> Iterable[Step]:
+        """Return the steps to change ``advert_int`` safely.
+
+        VRRP version 2 drops advertisements with another interval (``keepalived/vrrp/vrrp.c``,
+        ``vrrp_check_packet``).
+        """
+        files = change.deployment.of(KEEPALIVED_FILES) if change.deployment else []
+        versions = (config.root.at("global_defs", "vrrp_version") for config in files)
+        is_version_3 = files and all(version and version.value == "3" for version in versions)
+        return (
+            map(Step, _ADVERT_INT) if ("advert-int",) in change.values and not is_version_3 else ()
+        )
+
+    def write(self, change: BlockChange) -> Iterator[Step]:
+        scripts, instance = change.split("track-script")
+        then = f"of {self.file} {change.where}, then reload keepalived"
+        nopreempt, instance = instance.split("nopreempt")
+        lines = self.format_lines(instance)
+        if any(nopreempt.values()):  # keepalived.conf(5): the initial state must not be MASTER.
+            lines += ("state BACKUP", "nopreempt")
+        elif nopreempt:
+            yield Step(f"remove nopreempt from the vrrp_instance {then}")
+        for name in dict.fromkeys(path[1] for path in scripts):
+            own = {path: value for path, value in scripts.items() if path[1] == name}
+            command, options = change._replace(values=own).split("of", "asks")
+            body = self.format_lines(options)
+            if command:
+                script, notes = _choose_script(change, name)
+                body = (f'script "{script}"', *body)
+                yield from notes
+            if name in change.old.track_script:
+                yield Step(f"in the vrrp_script {name} {then}", body, self.file)
+            else:
+                block = (f"vrrp_script {name} {{", *(f"    {line}" for line in body), "}")
+                yield Step(
+                    f"above the vrrp_instance in {self.file} {change.where}", block, self.file
+                )
+                lines += ("track_script {", f"    {name}", "}")
+        if lines:
+            yield Step(f"in the vrrp_instance {then}", lines, self.file)
+
+
+def _choose_script(change: BlockChange, name: str) -> tuple[str, list[Step]]:
+    """Return the command of a track script, and what it needs."""
+    spec = change.new.track_script[name]
+    if spec.asks == "alive" and spec.of in change.design.haproxy:
+        return HAPROXY_IS_ALIVE, []
+    script = f"/usr/local/bin/check-{name}"
+    duty = _DUTIES[spec.asks].format(spec.of)
+    return script, [Step(f"write {script}: it must exit with 0 only if {duty}")]
+
+
+RENDERER: Final = _KeepalivedRenderer()

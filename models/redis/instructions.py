@@ -1,0 +1,59 @@
+"""The text of a change for Redis: ``CONFIG SET``, and the line of ``redis.conf``."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterable, Iterator
+from typing import ClassVar, Final
+
+from sengu.models.base.instructions import (
+    BlockChange,
+    Path,
+    Renderer,
+    Step,
+)
+from sengu.models.redis.versions import USES_REPLICA_TERM
+
+
+class RedisRenderer(Renderer):
+    """Redis, whose durations are bare seconds (``config.c``)."""
+
+    file = "redis.conf"
+    switch = ("no", "yes")
+    activation = ""
+    members = ("master", "replicas")
+    joining = (
+        "on {hosts}, start Redis with a copy of a replica's redis.conf, and make it a replica of "
+        "the current master; its first sync forks the master"
+    )
+    leaving = "stop the replica on {hosts}; then run SENTINEL RESET on any Sentinels"
+    risks: ClassVar = {
+        "repl-timeout": "a full sync that stalls for {value}, as with a large data set, starts over",
+        "min-replicas-max-lag": "a replica that is busy for {value} no longer counts for writes",
+    }
+
+    def name(self, path: Path, version: str = "") -> str:
+        name = "replica-priority" if path[0] == "replica-priorities" else path[-1]
+        is_old = version and not USES_REPLICA_TERM.applies_to(version)
+        return name.replace("replica", "slave") if is_old else name
+
+    def apply(self, change: BlockChange) -> Iterator[Step]:
+        priorities, shared = change.split("replica-priorities")
+        own = (
+            change._replace(values={path: priorities[path]}, hosts=path[1:]) for path in priorities
+        )
+        for part in (shared, *own):
+            if part.values:
+                yield from super().apply(part)
+
+    def commands(self, change: BlockChange) -> Iterable[Step]:
+        # "Redis persistence": a server that starts with appendonly, but no such file, is empty.
+        warning = ", first: a restart with only the new line loses the data"
+        text = change.where + warning * (change.values.get(("appendonly",)) is True)
+        options = self.spell(change).items()
+        return [
+            Step(text, tuple(f"redis-cli {shlex.join(('CONFIG', 'SET', *o))}" for o in options))
+        ]
+
+
+RENDERER: Final = RedisRenderer()

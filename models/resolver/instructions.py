@@ -1,0 +1,50 @@
+"""The text of a change for the resolver of the C library, and for a hand-written hosts file."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import ClassVar, Final
+
+from sengu.models.base.instructions import (
+    BlockChange,
+    MissingTextError,
+    Renderer,
+    Step,
+)
+
+_LINES: Final = {
+    "hosts": ("/etc/nsswitch.conf", "hosts: {}"),
+    "multi": ("/etc/host.conf", "multi {}"),
+    "timeout": ("/etc/resolv.conf", "options timeout:{}"),
+    "attempts": ("/etc/resolv.conf", "options attempts:{}"),
+    "negative-time-to-live": ("/etc/nscd.conf", "negative-time-to-live hosts {}"),
+}
+"""The file and the line of each option."""
+
+
+class ResolverRenderer(Renderer):
+    """The resolver, whose options are spread over four files."""
+
+    switch = ("off", "on")
+    members = ()
+    advice: ClassVar = {
+        "nscd": "on every host, turn nscd {value}",
+        "call": "make the programs look names up with {value}",
+        "entries": "then remove the hand-written lines of the generated name from /etc/hosts",
+    }
+
+    def steps(self, change: BlockChange) -> Iterator[Step]:
+        if change.new is None:
+            return iter([Step(self.advice["entries"])])
+        return super().steps(change._replace(added=(), removed=()))
+
+    def write(self, change: BlockChange) -> Iterator[Step]:
+        for path, value in change.values.items():
+            if path[-1] not in _LINES:
+                raise MissingTextError(path[-1])
+            file, line = _LINES[path[-1]]
+            text = f"in {file} on every host, then restart the applications"
+            yield Step(text, (line.format(self.value(path, value)),), file)
+
+
+RENDERER: Final = ResolverRenderer()
