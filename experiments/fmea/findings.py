@@ -25,8 +25,8 @@ if TYPE_CHECKING:
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.base.stores.cause import Cause
     from sengu.models.base.instructions import Step
+    from sengu.models.base.stores.cause import Cause
     from sengu.models.base.system import ProposedChange
 
 SHOWN: Final = 3

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import textwrap
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import groupby
 from operator import attrgetter
 from pkgutil import resolve_name
@@ -21,6 +21,7 @@ from sengu.models.base.instructions import (
     Renderer,
     Step,
     Values,
+    phrase_in_words,
     read_duration,
 )
 from sengu.models.base.spec.quantities import file_key
@@ -52,6 +53,20 @@ def find_renderer(block: str) -> Renderer:
     """Return the renderer of a block of a design, such as ``redis-cluster``."""
     renderer: Renderer = resolve_name(f"sengu.models.{PACKAGES[block]}.instructions:RENDERER")
     return renderer
+
+
+def spell_option(path: Sequence[str], value: str) -> str:
+    """Return the name and value of a design's option as its program reads them: ``ttl 20``.
+
+    A value that the program cannot express is returned in words.
+    """
+    renderer, key = find_renderer(path[0]), (path[-1],)
+    try:
+        return (
+            f"{renderer.name(key)} {', '.join(renderer.value(key, v) for v in value.split(', '))}"
+        )
+    except MissingTextError:
+        return phrase_in_words(path[-1], value).replace(" to ", " of ")
 
 
 def list_steps(before: DesignSpec, after: DesignSpec) -> tuple[Step, ...]:

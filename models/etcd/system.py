@@ -35,8 +35,6 @@ ETCD: Final = System(
         "Since 3.4, etcd serves its v2 API only with enable-v2: true. A Patroni configured with "
         "`etcd:` instead of `etcd3:` needs that API, or else all writes stop."
     ),
-    removal_note="run `etcdctl member remove` for the old member, then `member add` for the new "
-    "one",
     lanes={"etcd": {"leader": "nominal", "members missing": "recovering", "no leader": "failed"}},
     log=ETCD_LOG,
     changes=(propose_voter_move, propose_more_voters, propose_supervisor),

@@ -33,7 +33,7 @@ class MySqlRenderer(Renderer):
     separator = "_"
     switch = ("OFF", "ON")
     units: ClassVar = {"rpl-semi-sync-master-timeout": "ms"}
-    members = ("master", "slaves")
+    members: ClassVar[tuple[str, ...]] = ("master", "slaves")
     joining = (
         "on {hosts}, restore a backup of the master, copy a replica's my.cnf with a new server_id, "
         "and start replication; the replication account must be valid from there"

@@ -6,7 +6,7 @@ Source: ``scripts/mysqlfailover.py`` and ``common/topology.py`` of MySQL Utiliti
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import ClassVar, Final
 
 from sengu.models.base.fencing.instructions import (
@@ -20,11 +20,15 @@ from sengu.models.base.instructions import (
     Path,
     Renderer,
     Step,
+    Values,
 )
 
 _HOOKS: Final = ("exec-before", "exec-after", "exec-post-failover")
 _SYSCTLS: Final = ("tcp-retries2", "tcp-syn-retries")
-_WITH_VALUE: Final = {"daemon": "start", "discover-slaves-login": "USER:PASSWORD"}
+_WITH_VALUE: Final[Mapping[str, object]] = {
+    "daemon": "start",
+    "discover-slaves-login": "USER:PASSWORD",
+}
 """The switches of a design that take a value on the command line."""
 
 
@@ -50,7 +54,7 @@ class _MysqlFailoverRenderer(Renderer):
             text = f"in /etc/sysctl.conf {change.where}, then run sysctl -p"
             yield Step(text, tuple(lines), "sysctl.conf")
         _, options = others.split("fencing", *_HOOKS)
-        scripts = {
+        scripts: Values = {
             (hook,): f"{SCRIPTS}/{hook}" for hook in _HOOKS if list_new_actions(change, hook)
         }
         values = {**options.values, **scripts}

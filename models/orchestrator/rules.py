@@ -20,10 +20,10 @@ from sengu.models.mysql.config import (
 )
 from sengu.models.mysql.drafting import (
     net_timeout_line,
-    net_timeout_name,
     read_only_lines,
     simulated_version,
 )
+from sengu.models.mysql.instructions import RENDERER
 from sengu.models.mysql.versions import command_for_version, default_net_timeout_s
 from sengu.models.orchestrator.config import (
     FILTERS,
@@ -163,7 +163,8 @@ def replicas_notice_late(deployment: Deployment) -> Iterator[Breach]:
         if (line is None or is_filled_in(line)) and read_int(line, default_s) >= 60:
             values = f"replica_net_timeout {line.value if line else f'{default_s} (default)'}"
             heartbeat = command_for_version("MASTER_HEARTBEAT_PERIOD", version)
-            instead = f"{net_timeout_name(deployment)} = 4, and {heartbeat} = 2 on each replica"
+            name = RENDERER.name(("slave-net-timeout",), RENDERER.find_version(deployment))
+            instead = f"{name} = 4, and {heartbeat} = 2 on each replica"
             yield Breach((line or server).mark, values, instead)
 
 

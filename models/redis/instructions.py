@@ -21,14 +21,14 @@ class RedisRenderer(Renderer):
     file = "redis.conf"
     switch = ("no", "yes")
     activation = ""
-    members = ("master", "replicas")
+    members: ClassVar[tuple[str, ...]] = ("master", "replicas")
     joining = (
         "on {hosts}, start Redis with a copy of a replica's redis.conf, and make it a replica of "
         "the current master; its first sync forks the master"
     )
     leaving = "stop the replica on {hosts}; then run SENTINEL RESET on any Sentinels"
     risks: ClassVar = {
-        "repl-timeout": "a full sync that stalls for {value}, as with a large data set, starts over",
+        "repl-timeout": "a full sync that stalls for {value}, as a large one may, starts over",
         "min-replicas-max-lag": "a replica that is busy for {value} no longer counts for writes",
     }
 

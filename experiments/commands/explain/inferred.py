@@ -11,6 +11,8 @@ from sengu.experiments.commands.explain.incidents import MIN_OUTAGE_S, Incident
 from sengu.experiments.commands.explain.local_time import LocalTime
 from sengu.experiments.results.formatting import format_elapsed
 from sengu.experiments.spec.phrases import join_words, pluralise
+from sengu.models.assembly.instructions import spell_option
+from sengu.models.base.instructions import read_duration
 
 
 def summarise_cause(incident: Incident) -> str:
@@ -77,7 +79,12 @@ def describe_advice(advice: Advice) -> str:
     if advice.down_s is None:
         return f"Look at {advice.setting} ({advice.file}): {advice.why}."
     change = f"{advice.setting} {advice.better}".strip()
-    instead = "" if advice.was in ("", "not set", "none", "set") else f" instead of {advice.was}"
+    was = "" if advice.was in ("not set", "none", "set") else advice.was
+    if advice.changes and read_duration(advice.better) is not None:
+        settings = [setting.split("=") for setting in advice.changes]
+        change = join_words([spell_option(path.split("."), value) for path, value in settings])
+        was = spell_option(settings[0][0].split("."), was).rpartition(" ")[2] * (not settings[1:])
+    instead = f" instead of {was}" * bool(was)
     effect = f"the outage lasts about {format_elapsed(advice.down_s)}"
     if advice.lost is not None:
         effect = f"{'no' if advice.lost < 1 else 'fewer'} acknowledged writes are lost"

@@ -14,6 +14,7 @@ from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.results.formatting import format_rate, format_seconds
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.spec.phrases import join_words
+from sengu.models.assembly.instructions import spell_option
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -112,7 +113,7 @@ def _describe_values(
     for timeout, value, old in zip(timeouts, result.values, before, strict=True):
         if value != old:
             program = "" if timeout.system == system else f"{timeout.system} "
-            pairs.append(f"{program}{timeout.key} {value}")
+            pairs.append(f"{program}{spell_option(timeout.paths[0], value)}")
             system = timeout.system
     return join_words(pairs)
 

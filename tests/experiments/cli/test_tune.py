@@ -40,7 +40,7 @@ def test_the_answer_comes_first(
     out, err = capsys.readouterr()
     lines = out.splitlines()
     assert lines[0].startswith("When the master's host dies, users currently wait ")
-    assert "Set sentinel down-after-milliseconds 5s." in lines
+    assert "Set sentinel down-after-milliseconds 5000." in lines
     assert "  sentinel.conf:3: sentinel down-after-milliseconds shop 5000" in lines
     typed = "  redis-cli -p 26379 \\\n    sentinel set shop down-after-milliseconds 5000\n"
     assert f"  # on the host of each Sentinel:\n{typed}" in out

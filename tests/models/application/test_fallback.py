@@ -172,10 +172,10 @@ def test_the_cause_of_a_failed_fallback(options: str, fault: str, cause: str) ->
     ("options", "text"),
     [
         ("", "cannot connect, with a connect timeout of 1 s"),
-        ("client=curl", "cannot connect, with --connect-timeout 6 s"),
-        ("client=go", "cannot connect, with Dialer.Timeout 6 s"),
+        ("client=curl", "cannot connect, with --connect-timeout 6"),
+        ("client=go", "cannot connect, with Dialer.Timeout = 6 * time.Second"),
         ("client=node hosts-file.multi=no", "cannot connect, with multi on in /etc/host.conf"),
-        ("client=nginx", "no reply, with proxy_connect_timeout 1 s and proxy_read_timeout 5 s"),
+        ("client=nginx", "no reply, with proxy_connect_timeout 1s and proxy_read_timeout 5s"),
     ],
 )
 def test_the_advice_names_the_option_and_its_limit(options: str, text: str) -> None:

@@ -180,6 +180,7 @@ def test_running_programs_need_commands() -> None:
         "patronictl -c /etc/patroni/config.yml edit-config -s ttl=20 -s loop_wait=5",
         "# on the host of each Sentinel:",
         "redis-cli -p 26379 sentinel set shop down-after-milliseconds 5000",
+        "# on any host:",
         "redis-cli --cluster call NODE:6379 CONFIG SET cluster-node-timeout 5000",
     ]
 

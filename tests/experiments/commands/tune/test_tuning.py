@@ -53,7 +53,7 @@ def test_the_known_best_value_is_found() -> None:
     assert tuning.choices["today"].mean_of("needless_failovers") > 300
     assert tuning.best.mean_of("needless_failovers") == 0
     assert 15 < tuning.best.wait_s < 20
-    assert str(tuning).startswith("Set sentinel down-after-milliseconds 15s.\n")
+    assert str(tuning).startswith("Set sentinel down-after-milliseconds 15000.\n")
 
 
 def test_the_median_wait_is_reported_with_the_longest() -> None:
