@@ -34,7 +34,6 @@ class _KeepalivedRenderer(Renderer):
     file = "keepalived.conf"
     separator = "_"
     flags = ("nopreempt",)
-    has_fractions = True
     members = ("priority",)
     advice: ClassVar = {"state": "set state BACKUP on every host"}
     risks: ClassVar = {"timeout": "a check that takes {value} under load moves the address"}
