@@ -110,6 +110,8 @@ def _observable_property(name: str) -> property:
 
 _rules_are_enforced = False
 
+_MUTABLE: Final = (list, dict, set)
+
 
 def enforce_rules() -> None:
     """Enable the checks that raise StateError on any misuse of state in this process.
@@ -134,9 +136,11 @@ def _checked_observable_property(plain: property, slot: Any, name: str) -> prope
     assign = cast("Callable[[Any, object], None]", plain.fset)
 
     def write(self: Any, new: object) -> None:
-        if _reader is not None and value_of(self) != new:
+        if value_of(self) == new:
+            return
+        if _reader is not None:
             raise StateError(f"{self.path}.{name} was assigned while {_reader} was evaluated")
-        if isinstance(new, list | dict | set) and value_of(self) != new:
+        if isinstance(new, _MUTABLE):
             raise StateError(f"{self.path}.{name}: a {type(new).__name__} is mutable")
         assign(self, new)
 
@@ -406,3 +410,18 @@ class Entity(metaclass=EntityType):
 
     def __repr__(self) -> str:
         return f"<{type(self).__name__} {self.path}>"
+
+
+class Derived(Entity, Generic[T]):
+    """A `computed` value outside a class, such as one term of a sum over many entities."""
+
+    function: Final[Callable[[], T]]
+
+    def __init__(self, kernel: Kernel, path: str, function: Callable[[], T]) -> None:
+        super().__init__(kernel, path)
+        self.function = function
+
+    @computed
+    def value(self) -> T:
+        """The function's result, cached until state that it read changes."""
+        return self.function()

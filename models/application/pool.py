@@ -189,8 +189,11 @@ class Pool(Entity):
 
     def offered_per_s(self, server: Server) -> float:
         """Return the rate at which the pool's writes reach a server, acknowledged or not."""
-        shares = (share for reached, share in self.write_shares if reached is server)
-        return self.spec.write_rate * sum(shares)
+        total = 0.0
+        for reached, share in self.write_shares:
+            if reached is server:
+                total += share
+        return self.spec.write_rate * total
 
     def _is_served_by(self, server: Server) -> bool:
         return server.accepts_writes

@@ -11,6 +11,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import Final, Generic, NamedTuple, TypeVar
 
+from sengu.experiments.simulation.recording.garbage import freeze_reused_world
 from sengu.experiments.simulation.recording.recorder import Recorder
 from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.simulation.world.world import World
@@ -128,6 +129,7 @@ class Resettable(Generic[T]):
             # The generators of a user's scripts cannot be restored.
             with suppress(SnapshotError):
                 self._checkpoint = Checkpoint(self._value)
+                freeze_reused_world()
 
     def reset(self) -> T:
         """Restore or rebuild the object, and return it. Earlier return values become invalid."""

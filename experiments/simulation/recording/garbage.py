@@ -3,10 +3,17 @@
 from __future__ import annotations
 
 import gc
+import sys
 from typing import Final
 
 _GC_THRESHOLD: Final = 1_000_000
 """The allocation threshold for automatic collection; a world has tens of thousands of objects."""
+
+_MAX_GROWTH: Final = 1.5
+"""Discarded worlds are freed when the process's memory has grown by this factor."""
+
+_blocks_in_use = 0
+"""The number of allocated memory blocks after the last collection of all objects."""
 
 
 def freeze_modules() -> None:
@@ -46,3 +53,21 @@ def collect_after_trial() -> None:
     """
     if gc.get_threshold()[0] == _GC_THRESHOLD:
         gc.collect(0)
+
+
+def freeze_reused_world() -> None:
+    """Exclude a new world from collections, and now and then free those that were discarded.
+
+    Does nothing unless :func:`collect_between_runs` has been called.
+    """
+    global _blocks_in_use  # noqa: PLW0603  (the collector is global too)
+    if gc.get_threshold()[0] != _GC_THRESHOLD:
+        return
+    blocks = sys.getallocatedblocks()
+    if not _blocks_in_use:
+        _blocks_in_use = blocks
+    elif blocks > _MAX_GROWTH * _blocks_in_use:
+        gc.unfreeze()
+        gc.collect()
+        _blocks_in_use = sys.getallocatedblocks()
+    gc.freeze()

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial
+from itertools import chain
 from typing import NamedTuple
 
 from sengu.experiments.simulation.recording.failovers import FailoverCounter
@@ -19,7 +20,7 @@ from sengu.sim.clock import to_seconds
 from sengu.sim.engine import Kernel
 from sengu.sim.faults import Fault
 from sengu.sim.metering import Integral, StateMeter
-from sengu.sim.state import Entity, hidden, state
+from sengu.sim.state import Derived, Entity, hidden, state
 from sengu.sim.watch import Watch
 
 
@@ -131,6 +132,21 @@ def _meter_backend(world: World, backend: Application) -> BackendLoad:
     )
 
 
+def _meter_acked_writes(world: World) -> Integral:
+    def acked_per_s(instance: Application) -> tuple[float, ...]:
+        pools = (pool for pool in instance.pools if pool.write_target is not None)
+        return tuple(pool.spec.write_rate for pool in pools)
+
+    # One term per instance, so that a reconnecting pool does not cause all others to be read.
+    terms = [
+        Derived(world.kernel, f"meter/{instance.path}/acked", partial(acked_per_s, instance))
+        for instance in world.instances
+    ]
+    return Integral(
+        world.kernel, "meter/acked", lambda: sum(chain(*(term.value for term in terms)))
+    )
+
+
 class Recorder:
     """The meters of one world; read them after :meth:`close`.
 
@@ -189,7 +205,7 @@ class Recorder:
             initial=initial_class,
         )
         self.debt = StateMeter(kernel, "meter/debt", lambda: self.recovery.owed, initial=False)
-        self.acked = Integral(kernel, "meter/acked", self._acked_per_s)
+        self.acked = _meter_acked_writes(world)
         self.counts = FaultCount(kernel, "meter/faults")
         Watch(kernel, "meter/nominal", self._status, self._on_status_change, initial=(True, 0))
         world.board.listen(self._on_fault)
@@ -281,14 +297,6 @@ class Recorder:
         self._close_incident_meters()
         self._end_incident()
         self._attribute_lost_writes()
-
-    def _acked_per_s(self) -> float:
-        return sum(
-            pool.spec.write_rate
-            for instance in self.world.instances
-            for pool in instance.pools
-            if pool.write_target is not None
-        )
 
     # Incidents -------------------------------------------------------------------------------
 

@@ -10,6 +10,7 @@ If there are several causes at once, the one furthest from recovery counts.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from functools import partial
 from itertools import pairwise
 from typing import Final, NamedTuple
 
@@ -23,7 +24,7 @@ from sengu.models.base.stores.runbook import Runbook
 from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Store
 from sengu.sim.engine import Kernel
-from sengu.sim.state import Entity, state
+from sengu.sim.state import Derived, Entity, state
 from sengu.sim.watch import Watch
 
 STAGE_PRECEDENCE: Final[tuple[Stage, ...]] = (
@@ -76,6 +77,7 @@ class OutageStage(Entity):
 
     service: Final[ServiceState]
     runbooks: Final[Mapping[str, Runbook]]
+    _pool_blockers: Final[Mapping[Application, Derived[tuple[Blocker, ...]]]]
     false_alarms: tuple[FalseAlarm, ...] = state(())
 
     def __init__(
@@ -84,6 +86,10 @@ class OutageStage(Entity):
         super().__init__(kernel, "stage")
         self.service = service
         self.runbooks = runbooks
+        self._pool_blockers = {
+            instance: Derived(kernel, f"stage/{instance.path}", partial(self._scan_pools, instance))
+            for instance in service.instances
+        }
         none: tuple[FalseAlarm, ...] = ()
         Watch(
             kernel, "stage/false-alarms", self._resolved_alarms, self._remove_alarms, initial=none
@@ -137,20 +143,26 @@ class OutageStage(Entity):
             yield Blocker("backend", instance)
         if not instance.process.running:
             return
+        yield from self._pool_blockers[instance].value
+        for call in instance.calls:
+            yield from self._call_blockers(instance, call, visited)
+
+    def _scan_pools(self, instance: Application) -> tuple[Blocker, ...]:
+        """Return the reasons why an instance's requests to its data stores fail."""
+        blockers = []
         for pool in instance.pools:
             if not pool.is_serving:
-                yield Blocker(self._pool_stage(pool), instance, pool)
+                blockers.append(Blocker(self._pool_stage(pool), instance, pool))
             elif pool.reads is not None and not pool.reads.is_serving:
-                yield Blocker("reconnect", instance, pool)
+                blockers.append(Blocker("reconnect", instance, pool))
             elif pool.success_share < _FULL_SHARE:
                 # Some new connections reach a replica, or packet loss delays the replies.
                 reaches_replica = any(
                     not server.accepts_writes for server in pool.resolution.servers
                 )
                 is_misrouted = pool.spec.spreads_requests and reaches_replica
-                yield Blocker("publish" if is_misrouted else "path", instance, pool)
-        for call in instance.calls:
-            yield from self._call_blockers(instance, call, visited)
+                blockers.append(Blocker("publish" if is_misrouted else "path", instance, pool))
+        return tuple(blockers)
 
     def _call_blockers(
         self, caller: Application, call: Call, visited: set[Application]

@@ -7,6 +7,7 @@ unprotected > good. The definitions are in ``docs/reference/metrics.md``.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import partial
 from types import MappingProxyType
 from typing import Final, Literal
 
@@ -19,7 +20,7 @@ from sengu.models.base.stores.failover import Manager
 from sengu.models.base.stores.store import Store
 from sengu.sim.engine import Kernel
 from sengu.sim.network import Network
-from sengu.sim.state import Entity, computed
+from sengu.sim.state import Derived, Entity, computed
 
 AvailabilityClass = Literal["split-brain", "down", "degraded", "unprotected", "good"]
 
@@ -36,6 +37,7 @@ class ServiceState(Entity):
     pools: Final[Mapping[str, tuple[Pool, ...]]]
     """The pools of all instances, by store."""
     published: Final[tuple[PublishedName, ...]]
+    _split_writes: Final[tuple[Derived[bool], ...]]
 
     def __init__(
         self,
@@ -58,6 +60,10 @@ class ServiceState(Entity):
             name: tuple(pool for pool in pools if pool.store == name) for name in managers
         }
         self.published = published
+        self._split_writes = tuple(
+            Derived(kernel, f"service/{name}", partial(_has_split_writes, store, self.pools[name]))
+            for name, store in self.stores.items()
+        )
 
     @computed
     def accepting_masters(self) -> tuple[Server, ...]:
@@ -70,10 +76,7 @@ class ServiceState(Entity):
 
         The writers of one multi-primary component count as one master.
         """
-        return any(
-            len({self.stores[name].co_writers(server) for server in _find_write_targets(pools)}) > 1
-            for name, pools in self.pools.items()
-        )
+        return any(is_split.value for is_split in self._split_writes)
 
     @computed
     def success_shares(self) -> Mapping[str, float]:
@@ -137,9 +140,13 @@ def _success_share(group: tuple[Application, ...]) -> float:
     return served / sum(instance.request_weight for instance in in_rotation) if served else 0.0
 
 
-def _find_write_targets(pools: tuple[Pool, ...]) -> set[Server]:
-    """Return the servers that acknowledge writes from these pools."""
-    return {server for pool in pools for server, _ in pool.write_shares if server.accepts_writes}
+def _has_split_writes(store: Store, pools: tuple[Pool, ...]) -> bool:
+    """Return whether two masters of a store acknowledge writes from these pools."""
+    reached = dict.fromkeys(server for pool in pools for server, _ in pool.write_shares)
+    return (
+        len(reached) > 1
+        and len({store.co_writers(server) for server in reached if server.accepts_writes}) > 1
+    )
 
 
 def _has_spare(group: tuple[Application, ...]) -> bool:

@@ -15,6 +15,8 @@ from pathlib import Path
 
 import pytest
 
+from sengu.experiments.simulation.recording import garbage
+from sengu.experiments.simulation.recording.driven_world import Resettable
 from sengu.experiments.simulation.recording.garbage import collect_after_run, collect_between_runs
 from sengu.experiments.study import worker_map
 from sengu.experiments.study.container import Limits, read_limits
@@ -50,6 +52,19 @@ def test_a_worker_collects_after_each_run() -> None:
     collect_between_runs()
     collect_after_run()
     assert uncollected() is None
+
+
+@pytest.mark.usefixtures("manual_gc")
+def test_discarded_worlds_are_freed_when_memory_has_grown(monkeypatch: pytest.MonkeyPatch) -> None:
+    """If this fails, every world that a long analysis has dropped would stay in memory."""
+    collect_between_runs()
+    monkeypatch.setattr(garbage, "_blocks_in_use", sys.getallocatedblocks())
+    discarded = weakref.ref(Resettable(Cycle).reset())
+    Resettable(Cycle)
+    assert discarded() is not None
+    monkeypatch.setattr(garbage, "_blocks_in_use", sys.getallocatedblocks() // 2)
+    Resettable(Cycle)
+    assert discarded() is None
 
 
 @pytest.mark.usefixtures("manual_gc")
