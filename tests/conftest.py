@@ -11,6 +11,7 @@ from contextlib import ExitStack, suppress
 import pytest
 from hypothesis import settings
 
+from sengu.experiments.annual.batches import forget_outcomes
 from sengu.experiments.api import progress
 from sengu.experiments.simulation.recording.garbage import collect_between_runs, freeze_modules
 from sengu.sim.state import enforce_rules
@@ -49,9 +50,20 @@ def pytest_collection_finish() -> None:
 
 
 @pytest.fixture(autouse=True)
-def _no_time_estimates(monkeypatch: pytest.MonkeyPatch) -> None:
+def _no_time_estimates() -> Iterator[None]:
     """Keep the speed of the machine out of stderr: only a slow one would print an estimate."""
-    monkeypatch.setattr(progress, "_WARM_UP_S", math.inf)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(progress, "_WARM_UP_S", math.inf)
+        yield
+
+
+@pytest.fixture(autouse=True)
+def _unpatched_outcomes(request: pytest.FixtureRequest) -> Iterator[None]:
+    """Let tests share their simulated incidents, except those that may patch a model."""
+    forget = forget_outcomes if "monkeypatch" in request.fixturenames else lambda: None
+    forget()
+    yield
+    forget()
 
 
 @pytest.fixture

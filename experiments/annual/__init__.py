@@ -11,14 +11,16 @@ summary.py       the result in the form that tables and figures of studies take
 harm.py          the harms that are measured
 sources.py       the recurring faults of a design under a profile
 
-integration.py   explores the states, and allocates incidents where they reduce the error most
+integration.py   builds the table, and allocates incidents where they reduce the error most
+chains.py        explores the states of one part of a design; joint.py: those of several parts
 cells.py         the incidents of one fault in one state
 overlaps.py      the correction for two faults at once
 sampling.py      quasi-random points, and the durations that they select
+batches.py       spreads incidents over workers, and remembers their outcomes
 incidents.py     simulates one incident
 
 table.py         the simulated incidents as arrays
 model.py         how often each of them occurs, with the sampling error
-lives.py         draws service lives from them
+walk.py          draws faults and follows the states; lives.py: their harm
 distribution.py  risks and percentiles, of drawn or of whole years
 """

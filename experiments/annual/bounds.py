@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from math import hypot
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -49,9 +50,21 @@ class Figure(NamedTuple):
         return Interval(value, low, high, method, n, n, is_rough, period=period)
 
     def minus(self, other: Figure, n: int, period: str = INCIDENT) -> Interval:
-        """Return the paired difference with its 95 % confidence interval."""
+        """Return the difference of the two values, with its 95 % confidence interval.
+
+        Errors that both figures share cancel, and so do outcomes that both may have missed. Neither
+        bound is further away than it would be for independent figures (G. Zou and A. Donner,
+        "Construction of confidence limits about effect measures", Stat. Med. 27, 2008).
+        """
         difference = self.value - other.value
-        reach = _NORMAL_975 * float(np.sqrt(np.mean((self.errors - other.errors) ** 2)))
+        paired = _NORMAL_975 * float(np.sqrt(np.mean((self.errors - other.errors) ** 2)))
+
+        def reach(larger: Figure, smaller: Figure) -> float:
+            hidden = _NEVER_SEEN * max(0.0, larger.hidden - smaller.hidden)
+            above = (larger.interval(n).high or 0.0) - larger.value
+            below = smaller.value - (smaller.interval(n).low or 0.0)
+            return min(hypot(paired, hidden), hypot(above, below))
+
+        low, high = difference - reach(other, self), difference + reach(self, other)
         method = "normal, paired multiplier bootstrap"
-        low, high = difference - reach, difference + reach
         return Interval(difference, low, high, method, n, None, period=period)

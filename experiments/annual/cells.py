@@ -2,23 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Generator
+from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
 import numpy as np
 
+from sengu.experiments.annual.batches import Steps
 from sengu.experiments.annual.harm import (
     COUNTS,
     DOWN,
     LONG,
     MEASURED,
     SPLIT,
+    Columns,
     Floats,
     count_long_split_brains,
-    harm_names,
     to_vector,
 )
-from sengu.experiments.annual.incidents import History, Outcome
+from sengu.experiments.annual.incidents import History, Incident, Outcome, Setup, Subjects
 from sengu.experiments.annual.sampling import (
     Injection,
     PointSequence,
@@ -48,7 +50,8 @@ _SWITCHING_S: Final = 30.0
 
 _FAILOVERS: Final = [MEASURED.index(name) for name in ("failovers_true", "failovers_false")]
 
-Simulate = Callable[[History, Injection], Outcome]
+Numbering = Callable[[RestState], int]
+"""Returns the index of a state in the table."""
 
 
 class Point(NamedTuple):
@@ -60,14 +63,38 @@ class Point(NamedTuple):
     outcome: Outcome
 
 
-def choose_history(histories: list[History], index: int, coordinate: float) -> History:
-    """Return the world for a point.
+@dataclass(eq=False)
+class Stratum:
+    """A state, and the worlds that represent it.
 
-    Worlds in the same state still differ, for example in the leader of etcd, and in the offset
-    between two timers of equal period. Each costs a checkpoint, so only larger samples use more.
+    Attributes:
+        setup: the design in which its incidents are simulated.
+        subjects: whose state they report.
+        state: the state of those subjects before an incident.
+        key: names its random numbers.
+        histories: the ways to reach it.
+        is_pooled: the histories are a sample of many states, and not variants of one.
+        cells: the cell of each representative source, by its index.
     """
-    available = histories[: max(FIRST_SIZE, index.bit_length() + 1, index // 2)]
-    return available[int(coordinate * len(available))]
+
+    setup: Setup
+    subjects: Subjects
+    state: RestState
+    key: tuple[str, ...]
+    histories: list[History]
+    is_pooled: bool = False
+    cells: dict[int, Cell] = field(default_factory=dict)
+
+    def plan(self, injection: Injection, index: int, coordinate: float) -> Incident:
+        """Return the incident of a point.
+
+        Worlds in the same state still differ, for example in the leader of etcd, and in the offset
+        between two timers of equal period. Each costs a checkpoint, so larger samples use more.
+        """
+        count = None if self.is_pooled else max(FIRST_SIZE, index.bit_length() + 1, index // 2)
+        available = self.histories[:count]
+        history = available[int(coordinate * len(available))]
+        return Incident(self.setup, self.subjects, history, injection)
 
 
 class Cell:
@@ -76,29 +103,69 @@ class Cell:
     A severe *probe* comes first. If it has no effect, the cell starts without a sample.
 
     Attributes:
-        state: the state before each incident.
+        stratum: the state before each incident.
         number: the index of the source.
+        moves_only: only the transitions count, since other cells measure the harm.
         points: the sample, ordered by position.
     """
 
-    def __init__(self, state: RestState, number: int, source: IncidentSource, seed: int) -> None:
-        self.state, self.number, self.source = state, number, source
-        self._key = source.name, *state.masters
-        self._sequence = PointSequence(seed, *self._key)
+    def __init__(
+        self,
+        stratum: Stratum,
+        number: int,
+        source: IncidentSource,
+        on_outcome: Callable[[Cell, Incident, Outcome], None] | None = None,
+        *,
+        moves_only: bool = False,
+    ) -> None:
+        self.stratum, self.number, self.source = stratum, number, source
+        self._on_outcome, self.moves_only = on_outcome, moves_only
+        self._key = source.name, *stratum.key
+        self._sequence = PointSequence(stratum.setup.seed, *self._key)
         self.points: list[Point] = []
+        self._sample: tuple[object, CellSample] | None = None
 
-    def run_probe(self, histories: list[History], simulate: Simulate) -> None:
-        """Simulate the probe."""
-        injection, position = select_probe(self.number, self.source, self._sequence.nonce(-1))
-        history = choose_history(histories, 0, self._sequence.coordinate(-1, 1))
-        self.probe = Point(position, -1, 0.0, simulate(history, injection))
+    def explore(self) -> Steps:
+        """Simulate the probe and, unless it is harmless, the first sample."""
+        injection = select_probe(self.source, self._sequence.nonce(-1))
         self._probe_quantile = injection.quantile
+        (self.probe,) = yield from self._simulate({-1: injection})
+        if not self.is_harmless:
+            yield from self.refine()
+
+    def refine(self) -> Steps:
+        """Double the sample."""
+        sequence, size = self._sequence, len(self.points)
+        injections, places = {}, []
+        for index in range(size, max(FIRST_SIZE, 2 * size)):
+            position, hosts = sequence.position(index), sequence.coordinate(index, 0)
+            injections[index], ratio = select_injection(
+                self.source, position, hosts, sequence.nonce(index)
+            )
+            places.append((position, index, ratio))
+        outcomes = yield from self._simulate(injections)
+        self.points += (Point(*place, out) for place, out in zip(places, outcomes, strict=True))
+        self.points.sort(key=lambda point: point.position)
+
+    def _simulate(
+        self, injections: dict[int, Injection]
+    ) -> Generator[list[Incident], list[Outcome], list[Outcome]]:
+        incidents = [
+            self.stratum.plan(injection, max(0, index), self._sequence.coordinate(index, 1))
+            for index, injection in injections.items()
+        ]
+        outcomes = yield incidents
+        if self._on_outcome:
+            for incident, outcome in zip(incidents, outcomes, strict=True):
+                self._on_outcome(self, incident, outcome)
+        return outcomes
 
     @property
     def is_harmless(self) -> bool:
         """Whether no incident so far had any effect."""
-        outcomes = (point.outcome for point in (self.probe, *self.points))
-        return not any(outcome.harm.any() or outcome.state != self.state for outcome in outcomes)
+        harms = _FAILOVERS if self.moves_only else slice(None)
+        outcomes = (self.probe, *(point.outcome for point in self.points))
+        return not any(out.harm[harms].any() or out.state != self.stratum.state for out in outcomes)
 
     @property
     def weights(self) -> Floats:
@@ -110,7 +177,7 @@ class Cell:
         """The mean time from the fault until the world is at rest; a guess without a sample."""
         if self.points:
             return float(self.weights @ [point.outcome.duration_s for point in self.points])
-        duration, probed_s = self.source.duration, self.probe.outcome.duration_s
+        duration, probed_s = self.source.duration, self.probe.duration_s
         if duration is None or self._probe_quantile is None:
             return probed_s
         # Timers that a long fault leaves running are not started by one that is over at once.
@@ -121,47 +188,36 @@ class Cell:
     def refinement_cost(self) -> int:
         """The expected cost of doubling the sample, in kernel events."""
         costs = sum(point.outcome.cost for point in self.points)
-        return costs or FIRST_SIZE * self.probe.outcome.cost
+        return costs or FIRST_SIZE * self.probe.cost
 
-    def refine(self, histories: list[History], simulate: Simulate) -> None:
-        """Double the sample."""
-        sequence, size = self._sequence, len(self.points)
-        for index in range(size, max(FIRST_SIZE, 2 * size)):
-            position, hosts = sequence.position(index), sequence.coordinate(index, 0)
-            injection, ratio = select_injection(
-                self.number, self.source, position, hosts, sequence.nonce(index)
+    def to_sample(self, numbering: Numbering, columns: Columns) -> CellSample:
+        """Return the sample as arrays; it is cached until the sample or the numbering changes."""
+        if self._sample is None or self._sample[0] != (len(self.points), numbering):
+            outcomes = [point.outcome for point in self.points]
+            harms = np.array([out.harm for out in outcomes]).reshape(-1, self.probe.harm.size)
+            hidden_harms, hidden_counts = self._hidden_outcomes(harms, columns)
+            sample = CellSample(
+                numbering(self.stratum.state),
+                self.number,
+                self._key,
+                np.array([point.place for point in self.points], dtype=np.int64),
+                np.array([point.likelihood_ratio for point in self.points]),
+                columns.widen(harms) * (not self.moves_only),
+                np.array([numbering(outcome.state) for outcome in outcomes], dtype=np.int64),
+                hidden_harms * (not self.moves_only),
+                hidden_counts,
             )
-            history = choose_history(histories, index, sequence.coordinate(index, 1))
-            self.points.append(Point(position, index, ratio, simulate(history, injection)))
-        self.points.sort(key=lambda point: point.position)
+            self._sample = (len(self.points), numbering), sample
+        return self._sample[1]
 
-    def to_sample(
-        self, number_of: Callable[[RestState], int], write_rates: dict[str, float]
-    ) -> CellSample:
-        """Return the sample as arrays; ``write_rates`` are the writes a second to each store."""
-        outcomes = [point.outcome for point in self.points]
-        width = len(harm_names(tuple(write_rates)))
-        harms = np.array([outcome.harm for outcome in outcomes]).reshape(-1, width)
-        return CellSample(
-            number_of(self.state),
-            self.number,
-            self._key,
-            np.array([point.place for point in self.points], dtype=np.int64),
-            np.array([point.likelihood_ratio for point in self.points]),
-            harms,
-            np.array([number_of(outcome.state) for outcome in outcomes], dtype=np.int64),
-            *self._hidden_outcomes(harms, write_rates),
-        )
-
-    def _hidden_outcomes(
-        self, harms: Floats, write_rates: dict[str, float]
-    ) -> tuple[Floats, Floats]:
+    def _hidden_outcomes(self, harms: Floats, columns: Columns) -> tuple[Floats, Floats]:
         """Return the harms and the counts of what the sample may have missed.
 
         These are an outage until the fault's end, a split brain, and last a move to another state.
         Only a transient fault leaves two masters with clients for its whole duration.
         """
-        source, seen = self.source, np.vstack([harms, self.probe.outcome.harm])
+        write_rates = columns.write_rates
+        source, seen = self.source, np.vstack([harms, self.probe.harm])
         fails_over, has_downtime = bool(seen[:, _FAILOVERS].any()), bool(seen[:, DOWN].any())
         lasts_s = source.duration.mean_s if source.duration else self.mean_duration_s
         mean_down_s = float(self.weights @ harms[:, DOWN])
@@ -177,7 +233,7 @@ class Cell:
         split |= dict.fromkeys((*COUNTS, "needless_failovers"), 1.0)
         split |= dict.fromkeys(("split_brain_s", "split_written_s"), split_s * bool(write_rates))
         split["writes_lost"] = written_s * max(write_rates.values(), default=0.0)
-        vectors = np.array([to_vector(harm, tuple(write_rates)) for harm in (outage, split, {})])
+        vectors = np.array([to_vector(harm, columns.stores) for harm in (outage, split, {})])
         vectors[:, LONG] = count_long_split_brains(vectors)
         counts = np.where([has_downtime or fails_over, fails_over], _PLAUSIBLE, _IMPLAUSIBLE)
         return vectors, np.append(counts, _PLAUSIBLE * fails_over)

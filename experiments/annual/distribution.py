@@ -127,15 +127,13 @@ class DrawnYears(HarmDistribution):
     ) -> Interval:
         return self.probability(amount, per_year, measure).interval(self._size, largest=1.0)
 
-    def probability(
-        self, amount: float, per_year: int, measure: Measure, model: AnnualModel | None = None
-    ) -> Figure:
-        """Return `exceedance` as a figure; ``model`` is a part of the sample, for a comparison.
+    def probability(self, amount: float, per_year: int, measure: Measure) -> Figure:
+        """Return `exceedance` as a figure.
 
         An incident's influence is the probability that it tips a period over the amount (the Mecke
         formula).
         """
-        values, model = measure(self.harms), model or self.model
+        values, model = measure(self.harms), self.model
         if (key := (amount, per_year, values.tobytes())) not in self._tallies:
             if len(self._tallies) == _MAX_TALLIES:
                 self._tallies.clear()
@@ -149,7 +147,6 @@ class DrawnYears(HarmDistribution):
             return shares
 
         slopes = influence(model.harms)
-        p += float(model.frequencies @ slopes - self.model.frequencies @ influence(self.harms))
         drawing_error = random_signs(1, "drawn", f"{p:.6g}")[:, 0] * error
         hidden = float(np.linalg.norm(model.hidden_frequencies * influence(model.hidden_harms)))
         return Figure(p if p > 1e-12 else 0.0, model.deviations @ slopes + drawing_error, hidden)

@@ -18,7 +18,7 @@ from sengu.experiments.annual.harm import (
     coefficients_of,
     count_long_split_brains,
 )
-from sengu.experiments.annual.model import REPLICATES, AnnualModel
+from sengu.experiments.annual.model import REPLICATES
 from sengu.experiments.annual.released import MeanYear, list_years
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.results.assumed_parts import assumed_targets
@@ -229,28 +229,18 @@ class YearlyTotal:
 
     def reduction(self, harm: str, baseline: YearlyTotal) -> Interval:
         """Return how much less of a harm there is than in ``baseline``, with its 95 % interval."""
-        figures = [baseline.figure_of(harm), self.figure_of(harm)]
-        if models := _pair_models(baseline, self):
-            figures = [
-                Figure(float(model.frequencies @ values), model.deviations @ values)
-                for model in models
-                for values in [model.harms @ coefficients_of(harm, model.table.stores)]
-            ]
         size = min(self.sample_size, baseline.sample_size)
-        return figures[0].minus(figures[1], size, self._period)
+        return baseline.figure_of(harm).minus(self.figure_of(harm), size, self._period)
 
     def risk_reduction(
         self, baseline: YearlyTotal, longer_than_s: float = LONG_SPLIT_BRAIN_S
     ) -> Interval:
         """Return how much lower the split-brain risk is than in ``baseline``."""
-        if not (models := _pair_models(baseline, self)):
+        first, second = baseline.distribution, self.distribution
+        if not (isinstance(first, DrawnYears) and isinstance(second, DrawnYears)):
             return difference_of_means(baseline.risk(longer_than_s), self.risk(longer_than_s))
         count = partial(count_long_split_brains, longer_than_s=longer_than_s)
-        before, after = (
-            year.distribution.probability(0.5, 1, count, model)
-            for year, model in zip((baseline, self), models, strict=True)
-            if isinstance(year.distribution, DrawnYears)
-        )
+        before, after = (years.probability(0.5, 1, count) for years in (first, second))
         return before.minus(after, min(self.sample_size, baseline.sample_size))
 
     def excess(
@@ -336,11 +326,3 @@ def _choose_formatter(harm: str) -> Formatter:
 def _largest(harm: str) -> float:
     """Return the most of a harm that a year can have."""
     return YEAR_S if harm.partition(":")[0].endswith("_s") else np.inf
-
-
-def _pair_models(first: YearlyTotal, second: YearlyTotal) -> tuple[AnnualModel, ...]:
-    """Return the parts of two samples to compare; nothing unless both are tables of incidents."""
-    one, other = first.distribution, second.distribution
-    if isinstance(one, DrawnYears) and isinstance(other, DrawnYears):
-        return one.model.paired_with(other.model), other.model.paired_with(one.model)
-    return ()

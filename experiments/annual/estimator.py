@@ -7,21 +7,23 @@ from typing import Final
 
 import numpy as np
 
+from sengu.experiments.annual.batches import MapTasks
 from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal, rank_by_harm
 from sengu.experiments.annual.harm import DOWN
-from sengu.experiments.annual.incidents import NotIntegrable
+from sengu.experiments.annual.incidents import NotIntegrable, release_worlds
 from sengu.experiments.annual.integration import Effort, Integration
 from sengu.experiments.annual.model import AnnualModel
-from sengu.experiments.annual.sources import IncidentSource, list_sources
+from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.annual.table import IncidentTable
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
-from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.distributions import Replay
 
-FULL: Final = Effort(0.04, max_events=100_000, min_occupancy=0.005, overtime=3, years=100)
+FULL: Final = Effort(
+    0.04, max_events=100_000, min_occupancy=0.005, overtime=3, years=100, joint_worlds=32
+)
 """Heuristic: the effort of every figure that is printed. 10,000 events take about a CPU second."""
 
 ROUGH: Final = Effort(0.15, max_events=12_000, min_occupancy=0.05)
@@ -41,49 +43,34 @@ def count_fallback_years(sources: Sequence[IncidentSource], *, rough: bool) -> i
     return max(2, round(years / excess))
 
 
-class AnnualEstimator:
-    """The builder of a table of incidents; the full table extends the sample of a rough one."""
+def build_table(
+    design: DesignSpec,
+    profile: ProfileSpec,
+    seed: int,
+    rates: Sequence[list[IncidentSource]],
+    *,
+    rough: bool = False,
+    map_over: MapTasks = map,
+    on_progress: OnProgress = lambda share: None,
+) -> IncidentTable:
+    """Simulate the incidents of a design; raises NotIntegrable if the model does not apply.
 
-    def __init__(
-        self,
-        design: DesignSpec,
-        profile: ProfileSpec,
-        seed: int = 0,
-        sources: list[IncidentSource] | None = None,
-    ) -> None:
-        self._design, self._profile, self._seed = design, profile, seed
-        self._sources = list_sources(design, profile) if sources is None else sources
-        self._integration: Integration | None = None
-
-    def tabulate(
-        self,
-        on_progress: OnProgress = lambda share: None,
-        *,
-        rough: bool = False,
-        other_rates: Sequence[list[IncidentSource]] = (),
-    ) -> IncidentTable:
-        """Simulate the incidents; raises NotIntegrable if the model does not apply.
-
-        ``other_rates`` are the same sources at further rates that the table must serve.
-        """
-        require_integrable(self._design, self._sources)
-        integration, self._integration = self._integration, None
-        try:
-            if integration is None:
-                integration = Integration(self._design, self._profile, self._sources, self._seed)
-                integration.planned_cost = (ROUGH if rough else FULL).max_events
-                integration.run(ROUGH, on_progress)
-            if rough:
-                self._integration = integration
-                return integration.table()
-            integration.run(FULL, on_progress)
-            for integration.sources in other_rates:
-                more = integration.cost + FULL.max_events // len(other_rates)
-                integration.run(FULL._replace(max_events=more, overtime=1), on_progress)
-            return integration.table()
-        finally:
-            integration = None  # The collection must be able to free its worlds.
-            collect_after_run()
+    ``rates`` are its sources at each set of rates that the table must serve. The result does not
+    depend on ``map_over``, which spreads the incidents over workers.
+    """
+    by_rate = sorted(rates, key=lambda sources: -sum(source.per_year for source in sources))
+    highest, *others = {tuple(s.per_year for s in sources): sources for sources in by_rate}.values()
+    require_integrable(design, highest)
+    try:
+        integration = Integration(design, profile, highest, seed, map_over)
+        integration.run(ROUGH if rough else FULL, on_progress)
+        if others:
+            integration.sources = others[-1]
+            more = integration.cost + FULL.max_events
+            integration.run(FULL._replace(max_events=more, overtime=1), on_progress)
+        return integration.table()
+    finally:
+        release_worlds()
 
 
 def require_integrable(design: DesignSpec, sources: Sequence[IncidentSource]) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import cache
-from typing import Final
+from typing import Final, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
@@ -65,6 +65,29 @@ def harm_names(stores: tuple[str, ...]) -> tuple[str, ...]:
 def to_vector(harms: dict[str, float], stores: tuple[str, ...]) -> Floats:
     """Return the harm vector with these entries; the others are 0."""
     return np.array([harms.get(name, 0.0) for name in harm_names(stores)], dtype=np.float64)
+
+
+class Columns(NamedTuple):
+    """How the harm vectors of a part's smaller design fit into those of the whole design.
+
+    Attributes:
+        stores: the data stores of the whole design.
+        simulated: those of the smaller design.
+        write_rates: the writes a second to each store that the part's faults can harm.
+    """
+
+    stores: tuple[str, ...]
+    simulated: tuple[str, ...]
+    write_rates: dict[str, float]
+
+    def widen(self, harms: Floats) -> Floats:
+        """Convert harm vectors of the smaller design."""
+        return harms @ _embedding(self.simulated, self.stores)
+
+
+@cache
+def _embedding(simulated: tuple[str, ...], stores: tuple[str, ...]) -> Floats:
+    return np.equal.outer(harm_names(simulated), harm_names(stores)).astype(np.float64)
 
 
 def count_long_split_brains(harms: Floats, longer_than_s: float = LONG_SPLIT_BRAIN_S) -> Floats:

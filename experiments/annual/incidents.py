@@ -2,26 +2,31 @@
 
 from __future__ import annotations
 
-from functools import partial
+import gc
+from collections.abc import Iterator, Mapping, Sequence
+from hashlib import sha256
+from itertools import chain
 from typing import Final, NamedTuple
 
 from sengu.experiments.annual.harm import LONG, Floats, count_long_split_brains, read_harm
 from sengu.experiments.annual.sampling import Injection
-from sengu.experiments.annual.sources import IncidentSource
+from sengu.experiments.annual.sources import IncidentSource, read_sources
 from sengu.experiments.simulation.recording.driven_world import (
     DrivenWorld,
     Resettable,
     RunConfig,
     build_run,
 )
-from sengu.experiments.simulation.recording.garbage import collect_after_trial
+from sengu.experiments.simulation.recording.garbage import collect_after_run, collect_after_trial
 from sengu.experiments.simulation.recording.rest_state import RestState, read_rest_state
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.simulation.world.patch_days import begin_round
+from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.profile import DAY_NS, ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.effects import site_fault_stream
 from sengu.sim.clock import FOREVER_NS, to_seconds
+from sengu.sim.process_lock import exclusive
 
 _SETTLING_NS: Final = 7 * DAY_NS
 _SETTLING_EVENTS: Final = 1000
@@ -39,8 +44,11 @@ _GAP_NS: Final = (DAY_NS, 13 * DAY_NS)
 _GRID_NS: Final = 30 * DAY_NS
 """A gap starts at a multiple of this, so that similar designs meet the same timer phases."""
 
-_MAX_CHECKPOINTS: Final = 64
-"""A checkpoint of the largest shipped design takes about 4 MB."""
+_MAX_HOSTS: Final = 2500
+"""The hosts of all checkpoints that a process keeps; a world counts as ten more than it has."""
+
+_STEPS_PER_PART: Final = 3
+"""Heuristic: the most faults for each part on the way to a joint state."""
 
 _RESET_COST: Final = 20
 """Measured: restoring a checkpoint and reading the result take as long as this many events."""
@@ -50,11 +58,55 @@ class NotIntegrable(Exception):
     """The annual figures cannot be derived from single incidents; the message says why."""
 
 
+class Setup:
+    """A design under a profile, with a seed. Equal setups share their worlds and outcomes."""
+
+    def __init__(self, design: DesignSpec, profile: ProfileSpec, seed: int) -> None:
+        self.design, self.profile, self.seed = design, profile, seed
+        text = f"{design.model_dump_json()} {profile.model_dump_json()} {seed}"
+        self._digest = sha256(text.encode()).digest()
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Setup) and other._digest == self._digest
+
+    def __hash__(self) -> int:
+        return hash(self._digest)
+
+
+Subjects = frozenset[str] | None
+"""The result of `DesignParts.subjects_of`: whose state is read."""
+
+
+class Rule(NamedTuple):
+    """A step towards a joint state: a fault to inject while a part is in some state."""
+
+    subjects: Subjects
+    state: RestState
+    injection: Injection
+
+
 class History(NamedTuple):
-    """A way to reach a state: the replication number of a world, and the faults since its start."""
+    """A way to reach a state.
+
+    Attributes:
+        replication: the replication number of a new world.
+        injections: the faults since its start.
+        rules: more faults follow while one of these applies; an earlier rule takes precedence.
+    """
 
     replication: int
     injections: tuple[Injection, ...] = ()
+    rules: tuple[Rule, ...] = ()
+
+
+class Incident(NamedTuple):
+    """An incident to simulate; ``second`` is an overlapping fault, after a delay in ns."""
+
+    setup: Setup
+    subjects: Subjects
+    history: History
+    first: Injection
+    second: tuple[int, Injection] | None = None
 
 
 class Outcome(NamedTuple):
@@ -75,91 +127,130 @@ class Outcome(NamedTuple):
     cost: int
 
 
-class IncidentRunner:
-    """Simulates the incidents of one design; ``cost`` is the work so far, in kernel events."""
+class Outline(NamedTuple):
+    """The initial state of a setup, its sources' names, and the writes a second to each store."""
 
-    def __init__(
-        self, design: DesignSpec, profile: ProfileSpec, sources: list[IncidentSource], seed: int
-    ) -> None:
-        self._order = partial(RunConfig, "", design, "", profile, seed)
-        self._design, self._sources = design, sources
-        self._worlds: dict[History, Resettable[DrivenWorld]] = {}
-        self.cost = 0
+    state: RestState
+    sources: frozenset[str]
+    write_rates: dict[str, float]
 
-    def initial_state(self) -> RestState:
-        """Return the state that the design file describes."""
-        return read_rest_state(self._restore(History(0)).world)
 
-    def write_rates(self) -> dict[str, float]:
-        """Return the writes a second to each data store."""
-        world = self._restore(History(0)).world
-        rates = dict.fromkeys(world.stores, 0.0)
-        for instance in world.instances:
-            for pool in instance.pools:
-                rates[pool.store] += pool.spec.write_rate
-        return rates
+class _Stage(NamedTuple):
+    """A world at rest, and the sources of its faults by name."""
 
-    def run(
-        self, history: History, first: Injection, second: tuple[int, Injection] | None = None
-    ) -> Outcome:
-        """Simulate an incident; ``second`` is an overlapping fault, after a delay in ns.
+    run: Resettable[DrivenWorld]
+    sources: dict[str, IncidentSource]
 
-        Raises NotIntegrable if the design does not recover from a single fault. The harm of a pair
-        counts for at most `_SETTLING_NS` after its faults: whole years would be too few to meet it.
-        """
-        run = self._restore(history)
-        collect_after_trial()
-        _wait(run, first)
-        start_ns, events, before = run.kernel.now, run.kernel.events, _harm_so_far(run)
-        self._inject(run, first)
-        if second:
-            run.kernel.run_until(start_ns + second[0])
-            self._inject(run, second[1])
-        while run.world.board.active and run.kernel.next_due_ns() is not None:
-            run.kernel.step()
-        active_s = to_seconds(run.kernel.now - start_ns)
-        if second:
-            run.kernel.run_until(run.kernel.now + _SETTLING_NS)
-        else:
-            _run_to_rest(run)
-        cost = _RESET_COST + run.kernel.events - events
-        self.cost += cost
-        # Differences of running totals leave rounding errors.
-        harm = (_harm_so_far(run) - before).round(6)
-        harm[LONG] = count_long_split_brains(harm)
-        return Outcome(
-            harm, read_rest_state(run.world), to_seconds(run.kernel.now - start_ns), active_s, cost
-        )
 
-    def _restore(self, history: History) -> DrivenWorld:
-        world = self._worlds.pop(history, None) or Resettable(partial(self._replay, history))
-        self._worlds[history] = world
-        if len(self._worlds) > _MAX_CHECKPOINTS:
-            del self._worlds[next(iter(self._worlds))]
-        return world.reset()
+_stages: dict[tuple[Setup, History], _Stage] = {}
+"""The worlds of this process, the most recently used last."""
 
-    def _replay(self, history: History) -> DrivenWorld:
-        run = build_run(self._order(history.replication), driven=True)
+
+@exclusive
+def read_outline(setup: Setup, subjects: Subjects) -> Outline:
+    """Describe the world that the design file states. Raises ValueError for an unknown target."""
+    stage = _find_stage(setup, History(0))
+    world = stage.run.reset().world
+    rates = dict.fromkeys(world.stores, 0.0)
+    for instance in world.instances:
+        for pool in instance.pools:
+            rates[pool.store] += pool.spec.write_rate
+    return Outline(read_rest_state(world, subjects), frozenset(stage.sources), rates)
+
+
+@exclusive
+def simulate(incident: Incident) -> Outcome:
+    """Simulate an incident; the outcome depends on nothing else.
+
+    Raises NotIntegrable if the design does not recover from a single fault. The harm of a pair
+    counts for at most `_SETTLING_NS` after its faults: whole years would be too few to meet it.
+    """
+    stage, second = _find_stage(incident.setup, incident.history), incident.second
+    run = stage.run.reset()
+    collect_after_trial()
+    _wait(run, incident.first)
+    start_ns, events, before = run.kernel.now, run.kernel.events, _harm_so_far(run)
+    _inject(run, stage.sources, incident.first)
+    if second:
+        run.kernel.run_until(start_ns + second[0])
+        _inject(run, stage.sources, second[1])
+    while run.world.board.active and run.kernel.next_due_ns() is not None:
+        run.kernel.step()
+    active_s = to_seconds(run.kernel.now - start_ns)
+    if second:
+        run.kernel.run_until(run.kernel.now + _SETTLING_NS)
+    else:
+        _run_to_rest(run)
+    # Differences of running totals leave rounding errors.
+    harm = (_harm_so_far(run) - before).round(6)
+    harm[LONG] = count_long_split_brains(harm)
+    state = read_rest_state(run.world, incident.subjects)
+    cost = _RESET_COST + run.kernel.events - events
+    return Outcome(harm, state, to_seconds(run.kernel.now - start_ns), active_s, cost)
+
+
+@exclusive
+def release_worlds() -> None:
+    """Free the worlds of this process."""
+    _stages.clear()
+    collect_after_run()
+
+
+def _find_stage(setup: Setup, history: History) -> _Stage:
+    stage = _stages.pop((setup, history), None) or _build_stage(setup, history)
+    _stages[setup, history] = stage
+    return stage
+
+
+def _build_stage(setup: Setup, history: History) -> _Stage:
+    if sum(len(kept.design.hosts) + 10 for kept, _ in _stages) > _MAX_HOSTS:
+        for key in [*_stages][: len(_stages) // 4 + 1]:
+            del _stages[key]
+        gc.unfreeze()
+        gc.collect()  # Worlds have reference cycles.
+    sources: dict[str, IncidentSource] = {}
+
+    def replay() -> DrivenWorld:
+        config = RunConfig("", setup.design, "", setup.profile, setup.seed, history.replication)
+        run = build_run(config, driven=True)
+        sources.update((source.name, source) for source in read_sources(run.world, setup.profile))
         for store in run.world.stores.values():
             store.use_mean_lag()  # Rare long lags cause most of the loss, and a sample misses them.
         _run_to_rest(run)
-        for injection in history.injections:
+        for injection in chain(history.injections, _follow(history.rules, run.world)):
             _wait(run, injection)
-            self._inject(run, injection)
+            _inject(run, sources, injection)
             _run_to_rest(run)
         return run
 
-    def _inject(self, run: DrivenWorld, injection: Injection) -> None:
-        source = self._sources[injection.source]
-        if work := source.planned:
-            begin_round(run.world, source.cause, work, resolve_targets(work, self._design))
-            run.kernel.run_until(run.kernel.now + 1)
+    return _Stage(Resettable(replay), sources)
+
+
+def _follow(rules: Sequence[Rule], world: World) -> Iterator[Injection]:
+    """Yield the fault of the first rule that applies, until none does.
+
+    A fault that touches several parts can undo the work of another rule, so the steps are limited.
+    The world is then in another state than intended, but in one that incidents do lead to.
+    """
+    parts = {rule.subjects for rule in rules}
+    for _ in range(_STEPS_PER_PART * len(parts)):
+        states = {subjects: read_rest_state(world, subjects) for subjects in parts}
+        applicable = (rule for rule in rules if states[rule.subjects] == rule.state)
+        if (rule := next(applicable, None)) is None:
             return
-        for host, is_affected in zip(source.exposed_hosts, injection.hosts, strict=True):
-            site_fault_stream(run.kernel, source.cause, source.target, host).put(
-                float(not is_affected)
-            )
-        run.trigger(source.number, injection.quantile)
+        yield rule.injection
+
+
+def _inject(run: DrivenWorld, sources: Mapping[str, IncidentSource], injection: Injection) -> None:
+    source = sources[injection.source]
+    if work := source.planned:
+        begin_round(run.world, source.cause, work, resolve_targets(work, run.world.service.design))
+        run.kernel.run_until(run.kernel.now + 1)
+        return
+    for host in source.exposed_hosts:
+        stream = site_fault_stream(run.kernel, source.cause, source.target, host)
+        stream.put(float(host in injection.spared))
+    run.trigger(source.number, injection.quantile)
 
 
 def _wait(run: DrivenWorld, injection: Injection) -> None:

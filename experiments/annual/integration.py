@@ -1,21 +1,21 @@
-"""Explore the states of a design, and simulate incidents where they reduce the error most.
+"""Build the table of incidents, and simulate more of them where they reduce the error most.
 
-Each round solves the model with the sample so far. It then either adds a state that the design is
-likely to reach, or doubles the samples with the best ratio of variance to cost (Neyman allocation).
-Work is counted in kernel events, so the result does not depend on the machine.
+Each round solves the model with the sample so far. It then either adds the states that the design
+is likely to reach, or doubles the samples with the best ratio of variance to cost (Neyman
+allocation). Work is counted in kernel events, so the result does not depend on the machine.
 """
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator
-from functools import cache, partial
-from itertools import pairwise
+from collections.abc import Callable, Iterator
+from itertools import accumulate, pairwise
 from typing import Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.annual.cells import Cell
+from sengu.experiments.annual.batches import BatchRunner, MapTasks, Steps, find_outline
+from sengu.experiments.annual.cells import Cell, Stratum
+from sengu.experiments.annual.chains import Chain
 from sengu.experiments.annual.harm import (
     DOWN,
     LONG,
@@ -26,33 +26,33 @@ from sengu.experiments.annual.harm import (
     Floats,
     harm_names,
 )
-from sengu.experiments.annual.incidents import History, IncidentRunner, NotIntegrable, Outcome
+from sengu.experiments.annual.incidents import NotIntegrable, Setup
+from sengu.experiments.annual.joint import JointStrata
 from sengu.experiments.annual.model import AnnualModel, pool_rates
 from sengu.experiments.annual.overlaps import Overlaps
-from sengu.experiments.annual.sampling import Injection
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample
-from sengu.experiments.results.statistics.markov_chain import occupancy
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
-from sengu.experiments.simulation.recording.rest_state import RestState
+from sengu.experiments.spec.parts import DesignParts
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_S, to_seconds
 
-_MAX_STATES: Final = 24
-_MAX_MOVING: Final = 5
-"""With more masters that move independently, the states would far exceed `_MAX_STATES`."""
-
-_MAX_UNEXPLORED: Final = 0.5
-"""Heuristic: the share of the service life that may follow a visit to an unexplored state."""
-
 _MAX_LOAD: Final = 0.1
-"""Heuristic: the mean number of active incidents, above which three at once begin to matter."""
+"""Heuristic: the mean number of active incidents in a part, above which three at once matter."""
 
-_FRESH_WORLDS: Final = 8
-_MAX_HISTORIES: Final = 16
-"""Heuristic: the most worlds that represent a state; the initial state starts with fresh ones."""
+_ROUND_VARIANCE, _ROUND_GROWTH = 0.6, 1.4
+"""Heuristic: a round is planned to cut the variance, or raise the cost, by at most this factor."""
+
+_ACCEPTABLE: Final = 2
+"""Heuristic: once the budget is spent, this multiple of the intended variance will do."""
+
+_OVERDRAFT: Final = 1.2
+"""Heuristic: the last doubling may exceed the budget by this factor."""
+
+_MIN_SHARE: Final = 1e-4
+"""Heuristic: a sample with a smaller share of the variance is not refined."""
 
 _TARGETED: Final = [DOWN, SPLIT, LOST, LONG, MEASURED.index("false_removals")]
 _TOLERANCES: Final = np.array([1.0, 2.0, 3.0, 1.5, 3.0])
@@ -71,6 +71,7 @@ class Effort(NamedTuple):
         min_occupancy: a rarer state is not explored, and counts as the most similar one that is.
         overtime: the multiple of ``max_events`` that a larger error justifies.
         years: the number of whole years where the model does not apply.
+        joint_worlds: the size of the sample of joint states, if the design has several parts.
     """
 
     error_share: float
@@ -78,6 +79,7 @@ class Effort(NamedTuple):
     min_occupancy: float
     overtime: int = 1
     years: int = 2 * SERVICE_LIFE_YEARS
+    joint_worlds: int = 8
 
 
 class _Candidate(NamedTuple):
@@ -85,33 +87,42 @@ class _Candidate(NamedTuple):
 
     variances: Floats
     cost: int
-    refine: Callable[[], None]
+    refine: Callable[[], Steps]
 
 
 class Integration:
     """The growing table of incidents of one design under one profile.
 
     ``sources`` may be replaced by the same sources at other rates between two runs.
-    ``planned_cost`` is the expected total of `cost`.
     """
 
     def __init__(
-        self, design: DesignSpec, profile: ProfileSpec, sources: list[IncidentSource], seed: int
+        self,
+        design: DesignSpec,
+        profile: ProfileSpec,
+        sources: list[IncidentSource],
+        seed: int,
+        map_over: MapTasks = map,
     ) -> None:
-        self.sources, self._seed = sources, seed
-        self._runner = IncidentRunner(design, profile, sources, seed)
-        self._write_rates = self._runner.write_rates()
+        self.sources, self._runner = sources, BatchRunner(map_over)
         symmetry, firsts = HostSymmetry(design), dict[tuple[str, str], int]()
         self._representatives = tuple(
             firsts.setdefault((source.cause, symmetry.representative(source.target)), number)
             for number, source in enumerate(sources)
         )
-        self._cells: dict[RestState, dict[int, Cell]] = {}
-        self._samples: dict[Cell, CellSample] = {}
-        self._histories = defaultdict[RestState, list[History]](list)
-        self._origins: set[tuple[RestState, RestState, int]] = set()
+        whole, parts = Setup(design, profile, seed), DesignParts(design)
+        scopes = [parts.names if s.planned else parts.touched_by(s.target) for s in sources]
+        self._touches = np.array([[name in scope for scope in scopes] for name in parts.names])
+        wide = {number: sources[number] for number in firsts.values() if len(scopes[number]) > 1}
+        self._chains = [
+            Chain(whole, parts, name, own, frozenset(wide))
+            for name in parts.names
+            for own in [{n: sources[n] for n in firsts.values() if name in scopes[n]}]
+        ]
+        self._joint = JointStrata(whole, self._chains, wide)
+        self._stores = tuple(find_outline(whole, frozenset()).write_rates)
         self._overlaps: Overlaps | None = None
-        self._incidents = self._refinement_cost = self.planned_cost = 0
+        self._refinement_cost = self._planned_cost = 0
 
     @property
     def cost(self) -> int:
@@ -120,189 +131,140 @@ class Integration:
 
     @property
     def size(self) -> int:
-        """The incidents in the table, including pairs of faults."""
-        return self._incidents + (self._overlaps.size if self._overlaps else 0)
+        """The incidents in the table, including probes and pairs of faults."""
+        return self._count_incidents() + (self._overlaps.size if self._overlaps else 0)
 
     def run(self, effort: Effort, on_progress: Callable[[float], object]) -> None:
         """Sample until the effort is spent; a later call with more effort extends the sample.
 
         Raises NotIntegrable if the model does not apply.
         """
-        self._on_progress = on_progress
-        self.planned_cost = max(self.planned_cost, effort.max_events)
-        if not self._cells:
-            initial = self._runner.initial_state()
-            self._histories[initial] = [History(number) for number in range(_FRESH_WORLDS)]
-            self._explore(initial)
-        known = len(self._cells)
-        self._explore_likely_states(effort.min_occupancy)
-        if len(self._cells) > known:
-            self._overlaps = None  # Their sample lacks the new states.
-        while True:
-            self._explore_likely_states(effort.min_occupancy)
-            self._require_sparse_faults()
-            if self._overlaps is None:
-                self._overlaps = self._sample_overlaps()
-            if not self._refine(effort):
-                return
+        self._planned_cost = max(self._planned_cost, effort.max_events)
+        self._runner.on_progress = lambda: on_progress(min(1.0, self.cost / self._planned_cost))
+        while self._refine(effort, self._explore(effort)):
+            pass
 
     def table(self) -> IncidentTable:
         """Return the incidents so far."""
-        explored, stores = [*self._cells], tuple(self._write_rates)
-
-        @cache
-        def number_of(state: RestState) -> int:
-            return explored.index(min(explored, key=state.distance_to))
-
-        for cell in self._all_cells():
-            if cell not in self._samples or self._samples[cell].size < len(cell.points):
-                self._samples[cell] = cell.to_sample(number_of, self._write_rates)
-        no_pairs = np.zeros((0, 2), np.int64), np.zeros(0), np.zeros((0, len(harm_names(stores))))
+        *starts, end = accumulate((len(chain.strata) for chain in self._chains), initial=0)
+        blocks: list[Chain | JointStrata] = [*self._chains, self._joint]
+        samples = (block.to_samples(at) for block, at in zip(blocks, [*starts, end], strict=True))
+        width = len(harm_names(self._stores))
+        no_pairs = np.zeros((0, 2), np.int64), np.zeros(0), np.zeros((0, width))
         return IncidentTable(
-            stores,
-            tuple(state.masters for state in explored),
+            self._stores,
+            tuple(state.masters for chain in self._chains for state in chain.strata),
             self._representatives,
-            tuple(self._samples[cell] for cell in self._all_cells()),
+            tuple(sample for block in samples for sample in block),
             self._overlaps.to_sample() if self._overlaps else OverlapSample(*no_pairs),
-            self._incidents,
+            self._count_incidents(),
+            tuple(starts),
+            self._joint.number(starts),
         )
 
-    def _all_cells(self) -> Iterator[Cell]:
-        return (cell for cells in self._cells.values() for cell in cells.values())
+    def _strata(self) -> list[Stratum]:
+        """Return the states in the order of the table."""
+        strata = [stratum for chain in self._chains for stratum in chain.strata.values()]
+        return [*strata, *self._joint.strata.values()]
 
-    def _sample_overlaps(self) -> Overlaps | None:
-        """Return a first sample of overlapping faults; None if they are too rare to matter."""
-        model = AnnualModel(self.table(), self.sources)
-        cells = {
-            state: [cells[number] for number in self._representatives]
-            for state, cells in self._cells.items()
-        }
-        overlaps = Overlaps(cells, model.occupancy, self.sources, self._seed)
-        if overlaps.exposure_s <= _NEGLIGIBLE_OVERLAP * (model.frequencies @ model.harms[:, DOWN]):
-            return None
-        overlaps.refine(self._histories, self._runner)
-        return overlaps
+    def _cells(self) -> Iterator[Cell]:
+        return (cell for stratum in self._strata() for cell in stratum.cells.values())
 
-    # States ---------------------------------------------------------------------------------------
+    def _count_incidents(self) -> int:
+        return sum(1 + len(cell.points) for cell in self._cells() if hasattr(cell, "probe"))
 
-    def _explore(self, state: RestState) -> None:
-        """Probe each source in a state, and sample those that have an effect."""
-        self._cells[state] = {
-            number: Cell(state, number, self.sources[number], self._seed)
-            for number in dict.fromkeys(self._representatives)
-        }
-        self._samples.clear()  # Their targets may now have a more similar state.
-        simulate = partial(self._simulate, state)
-        for cell in self._cells[state].values():
-            cell.run_probe(self._histories[state], simulate)
-            if not cell.is_harmless:
-                cell.refine(self._histories[state], simulate)
-        self._require_sparse_faults()
+    # Exploration ----------------------------------------------------------------------------------
 
-    def _require_sparse_faults(self) -> None:
+    def _explore(self, effort: Effort) -> AnnualModel:
+        """Sample all states that have become likely, and the overlaps; return the model."""
         rates = pool_rates(self._representatives, self.sources)
-        for cells in self._cells.values():
-            busy_s = sum(rates[number] * cell.mean_duration_s for number, cell in cells.items())
-            if busy_s > _MAX_LOAD * YEAR_S:
+        while steps := [
+            step for chain in self._chains for step in chain.explore(rates, effort.min_occupancy)
+        ]:
+            self._run_exploration(steps, rates)
+        model = AnnualModel(self.table(), self.sources)
+        if len(self._chains) > 1 and self._joint.is_outdated(model):
+            self._run_exploration(self._joint.explore(model, effort.joint_worlds), rates)
+            model = AnnualModel(self.table(), self.sources)
+        if self._overlaps is None:
+            overlaps = self._plan_overlaps(model)
+            down_s = model.frequencies @ model.harms[:, DOWN]
+            if overlaps.exposure_s > _NEGLIGIBLE_OVERLAP * down_s:
+                self._runner.run([overlaps.refine()])
+                self._overlaps = overlaps
+                model = AnnualModel(self.table(), self.sources)
+        return model
+
+    def _run_exploration(self, steps: list[Steps], rates: Floats) -> None:
+        self._runner.run(steps)
+        for stratum in self._strata():
+            cells = stratum.cells.values()
+            if (
+                sum(rates[cell.number] * cell.mean_duration_s for cell in cells)
+                > _MAX_LOAD * YEAR_S
+            ):
                 raise NotIntegrable("faults overlap often")
             windows_s = sorted(
-                (to_seconds(start_ns), cell.probe.outcome.active_s)
-                for cell in cells.values()
+                (to_seconds(start_ns), cell.probe.active_s)
+                for cell in cells
                 for start_ns in cell.source.windows_ns
             )
             if any(sum(window) > next_s for window, (next_s, _) in pairwise(windows_s)):
                 raise NotIntegrable("maintenance windows overlap")
 
-    def _simulate(self, state: RestState, history: History, injection: Injection) -> Outcome:
-        """Simulate an incident, and remember it as a way to reach the state that it leaves."""
-        outcome = self._runner.run(history, injection)
-        self._incidents += 1
-        self._on_progress(min(1.0, self.cost / self.planned_cost))
-        origin, known = (outcome.state, state, history.replication), self._histories[outcome.state]
-        if outcome.state != state and origin not in self._origins and len(known) < _MAX_HISTORIES:
-            self._origins.add(origin)
-            known.append(History(history.replication, (*history.injections, injection)))
-        return outcome
-
-    def _explore_likely_states(self, min_occupancy: float) -> None:
-        while frontier := self._frontier():
-            likeliest = max(frontier, key=frontier.__getitem__)
-            if frontier[likeliest] < min_occupancy:
-                return
-            is_full = len(self._cells) == _MAX_STATES
-            is_unexplored = sum(frontier.values()) > _MAX_UNEXPLORED
-            if is_unexplored and (is_full or self._count_moving_masters(frontier) > _MAX_MOVING):
-                raise NotIntegrable("incidents leave the design in too many different states")
-            if is_full:
-                return
-            likely = sum(share >= min_occupancy for share in frontier.values())
-            states = min(len(self._cells) + likely, _MAX_STATES)
-            self.planned_cost = max(self.planned_cost, self.cost * states // len(self._cells))
-            self._explore(likeliest)
-
-    def _count_moving_masters(self, states: Iterable[RestState]) -> int:
-        """Count the initial masters that are the only one to have moved in one of the states."""
-        initial = {*next(iter(self._cells)).masters}
-        moved = (initial - {*state.masters} for state in states)
-        return len({masters.pop() for masters in moved if len(masters) == 1})
-
-    def _frontier(self) -> dict[RestState, float]:
-        """Return the unexplored states, each with its occupancy if it were never left."""
-        moves = defaultdict[tuple[RestState, RestState], float](float)
-        rates = pool_rates(self._representatives, self.sources)
-        for cell in self._all_cells():
-            for point, weight in zip(cell.points, cell.weights.tolist(), strict=True):
-                if point.outcome.state != cell.state:
-                    moves[cell.state, point.outcome.state] += rates[cell.number] * weight
-        states = [*dict.fromkeys([*self._cells, *(target for _, target in moves)])]
-        transitions = np.zeros((len(states), len(states)))
-        for (origin, target), rate in moves.items():
-            transitions[states.index(origin), states.index(target)] = rate
-        shares = zip(states, occupancy(transitions, SERVICE_LIFE_YEARS).tolist(), strict=True)
-        return {state: share for state, share in shares if state not in self._cells}
+    def _plan_overlaps(self, model: AnnualModel) -> Overlaps:
+        """Return an empty sample of overlapping faults, in the states of the whole design."""
+        shares = dict(zip(self._strata(), model.occupancy.tolist(), strict=True))
+        durations_s, is_harmful = np.zeros(len(self.sources)), np.zeros(len(self.sources), np.bool_)
+        for cell in self._cells():
+            if not cell.moves_only:
+                durations_s[cell.number] += shares[cell.stratum] * cell.mean_duration_s
+                is_harmful[cell.number] |= not cell.is_harmless
+        whole = {stratum: shares[stratum] for stratum in self._joint.strata.values()} or shares
+        twins, are_related = [*self._representatives], self._touches.T @ self._touches
+        return Overlaps(whole, self.sources, durations_s[twins], is_harmful[twins], are_related)
 
     # Allocation -----------------------------------------------------------------------------------
 
-    def _refine(self, effort: Effort) -> bool:
+    def _refine(self, effort: Effort, model: AnnualModel) -> bool:
         """Double the samples that matter most; return False if the effort is spent."""
-        model, start = AnnualModel(self.table(), self.sources), self.cost
-        candidates = [*self._candidates(model)]
+        candidates, start = [*self._candidates(model)], self.cost
         variances = sum((candidate.variances for candidate in candidates), np.zeros(len(_TARGETED)))
         goals = (effort.error_share * _TOLERANCES * _levels(model)) ** 2
         budget = effort.max_events
-        if start >= budget and variances[DOWN] > 2 * goals[DOWN]:
-            # A few costly probes must not leave every sample at its first size.
-            budget = max(budget, start - self._refinement_cost) + budget * (effort.overtime - 1)
-            goals[DOWN + 1 :] = np.inf
-        self.planned_cost = max(self.planned_cost, budget)
+        # A few costly probes must not leave every sample at its first size.
+        overtime = max(budget, start - self._refinement_cost) + budget * (effort.overtime - 1)
+        excess = variances[DOWN] / (_ACCEPTABLE * goals[DOWN])
+        self._planned_cost = int(np.clip(start * excess, max(budget, start), max(overtime, start)))
+        if start >= budget and excess > 1:
+            budget, goals[DOWN + 1 :] = overtime, np.inf
         # Every harm that is not precise enough has the same priority.
         priorities = (variances > goals) / np.maximum(variances, goals)
         candidates.sort(key=lambda candidate: -(candidate.variances @ priorities) / candidate.cost)
-        enough = np.maximum(goals, 0.6 * variances)
+        enough, planned, steps = np.maximum(goals, _ROUND_VARIANCE * variances), start, []
         for own, cost, refine in candidates:
-            if (variances <= enough).all() or self.cost >= min(budget, 1.4 * start):
+            if (variances <= enough).all() or planned >= min(budget, _ROUND_GROWTH * start):
                 break
-            if self.cost + cost <= 1.2 * budget and own @ priorities > 1e-4:
-                refine()
+            if planned + cost <= _OVERDRAFT * budget and own @ priorities > _MIN_SHARE:
+                steps.append(refine())
+                planned += cost
                 variances -= own / 2
+        self._runner.run(steps)
         self._refinement_cost += self.cost - start
-        return self.cost > start
+        return bool(steps)
 
     def _candidates(self, model: AnnualModel) -> Iterator[_Candidate]:
         """Yield each sample that can be doubled."""
         shifts = model.gradient @ model.state_rewards()[:, _TARGETED]
-        for cell, sample in zip(self._all_cells(), model.table.cells, strict=True):
-            simulate = partial(self._simulate, cell.state)
-            refine = partial(cell.refine, self._histories[cell.state], simulate)
+        for cell, sample in zip(self._cells(), model.table.cells, strict=True):
             variances = _cell_variances(model, sample, shifts[sample.state])
-            yield _Candidate(variances, cell.refinement_cost, refine)
+            yield _Candidate(variances, cell.refinement_cost, cell.refine)
         if (overlaps := self._overlaps) is not None:
             pairs = slice(-overlaps.size, None)
             terms = model.frequencies[pairs, None] * model.harms[pairs][:, _TARGETED]
             variances = overlaps.size * terms.var(axis=0)
             variances[DOWN] += (overlaps.exposure_s / overlaps.size) ** 2
-            refine = partial(overlaps.refine, self._histories, self._runner)
-            yield _Candidate(variances, overlaps.refinement_cost, refine)
+            yield _Candidate(variances, overlaps.refinement_cost, overlaps.refine)
 
 
 def _levels(model: AnnualModel) -> Floats:

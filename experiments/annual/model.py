@@ -1,7 +1,8 @@
 """The Markov reward model: how often each incident of a table occurs, at given fault rates.
 
 The states are what incidents leave behind, such as a moved master. The incidents give the
-transitions, and so the share of the service life in each state.
+transitions, and so the share of the service life in each state. Each part of a design has its own
+chain. The shares of their joint states are drawn, since one fault can move several masters at once.
 
 The sampling error is carried as `REPLICATES` random deviations of the frequencies (a multiplier
 bootstrap). Every figure is a weighted sum of the frequencies, at least to first order, so its error
@@ -11,6 +12,7 @@ of their errors cancels in a difference.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Sequence
 from functools import cached_property
 from hashlib import shake_128
@@ -21,6 +23,7 @@ import numpy as np
 from sengu.experiments.annual.harm import Floats, Ints
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.annual.table import CellSample, IncidentTable
+from sengu.experiments.annual.walk import draw_joint_states
 from sengu.experiments.results.statistics.markov_chain import occupancy, occupancy_gradient
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 
@@ -58,6 +61,7 @@ class AnnualModel:
         rates: the result of `pool_rates`.
         transitions: the transitions a year between states.
         occupancy: the share of the time in each state.
+        joint: the states that the parts are in together; None for a design of one part.
         harms: the harm vector of each row.
         origins: the representative source of each row.
         frequencies: the times a year that each row occurs.
@@ -72,7 +76,7 @@ class AnnualModel:
         tilt: Floats | None = None,
     ) -> None:
         self.table, self.sources, self.years = table, tuple(sources), years
-        cells, pairs, states = table.cells, table.overlaps, len(table.masters)
+        cells, pairs, states = table.cells, table.overlaps, table.state_count
         self.tilt = np.ones((states, len(sources))) if tilt is None else tilt
         own_rates = np.array([source.effective_per_year for source in sources])
         self.rates = pool_rates(table.representatives, sources)
@@ -81,7 +85,14 @@ class AnnualModel:
             moves = np.bincount(cell.targets, cell.weights, states)
             self.transitions[cell.state] += self.rates[cell.source] * moves
         np.fill_diagonal(self.transitions, 0.0)
-        self.occupancy = occupancy(self.transitions, years)
+        self.occupancy = np.zeros(states)
+        for part in table.parts:
+            self.occupancy[part] = occupancy(self.transitions[part, part], years)
+        self.joint = draw_joint_states(table, sources, years) if len(table.starts) > 1 else None
+        if self.joint is not None and table.joint:
+            self.occupancy += np.bincount(
+                table.locate(self.joint.states), self.joint.shares, states
+            )
         self.harms: Floats = np.concatenate([*(cell.harms for cell in cells), pairs.harms])
         first_sources = np.array(table.representatives)[pairs.sources[:, 0]]
         self.origins: Ints = np.concatenate(
@@ -106,17 +117,22 @@ class AnnualModel:
     def _rate_in(self, cell: CellSample) -> float:
         return float(self.rates[cell.source] * self.tilt[cell.state, cell.source])
 
-    def paired_with(self, other: AnnualModel) -> AnnualModel:
-        """Return the model to compare with another; see `IncidentTable.paired_with`."""
-        table = self.table.paired_with(other.table)
-        if table.cells == self.table.cells:
-            return self
-        return AnnualModel(table, self.sources, self.years, self.tilt)
-
     @cached_property
     def gradient(self) -> Floats:
-        """The `occupancy_gradient` of the chain."""
-        return occupancy_gradient(self.transitions, self.years)
+        """The `occupancy_gradient` of all states; joint states follow the states of their parts."""
+        count, single = self.occupancy.size, len(self.table.masters)
+        gradient = np.zeros((count, count, count))
+        for part in self.table.parts:
+            gradient[part, part, part] = occupancy_gradient(
+                self.transitions[part, part], self.years
+            )
+        if self.joint is not None:
+            together = np.zeros((count, count))
+            visits = self.joint.states, self.table.locate(self.joint.states)[:, None]
+            np.add.at(together, visits, self.joint.shares[:, None])
+            given = together / np.maximum(together.sum(axis=1, keepdims=True), 1e-12)
+            gradient[:single, :single] += gradient[:single, :single] @ given
+        return gradient
 
     def state_rewards(self) -> Floats:
         """Return the annual harm vector from single faults while the design is in each state."""
@@ -138,7 +154,7 @@ class AnnualModel:
         """The random deviations of the frequencies; shape (`REPLICATES`, rows)."""
         cells = [cell for cell in self.table.cells if cell.size]
         changes = [cell.perturb_weights(random_signs(cell.size - 1, *cell.key)) for cell in cells]
-        shifts = np.zeros((REPLICATES, self.occupancy.size))
+        shifts = self._walk_errors()
         for cell, change in zip(cells, changes, strict=True):
             gradient = self.rates[cell.source] * self.gradient[cell.state]
             missed = random_signs(self.occupancy.size, "moves", *cell.key) * self.hidden_moves(cell)
@@ -156,9 +172,24 @@ class AnnualModel:
         )
         return deviations
 
+    def _walk_errors(self) -> Floats:
+        """Return the deviations of the occupancy that come from drawing the joint states."""
+        errors = np.zeros((REPLICATES, self.occupancy.size))
+        if self.joint is not None:
+            shares = self.occupancy[len(self.table.masters) :]
+            terms = random_signs(shares.size, "walk", repr(shares)) * np.sqrt(shares)
+            centred = terms - np.outer(terms.sum(axis=1), shares)
+            errors[:, -shares.size :] = centred / np.sqrt(self.joint.lives)
+        return errors
+
     def placement_shares(self) -> dict[tuple[str, ...], float]:
         """Return the share of the service life for each set of masters; the initial one first."""
-        shares = dict.fromkeys(self.table.masters, 0.0)
-        for masters, share in zip(self.table.masters, self.occupancy.tolist(), strict=True):
-            shares[masters] += share
-        return shares
+        masters = self.table.masters
+        states, weights = np.arange(len(masters))[:, None], self.occupancy
+        if self.joint is not None:
+            states, weights, _ = self.joint
+        shares = defaultdict[tuple[str, ...], float](float)
+        rows = zip([self.table.starts, *states.tolist()], [0.0, *weights.tolist()], strict=True)
+        for row, share in rows:
+            shares[tuple(sorted(address for state in row for address in masters[state]))] += share
+        return dict(shares)

@@ -31,15 +31,15 @@ class Injection(NamedTuple):
     """One occurrence of a fault.
 
     Attributes:
-        source: the index of its source.
+        source: the name of its source.
         quantile: of its duration; None if that is constant.
-        hosts: for each exposed host, whether it is affected.
+        spared: the exposed hosts that it does not affect.
         nonce: selects all other random numbers of the incident.
     """
 
-    source: int
+    source: str
     quantile: float | None
-    hosts: tuple[bool, ...]
+    spared: tuple[str, ...]
     nonce: int
 
 
@@ -78,32 +78,30 @@ def _scrambled_point(stream: Stream, index: int) -> float:
 
 
 def select_injection(
-    number: int, source: IncidentSource, position: float, hosts_position: float, nonce: int
+    source: IncidentSource, position: float, hosts_position: float, nonce: int
 ) -> tuple[Injection, float]:
     """Return the injection at two coordinates, and the likelihood ratio of its duration.
 
     Half of the durations follow their distribution, and half are drawn in proportion to their
     length, as the harm of many faults is.
     """
-    hosts = _affected_hosts(source, hosts_position)
+    spared = _spared_hosts(source, hosts_position)
     if source.duration is None:
-        return Injection(number, None, hosts, nonce), 1.0
+        return Injection(source.name, None, spared, nonce), 1.0
     cumulative = _proposal_cdf(source)
     step = min(int(np.searchsorted(cumulative, position, side="right")), len(cumulative) - 1)
     ratio = (_QUANTILES[step] - _QUANTILES[step - 1]) / (cumulative[step] - cumulative[step - 1])
     quantile = float(_QUANTILES[step - 1] + (position - cumulative[step - 1]) * ratio)
-    return Injection(number, quantile, hosts, nonce), float(ratio)
+    return Injection(source.name, quantile, spared, nonce), float(ratio)
 
 
-def select_probe(number: int, source: IncidentSource, nonce: int) -> tuple[Injection, float]:
-    """Return a severe injection that affects all exposed hosts, and its position."""
-    hosts = (True,) * len(source.exposed_hosts)
+def select_probe(source: IncidentSource, nonce: int) -> Injection:
+    """Return a severe injection that affects all exposed hosts."""
     if source.duration is None:
-        return Injection(number, None, hosts, nonce), 1.0
+        return Injection(source.name, None, (), nonce)
     shorter = np.searchsorted(_durations(source), _PROBE_S)
     quantile = float(np.clip(_QUANTILES[shorter], 0.9, _PROBE_QUANTILE))
-    position = float(np.interp(quantile, _QUANTILES, _proposal_cdf(source)))
-    return Injection(number, quantile, hosts, nonce), position
+    return Injection(source.name, quantile, (), nonce)
 
 
 @lru_cache(maxsize=1024)
@@ -123,11 +121,14 @@ def _proposal_cdf(source: IncidentSource) -> Floats:
     return np.concatenate([[0.0], cumulative / cumulative[-1]])
 
 
-def _affected_hosts(source: IncidentSource, position: float) -> tuple[bool, ...]:
-    """Decode a coordinate into the affected hosts, given that there is at least one."""
+def _spared_hosts(source: IncidentSource, position: float) -> tuple[str, ...]:
+    """Decode a coordinate into the spared hosts, given that at least one host is affected."""
     remainder, p_host = position * source.p_effective, source.p_affected
-    hosts = []
-    for _ in source.exposed_hosts:
-        hosts.append(remainder < p_host)
-        remainder = remainder / p_host if hosts[-1] else (remainder - p_host) / (1 - p_host)
-    return tuple(hosts)
+    spared = []
+    for host in source.exposed_hosts:
+        if remainder < p_host:
+            remainder /= p_host
+        else:
+            remainder = (remainder - p_host) / (1 - p_host)
+            spared.append(host)
+    return tuple(spared)

@@ -10,6 +10,7 @@ from sengu.experiments.simulation.recording.failovers import TRANSIENT_KINDS
 from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.simulation.world.patch_days import build_maintenance
+from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.profile import PlannedSpec, ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.aliases import aliases
@@ -81,8 +82,12 @@ class IncidentSource(NamedTuple):
 
 def list_sources(design: DesignSpec, profile: ProfileSpec) -> list[IncidentSource]:
     """Return the recurring faults and the planned work of a design under a profile."""
-    world = build_world(design, profile, Kernel(), traced=False, driven=True)
-    sources = []
+    return read_sources(build_world(design, profile, Kernel(), traced=False, driven=True), profile)
+
+
+def read_sources(world: World, profile: ProfileSpec) -> list[IncidentSource]:
+    """Return `list_sources` of a world that was built under this profile."""
+    design, sources = world.service.design, []
     for number, source in enumerate(world.sources):
         spec, target = profile.faults[source.cause], ", ".join(source.targets)
         drawn, duration = source.random_duration_source, source.duration_source

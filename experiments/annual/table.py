@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import cached_property
+from itertools import pairwise
 from math import sqrt
 from typing import NamedTuple
 
@@ -59,12 +60,6 @@ class CellSample:
         """Whether an incident or the probe had a failover."""
         return bool(self.hidden_counts[-1])
 
-    def head(self, size: int) -> CellSample:
-        """Return the sample as it was with ``size`` incidents, a power of two."""
-        kept = self.indices < size
-        columns = {name: getattr(self, name)[kept] for name in _COLUMNS}
-        return replace(self, **columns)
-
     def error_terms(self, values: Floats) -> Floats:
         """Return terms whose squares add up to the variance of ``weights @ values``.
 
@@ -84,9 +79,6 @@ class CellSample:
     @property
     def _error_factor(self) -> float:
         return sqrt(self.size / (2 * max(1, self.size - 1)))
-
-
-_COLUMNS = ("indices", "ratios", "harms", "targets")
 
 
 def weigh(ratios: Floats) -> Floats:
@@ -117,13 +109,20 @@ class OverlapSample(NamedTuple):
 class IncidentTable:
     """The simulated incidents of one design.
 
+    States are numbered part by part, and joint states follow. A fault that touches one part has a
+    cell in each state of that part. A fault that touches several has harmless cells in their
+    states, which only give its transitions, and a cell with its harm in each joint state.
+
     Attributes:
         stores: the names of the data stores, in the order of harm vectors.
-        masters: the addresses of the masters in each state; the first is that of the design file.
+        masters: the addresses of the masters in each state of each part.
         representatives: for each source, the first source on an interchangeable host.
-        cells: the incidents of each representative source in each state.
+        cells: the incidents of the representative sources, sorted by state and source.
         overlaps: the pairs of faults.
         size: the number of simulated incidents, including probes.
+        starts: the first state of each part; it is that of the design file.
+        joint: the state of each part in each joint state. An empty tuple stands for all joint
+            states that are not listed. A design of one part has none.
     """
 
     stores: tuple[str, ...]
@@ -132,26 +131,24 @@ class IncidentTable:
     cells: tuple[CellSample, ...]
     overlaps: OverlapSample
     size: int
+    starts: tuple[int, ...] = (0,)
+    joint: tuple[tuple[int, ...], ...] = ()
 
-    def paired_with(self, other: IncidentTable) -> IncidentTable:
-        """Return the table to compare with another design's, without unmatched incidents.
+    @property
+    def parts(self) -> list[slice]:
+        """The states of each part."""
+        return [slice(*ends) for ends in pairwise((*self.starts, len(self.masters)))]
 
-        Where both designs respond alike to a fault, only the incidents that both met count. Their
-        errors cancel, whereas those of the further incidents of the larger sample would not.
-        """
-        twins = {cell.key: cell for cell in reversed(other.cells)}
-        cells = (
-            cell.head(twin.size) if twin and _respond_alike(cell, twin) else cell
-            for cell in self.cells
-            for twin in [twins.get(cell.key)]
-        )
-        return replace(self, cells=tuple(cells))
+    @property
+    def state_count(self) -> int:
+        """The number of states, including the joint ones."""
+        return len(self.masters) + len(self.joint)
 
-
-def _respond_alike(larger: CellSample, smaller: CellSample) -> bool:
-    """Return whether the headline harms of the common incidents differ by less than a quarter."""
-    if not 0 < smaller.size < larger.size:
-        return False
-    first, second = larger.head(smaller.size).harms[:, :3], smaller.harms[:, :3]
-    gaps = smaller.weights @ np.abs(first - second)
-    return bool((gaps <= smaller.weights @ np.maximum(np.abs(first), np.abs(second)) / 4).all())
+    def locate(self, states: Ints) -> Ints:
+        """Return the joint state of each row of the parts' states; the nearest if there is none."""
+        distances = [
+            (states != joint).sum(axis=1) if joint else np.full(len(states), 0.5)
+            for joint in self.joint
+        ]
+        located: Ints = len(self.masters) + np.argmin(distances, axis=0)
+        return located

@@ -35,7 +35,6 @@ from sengu.experiments.study.execution import (
 )
 from sengu.experiments.study.frequent_faults import refuse_frequent_faults
 from sengu.experiments.study.growth import can_grow
-from sengu.experiments.study.pace import TaskProgress
 from sengu.experiments.study.plan import Study
 from sengu.experiments.study.result import DeferredResult, Scratch, StudyResult, load_if_complete
 from sengu.experiments.study.spec_json import study_from_document
@@ -43,7 +42,6 @@ from sengu.experiments.study.stopping import Stopping
 from sengu.experiments.study.storage import count_failed_runs, is_unfinished, read_document, reopen
 from sengu.experiments.study.stored_specs import adopt_fresh_start, match_stored_study
 from sengu.experiments.study.worker_map import worker_map
-from sengu.experiments.study.workers import MapInOrder
 from sengu.models.base.spec.remarks import user_stacklevel, warn_once
 from sengu.sim.clock import to_seconds
 
@@ -108,14 +106,15 @@ def simulate_study(
 
 def add_estimates(result: StudyResult, execution: Execution, directory: Path | None) -> None:
     """Load or simulate the annual estimates of a study that asks for them, showing progress."""
-    from sengu.experiments.study.annual_study import estimate_study, group_points
+    from sengu.experiments.study.annual_study import Workers, estimate_study, group_points
 
     @contextmanager
-    def start_workers() -> Iterator[tuple[MapInOrder, TaskProgress]]:
+    def start_workers() -> Iterator[Workers]:
         tables = len(group_points(result.points))
-        pool = worker_map(min(execution.workers, tables), execution.dask, long=True)
+        by_table = tables >= max(2, execution.workers)
+        pool = worker_map(execution.workers, execution.dask, long=by_table, short=not by_table)
         with show_annual_progress(tables) as progress, pool as map_over:
-            yield map_over, progress
+            yield Workers(progress, map_over) if by_table else Workers(progress, map, map_over)
 
     result.estimates = estimate_study(result, directory, start_workers())
 

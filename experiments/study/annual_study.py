@@ -1,7 +1,7 @@
 """`estimate_study`, the source of all annual figures, and the files in ``annual/``.
 
-Points that differ only in their failure rates share a table of incidents. Each table is one task
-for a worker and one file, so the results do not depend on the executor or on interruptions.
+Points that differ only in their failure rates share a table of incidents. Each table is one file,
+and depends neither on the executor nor on interruptions.
 """
 
 from __future__ import annotations
@@ -19,10 +19,11 @@ from typing import Any, Final, NamedTuple
 
 import numpy as np
 
+from sengu.experiments.annual.batches import MapTasks
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.annual.estimator import (
-    AnnualEstimator,
     OnProgress,
+    build_table,
     count_fallback_years,
     require_integrable,
     summarise_table,
@@ -56,8 +57,12 @@ _SOURCE_FIELDS: Final = (
 """The fields of a source that are stored; its uptimes or its schedule are in the profile."""
 
 
-Workers = AbstractContextManager[tuple[MapInOrder, TaskProgress]]
-"""The map that simulates tables, and its progress. It is entered only if the model is used."""
+class Workers(NamedTuple):
+    """How tables are simulated: several at once, or each with its incidents spread over workers."""
+
+    progress: TaskProgress
+    map_tables: MapInOrder = map
+    map_incidents: MapTasks = map
 
 
 class TableTask(NamedTuple):
@@ -101,17 +106,19 @@ def estimate_year(
     rough: bool = False,
     sources: list[IncidentSource] | None = None,
     on_progress: OnProgress = lambda share: None,
+    map_over: MapTasks = map,
 ) -> YearlyTotal:
     """Estimate the annual harm of a design over its service life, as a study of one point.
 
     The result depends only on the arguments. With ``sources``, other faults may be left out.
+    ``map_over`` spreads the incidents over workers.
     """
     sources = list_sources(design, profile) if sources is None else sources
     point = StudyPoint("the design", design, "the profile", profile)
     years = count_fallback_years(sources, rough=rough)
     study = Study((point,), years, seed, life_runs=SERVICE_LIFE_YEARS, estimator="annual")
     result = DeferredResult(study, partial(_simulate_years, study, on_progress))
-    workers = nullcontext((map, TaskProgress(1, on_progress)))
+    workers = nullcontext(Workers(TaskProgress(1, on_progress), map_incidents=map_over))
     estimates = estimate_study(result, None, workers, rough=rough, sources=[sources])
     return estimates[0] if estimates else read_total(result, sources, result.fallback)
 
@@ -132,7 +139,7 @@ def _simulate_years(study: Study, on_progress: OnProgress) -> StudyResult:
 def estimate_study(
     result: StudyResult,
     directory: Path | None,
-    workers: Workers | None = None,
+    workers: AbstractContextManager[Workers] | None = None,
     *,
     rough: bool = False,
     sources: Sequence[list[IncidentSource]] = (),
@@ -146,9 +153,9 @@ def estimate_study(
     if (study := result.study) is None or study.estimator == "years":
         return []
     try:
-        with workers or nullcontext((map, TaskProgress())) as (map_over, progress):
+        with workers or nullcontext(Workers(TaskProgress())) as started:
             tasks = _plan_tables(study, directory, sources, rough=rough)
-            return _estimate_points(study, directory, tasks, map_over, progress)
+            return _estimate_points(study, directory, tasks, started)
     except NotIntegrable as error:
         result.fallback = str(error)
         return []
@@ -177,13 +184,13 @@ def _estimate_points(
     study: Study,
     directory: Path | None,
     tasks: Mapping[tuple[int, ...], Tabulation | TableTask],
-    map_over: MapInOrder,
-    progress: TaskProgress,
+    workers: Workers,
 ) -> list[YearlyTotal]:
     missing = [task for task in tasks.values() if isinstance(task, TableTask)]
-    new = iter(map_over(partial(tabulate, on_progress=progress), missing))
+    work = partial(tabulate, on_progress=workers.progress, map_over=workers.map_incidents)
+    new = iter(workers.map_tables(work, missing))
     estimates: dict[int, YearlyTotal] = {}
-    for group, tabulation in progress.track(tasks.items()):
+    for group, tabulation in workers.progress.track(tasks.items()):
         if isinstance(tabulation, TableTask):
             _save(directory, group[0], tabulation := next(new))
         if tabulation.table is None:
@@ -193,14 +200,11 @@ def _estimate_points(
     return [estimates[index] for index in range(len(study.points))]
 
 
-def tabulate(task: TableTask, on_progress: OnProgress) -> Tabulation:
-    """Simulate the incidents that serve some points; this is the task of a worker."""
-    by_rate = sorted(task.sources, key=lambda listed: sum(source.per_year for source in listed))
-    extremes = {tuple(source.per_year for source in listed): listed for listed in by_rate[::-1]}
-    first, *others = extremes.values()
-    estimator = AnnualEstimator(task.point.design, task.point.profile, task.seed, first)
+def tabulate(task: TableTask, on_progress: OnProgress, map_over: MapTasks) -> Tabulation:
+    """Simulate the incidents that serve some points."""
+    inputs = task.point.design, task.point.profile, task.seed, task.sources
     try:
-        table = estimator.tabulate(on_progress, rough=task.rough, other_rates=others[-1:])
+        table = build_table(*inputs, rough=task.rough, map_over=map_over, on_progress=on_progress)
     except NotIntegrable as error:
         return Tabulation(None, fallback=str(error))
     return Tabulation(table, task.sources)
@@ -304,4 +308,6 @@ def _read_table(document: dict[str, Any]) -> IncidentTable:
             np.array(pairs, np.int64).reshape(-1, 2), np.array(weights), read_harms(harms)
         ),
         document["size"],
+        tuple(document.get("starts", [0])),  # Tables of format 6 have one part.
+        tuple(map(tuple, document.get("joint", []))),
     )

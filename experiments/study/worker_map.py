@@ -53,34 +53,45 @@ def worker_map(
         yield map
     elif short:
         with process_pool(workers - 1) as pool:
-            yield partial(map_local_first, pool)
+            yield LocalFirstMap(pool)
     else:
         with process_pool(workers) as pool:
             yield partial(map_in_order, pool if long else LocalFirstExecutor(pool))
 
 
-def map_local_first(pool: Executor, work: Callable[[T], R], items: Iterable[T]) -> Iterator[R]:
-    """Apply ``work`` to each item, and yield the results as they finish.
+class LocalFirstMap:
+    """A map that yields the results as they finish, and works in this process too.
 
-    This process starts at the first item and never waits for the workers to start. If enough work
-    remains, the pool processes items from the last one backwards.
+    This process starts at the first item. Once enough work is done or foreseen, in all calls
+    together, the pool processes items from the last one backwards.
     """
-    remaining = deque(items)
-    began_s, done = time.monotonic(), 0
-    while remaining and not _should_use_pool(time.monotonic() - began_s, done, len(remaining)):
-        yield work(remaining.popleft())
-        done += 1
-    futures = deque(submit(pool, work, item) for item in reversed(remaining))
-    while futures:
-        with defer_interruptions():
-            if not futures[0].done() and futures[-1].cancel():
-                futures.pop()
-                result = call_interruptibly(work, remaining.popleft())
-            else:
-                wait_for(futures[0])
-                result = futures.popleft().result()
-        yield result
+
+    def __init__(self, pool: Executor) -> None:
+        self._pool, self._spent_s, self._done = pool, 0.0, 0
+        self._uses_pool = False
+
+    def __call__(self, work: Callable[[T], R], items: Iterable[T]) -> Iterator[R]:
+        remaining = deque(items)
+        while remaining:
+            self._uses_pool |= _should_use_pool(self._spent_s, self._done, len(remaining))
+            if self._uses_pool and len(remaining) > 1:
+                break
+            began_s = time.monotonic()
+            result = work(remaining.popleft())
+            self._spent_s += time.monotonic() - began_s
+            self._done += 1
+            yield result
+        futures = deque(submit(self._pool, work, item) for item in reversed(remaining))
+        while futures:
+            with defer_interruptions():
+                if not futures[0].done() and futures[-1].cancel():
+                    futures.pop()
+                    result = call_interruptibly(work, remaining.popleft())
+                else:
+                    wait_for(futures[0])
+                    result = futures.popleft().result()
+            yield result
 
 
 def _should_use_pool(spent_s: float, done: int, left: int) -> bool:
-    return spent_s > _WARM_UP_S and spent_s * left > _MIN_REMAINING_S * done
+    return spent_s > _WARM_UP_S and spent_s * max(left, done) > _MIN_REMAINING_S * done

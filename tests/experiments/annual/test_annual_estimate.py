@@ -8,10 +8,9 @@ from scipy.stats import poisson, weibull_min
 
 import sengu
 from sengu import SpecError
-from sengu.experiments.annual.estimator import AnnualEstimator, summarise_table
-from sengu.experiments.annual.incidents import History, IncidentRunner
+from sengu.experiments.annual.batches import forget_outcomes
+from sengu.experiments.annual.incidents import History, Incident, Setup, simulate
 from sengu.experiments.annual.sampling import Injection, PointSequence
-from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.api.annual_table import describe_first_year, describe_method, format_estimate
 from sengu.experiments.results.statistics.markov_chain import occupancy, occupancy_gradient
 from sengu.experiments.simulation.recording import driven_world
@@ -122,18 +121,22 @@ def test_a_pair_without_recovery_counts_for_a_week() -> None:
         blip=fault("isolate", ["db"], "1y", "10s"), crash=fault("kill", "stores", "1y")
     )
     rates = sengu.Profile.of(faults).spec
-    runner = IncidentRunner(design, rates, list_sources(design, rates), seed=0)
-    blip, crash = (Injection(number, None, (), 0) for number in range(2))
-    assert runner.run(History(0), blip, (1, crash)).harm[0] == pytest.approx(7 * 86_400, rel=0.001)
+    blip, crash = (Injection(name, None, (), 0) for name in ("blip db", "crash redis@db"))
+    pair = Incident(Setup(design, rates, 0), None, History(0), blip, (1, crash))
+    assert simulate(pair).harm[0] == pytest.approx(7 * 86_400, rel=0.001)
+
+
+def masters_after_a_crash(design, rates):
+    crashes = (Injection("crash a", None, (), nonce) for nonce in range(12))
+    incidents = (Incident(Setup(design, rates, 0), None, History(0), crash) for crash in crashes)
+    return {simulate(incident).state.masters for incident in incidents}
 
 
 def test_elections_do_not_depend_on_the_uuids_of_one_world() -> None:
     """If this fails, the seed would decide which member of a group is usually the primary."""
     design = sengu.Design.of("innodb-cluster").spec
     rates = sengu.Profile.of(profile(crash=fault("down", ["a"], "1y", "5min"))).spec
-    runner = IncidentRunner(design, rates, list_sources(design, rates), seed=0)
-    outcomes = (runner.run(History(0), Injection(0, None, (), nonce)) for nonce in range(12))
-    assert {outcome.state.masters for outcome in outcomes} == {("mysql@b",), ("mysql@c",)}
+    assert masters_after_a_crash(design, rates) == {("mysql@b",), ("mysql@c",)}
 
 
 def test_promotions_do_not_depend_on_the_run_ids_of_one_world() -> None:
@@ -141,9 +144,7 @@ def test_promotions_do_not_depend_on_the_run_ids_of_one_world() -> None:
     design = {**ONE_WAY, "redis": {"shop": {"master": "a", "replicas": ["b", "web"]}}}
     spec = sengu.Design.of(design | {"sentinel": {"shop": {"processes": ["a", "b", "web"]}}}).spec
     rates = sengu.Profile.of(profile(crash=fault("down", ["a"], "1y", "5min"))).spec
-    runner = IncidentRunner(spec, rates, list_sources(spec, rates), seed=0)
-    outcomes = (runner.run(History(0), Injection(0, None, (), nonce)) for nonce in range(12))
-    assert {outcome.state.masters for outcome in outcomes} == {("redis@b",), ("redis@web",)}
+    assert masters_after_a_crash(spec, rates) == {("redis@b",), ("redis@web",)}
 
 
 def test_the_first_consul_leader_does_not_lead_for_ever() -> None:
@@ -168,12 +169,11 @@ def test_the_first_consul_leader_does_not_lead_for_ever() -> None:
 def test_the_full_estimate_does_not_depend_on_an_earlier_rough_one() -> None:
     """`sengu FILE`, which needs both, would print another figure than other commands."""
     rates = profile(crash=fault("down", ["a", "b"], "2y", {"law": "exponential", "mean": "1h"}))
-    estimator = AnnualEstimator(sengu.Design.of(ONE_WAY).spec, sengu.Profile.of(rates).spec)
-    rough, full = estimator.tabulate(rough=True), estimator.tabulate()
-    assert rough.size < full.size
-    year = estimate(ONE_WAY, rates)
-    extended = summarise_table(full, year.distribution.model.sources, 0)
-    assert extended.interval_of("down_s") == year.interval_of("down_s")
+    forget_outcomes()
+    alone = estimate(ONE_WAY, rates)
+    forget_outcomes()
+    assert estimate(ONE_WAY, rates, rough=True).sample_size < alone.sample_size
+    assert estimate(ONE_WAY, rates).interval_of("down_s") == alone.interval_of("down_s")
 
 
 @pytest.mark.usefixtures("few_trials")
@@ -203,6 +203,7 @@ def test_checkpoints_give_the_same_estimate_as_new_worlds(monkeypatch: pytest.Mo
         raise SnapshotError
 
     monkeypatch.setattr(driven_world, "Checkpoint", refuse)
+    forget_outcomes()
     assert estimate(ONE_WAY, rates).interval_of("down_s") == restored.interval_of("down_s")
 
 
@@ -350,10 +351,31 @@ def test_an_outcome_that_was_not_seen_has_an_upper_bound() -> None:
     assert "none seen (at most" in format_estimate(year, "writes_lost")
 
 
-def test_a_larger_sample_does_not_blur_a_paired_difference() -> None:
-    """Equal designs would differ by the error of the incidents that only one of them met."""
+def test_a_difference_is_that_of_the_two_estimates() -> None:
+    """A comparison would print a difference that the two figures beside it do not have."""
     rates = profile(cut=fault("cut", "site-paths", "1y", {"law": "exponential", "mean": "1h"}))
     rough, full = (estimate(ALONE, rates, rough=is_rough) for is_rough in (True, False))
-    assert rough.mean_of("down_s") != full.mean_of("down_s")
     difference = full.reduction("down_s", rough)
-    assert (difference.low, difference.high) == (0, 0)
+    assert difference.estimate == rough.mean_of("down_s") - full.mean_of("down_s") != 0
+    assert difference.low < 0 < difference.high
+
+
+def test_pairing_does_not_widen_a_difference() -> None:
+    """Designs that spend their lives in different states would never differ significantly."""
+    lasts = {"law": "lognormal", "median": "1min", "log-sd": 1.5}
+    rates = profile(cut=fault("cut", "site-paths", "30d", lasts))
+    manual = {key: block for key, block in ONE_WAY.items() if key != "sentinel"}
+    first, second = (estimate(design, rates, rough=True) for design in (ONE_WAY, manual))
+    one, other = first.interval_of("down_s"), second.interval_of("down_s")
+    difference = second.reduction("down_s", first)
+    above = np.hypot(one.high - one.estimate, other.estimate - other.low)
+    below = np.hypot(one.estimate - one.low, other.high - other.estimate)
+    assert 0 < difference.high - difference.estimate <= above * (1 + 1e-9)
+    assert 0 < difference.estimate - difference.low <= below * (1 + 1e-9)
+
+
+def test_a_fault_does_not_overlap_with_itself() -> None:
+    """A fault that is active a tenth of the time would cost a tenth too little."""
+    year = estimate(ALONE, profile(cut=fault("cut", "site-paths", "10d", "1d")))
+    assert not year.fallback
+    assert year.mean_of("down_s") == pytest.approx(YEAR_S / 11, rel=0.005)

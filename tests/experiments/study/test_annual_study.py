@@ -130,7 +130,7 @@ def test_a_saved_study_shows_its_estimates_again(tmp_path, monkeypatch) -> None:
     file.write_bytes(content[:-20])
     assert str(sengu.open_study(tmp_path)) == str(saved)
     assert file.read_bytes() == content
-    monkeypatch.delattr(estimator.AnnualEstimator, "tabulate")
+    monkeypatch.delattr(estimator, "Integration")
     assert sengu.open_study(tmp_path).json() == saved.json()
     assert json.loads(gzip.decompress(content))["cells"]
 
@@ -208,7 +208,7 @@ def test_an_error_in_the_estimator_is_raised(monkeypatch) -> None:
     def fail(*arguments, **options):
         raise IndexError
 
-    monkeypatch.setattr(estimator.AnnualEstimator, "tabulate", fail)
+    monkeypatch.setattr(estimator.Integration, "run", fail)
     with pytest.raises(IndexError):
         sengu.run(SHOP, CRASHES, workers=1)
 
@@ -222,7 +222,7 @@ def released(tmp_path, request):
 
 def test_a_table_of_format_6_is_read(released, monkeypatch) -> None:
     """A released study would show the figures of later models."""
-    monkeypatch.delattr(estimator.AnnualEstimator, "tabulate")
+    monkeypatch.delattr(estimator, "Integration")
     assert "simulated incidents" in words(sengu.open_study(released))
 
 

@@ -1,0 +1,125 @@
+"""The joint states of several parts, in which the faults that touch several of them are simulated.
+
+The loss of a site makes users wait for the slowest data store, so its harm is no sum over stores.
+Each likely joint state has its own cells. All other joint states share cells, whose incidents are
+spread over a sample of them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from functools import cache
+from typing import Final
+
+import numpy as np
+
+from sengu.experiments.annual.batches import Steps, find_outline
+from sengu.experiments.annual.cells import Cell, Numbering, Stratum
+from sengu.experiments.annual.chains import Chain
+from sengu.experiments.annual.harm import Columns, Floats, Ints
+from sengu.experiments.annual.incidents import History, Rule, Setup
+from sengu.experiments.annual.model import AnnualModel
+from sengu.experiments.annual.sampling import PointSequence
+from sengu.experiments.annual.sources import IncidentSource
+from sengu.experiments.annual.table import CellSample
+
+_OWN_CELLS: Final = 3
+"""Heuristic: a joint state gets its own cells if it would fill this many worlds of the sample."""
+
+_WORLDS: Final = 4
+"""Heuristic: the most worlds that represent a joint state with its own cells."""
+
+_MAX_DRIFT: Final = 0.15
+"""Heuristic: the sample is drawn again if this share of a part's time has moved to other states."""
+
+_OTHERS: Final = ()
+
+
+class JointStrata:
+    """The cells of the wide ``sources``, in the joint states of some chains.
+
+    Attributes:
+        strata: by the place of each part's state in its chain. The empty tuple stands for all
+            others.
+    """
+
+    def __init__(
+        self, whole: Setup, chains: Sequence[Chain], sources: Mapping[int, IncidentSource]
+    ) -> None:
+        self._setup, self._chains, self._sources = whole, chains, sources
+        self._outline = find_outline(whole, frozenset())
+        stores = tuple(self._outline.write_rates)
+        self._columns = Columns(stores, stores, self._outline.write_rates)
+        self.strata: dict[tuple[int, ...], Stratum] = {}
+        self._occupancies: list[Floats] = []
+
+    @property
+    def cells(self) -> Iterator[Cell]:
+        """The cells of all joint states, in the order of the table."""
+        return (cell for stratum in self.strata.values() for cell in stratum.cells.values())
+
+    def is_outdated(self, model: AnnualModel) -> bool:
+        """Return whether the joint states must be chosen, for the first time or again."""
+        return not self.strata or any(
+            np.maximum(0.0, then - model.occupancy[part][: then.size]).sum() > _MAX_DRIFT
+            for then, part in zip(self._occupancies, model.table.parts, strict=True)
+        )
+
+    def explore(self, model: AnnualModel, worlds: int) -> list[Steps]:
+        """Choose likely joint states and ``worlds`` others; return the work of sampling them."""
+        assert model.joint is not None
+        self._occupancies = [model.occupancy[part] for part in model.table.parts]
+        places: Ints = model.joint.states - model.table.starts
+        shares = dict(zip(map(tuple, places.tolist()), model.joint.shares.tolist(), strict=True))
+        likely = [state for state, share in shares.items() if share * worlds >= _OWN_CELLS]
+        self.strata.pop(_OTHERS, None)
+        steps = []
+        for state in dict.fromkeys([(0,) * len(self._chains), *likely]):
+            if state not in self.strata:
+                rules = self._find_rules(state)
+                steps += self._add(state, [History(n, (), rules) for n in range(_WORLDS)])
+        if others := {state: share for state, share in shares.items() if state not in self.strata}:
+            steps += self._add(_OTHERS, self._sample(others, worlds))
+        return steps
+
+    def number(self, starts: Sequence[int]) -> tuple[tuple[int, ...], ...]:
+        """Return `IncidentTable.joint`."""
+        return tuple(tuple(map(sum, zip(state, starts, strict=False))) for state in self.strata)
+
+    def to_samples(self, start: int) -> Iterator[CellSample]:
+        """Yield the samples, with the joint states numbered from ``start``."""
+        for number, stratum in enumerate(self.strata.values(), start):
+            for cell in stratum.cells.values():
+                yield cell.to_sample(_constant(number), self._columns)
+
+    def _add(self, state: tuple[int, ...], histories: list[History]) -> list[Steps]:
+        parts = ([*chain.strata][place] for chain, place in zip(self._chains, state, strict=False))
+        key = "joint", *sorted(address for part in parts for address in part.masters)
+        stratum = Stratum(self._setup, frozenset(), self._outline.state, key, histories, not state)
+        stratum.cells = {number: Cell(stratum, number, of) for number, of in self._sources.items()}
+        self.strata[state] = stratum
+        return [cell.explore() for cell in stratum.cells.values()]
+
+    def _sample(self, shares: Mapping[tuple[int, ...], float], worlds: int) -> list[History]:
+        """Return a systematic sample of some joint states, each with a way to reach it."""
+        cumulative, states = np.cumsum([*shares.values()]), [*shares]
+        shift = PointSequence(self._setup.seed, "joint").position(0)
+        places = np.searchsorted(cumulative, (np.arange(worlds) + shift) / worlds * cumulative[-1])
+        numbers = {place: number for number, place in enumerate(dict.fromkeys(places.tolist()))}
+        return [History(numbers[place], (), self._find_rules(states[place])) for place in places]
+
+    def _find_rules(self, state: tuple[int, ...]) -> tuple[Rule, ...]:
+        """Return the rules that lead a new world to a joint state; wide faults come first."""
+        steps = [
+            step
+            for chain, place in zip(self._chains, state, strict=True)
+            for step in chain.find_route([*chain.strata][place])
+        ]
+        steps.sort(key=lambda step: not step[0].is_wide)
+        return tuple(rule for _, rule in steps) if any(state) else ()
+
+
+@cache
+def _constant(number: int) -> Numbering:
+    """Return the numbering of a joint state: the chains of the parts hold all transitions."""
+    return lambda state: number

@@ -1,0 +1,247 @@
+"""Draw the faults of many service lives, and follow the states that they lead to.
+
+Each source has its own stationary renewal process, as in whole years. Each fault then takes the
+outcome of a simulated incident of its source, in the state that the earlier ones have left. A fault
+that touches several parts selects its outcome in each of them with the same random number, so a
+long partition moves all the masters that it can move.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+import numpy as np
+
+from sengu.experiments.annual.harm import LONG, Floats, Ints
+from sengu.experiments.annual.sources import IncidentSource
+from sengu.experiments.annual.table import IncidentTable
+from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
+from sengu.sim.clock import YEAR_NS, YEAR_S
+from sengu.sim.streams import Streams
+
+if TYPE_CHECKING:
+    from sengu.sim.streams import ArrayGenerator
+
+NO_ROW: Final = -1
+
+_MAX_LIVES: Final = 8192
+_MAX_FAULTS: Final = 1_000_000
+"""Heuristic: the number of lives is halved until they have at most this many faults."""
+
+_JOINT_THINNING: Final = 4
+"""Heuristic: joint states are drawn with this many times fewer lives and faults."""
+
+_LOOKS: Final = 8
+"""The number of moments in each life at which the joint state is read."""
+
+_UPTIME_QUANTILES: Final = 2048
+_GOLDEN_RATIO: Final = (5**0.5 - 1) / 2
+
+
+class Path(NamedTuple):
+    """The faults that meet one part, or the joint states.
+
+    Attributes:
+        times: the time of each fault, in years; lives are laid end to end.
+        sources: its representative source.
+        rows: the row of its outcome, or `NO_ROW` if it has no effect.
+        states, targets: the state before and after it.
+    """
+
+    times: Floats
+    sources: Ints
+    rows: Ints
+    states: Ints
+    targets: Ints
+
+
+class JointStates(NamedTuple):
+    """Distinct rows of the parts' states, their shares of the time, and the lives drawn."""
+
+    states: Ints
+    shares: Floats
+    lives: int
+
+
+class _Outcomes:
+    """The incidents with a change of state or a headline harm, for drawing by inversion.
+
+    Attributes:
+        p_relevant: by source, the highest probability of such an incident in any state. The other
+            faults need not be drawn.
+        has_cell: ``[state, source]`` is whether the source meets the state.
+    """
+
+    def __init__(self, table: IncidentTable, *, moves_only: bool) -> None:
+        cells, self._sources = table.cells, len(table.representatives)
+        harms = slice(0 if moves_only else LONG)
+        places = [
+            np.flatnonzero(cell.harms[:, harms].any(axis=1) | (cell.targets != cell.state))
+            for cell in cells
+        ]
+        self.p_relevant = np.zeros(self._sources)
+        self.has_cell = np.zeros((table.state_count, self._sources), np.bool_)
+        for cell, relevant in zip(cells, places, strict=True):
+            p_any = cell.weights[relevant].sum()
+            self.p_relevant[cell.source] = max(self.p_relevant[cell.source], p_any)
+            self.has_cell[cell.state, cell.source] = True
+        bounds: list[float] = []
+        rows: list[int] = []
+        targets: list[int] = []
+        first_row = 0
+        for cell, relevant in zip(cells, places, strict=True):
+            offset = cell.state * self._sources + cell.source
+            if relevant.size:
+                cumulative = cell.weights[relevant].cumsum() / (self.p_relevant[cell.source] or 1.0)
+                bounds += (offset + np.minimum(cumulative, 1.0)).tolist()
+                rows += (first_row + relevant).tolist()
+                targets += cell.targets[relevant].tolist()
+            bounds.append(offset + 1.0)
+            rows.append(NO_ROW)
+            targets.append(cell.state)
+            first_row += cell.size
+        self._bounds, self._rows, self._targets = map(np.array, (bounds, rows, targets))
+
+    def select(self, states: Ints, sources: Ints, uniforms: Floats) -> tuple[Ints, Ints]:
+        """Return the row and the next state of each fault."""
+        positions = states * self._sources + sources + uniforms * (1 - 1e-9)
+        places = np.searchsorted(self._bounds, positions, side="right")
+        return self._rows[places], self._targets[places]
+
+
+class Walk:
+    """Drawn service lives. Designs with the same sources meet the same faults.
+
+    With ``moves_only``, it has only the faults that change a state, and all arrive exponentially.
+
+    Attributes:
+        lives: their number.
+        paths: the path of each part.
+    """
+
+    def __init__(
+        self,
+        table: IncidentTable,
+        sources: Sequence[IncidentSource],
+        seed: int,
+        *,
+        moves_only: bool = False,
+    ) -> None:
+        self._table, self._outcomes = table, _Outcomes(table, moves_only=moves_only)
+        representatives = np.array(table.representatives)
+        shares = self._outcomes.p_relevant[representatives]
+        kept = {
+            number: (source._replace(every=None, planned=None) if moves_only else source, share)
+            for number, source in enumerate(sources)
+            if (share := shares[number] * source.p_effective)
+        }
+        drawn_per_life = SERVICE_LIFE_YEARS * sum(
+            source.per_year * (1 if source.has_memory else share) for source, share in kept.values()
+        )
+        lives = _MAX_LIVES
+        while lives > 16 and lives * drawn_per_life > _MAX_FAULTS:
+            lives //= 2
+        self.lives = max(16, lives // _JOINT_THINNING) if moves_only else lives
+        arrivals = [
+            _draw_arrivals(source, share, self.lives, make_generator(seed, source.name))
+            for source, share in kept.values()
+        ]
+        times, uniforms = np.concatenate([np.zeros((2, 0)), *arrivals], axis=1)
+        order = np.argsort(times, kind="stable")
+        counts = np.array([draws.shape[1] for draws in arrivals], np.int64)
+        numbers = np.repeat(representatives[[*kept]], counts)
+        self._faults = times[order], numbers[order], uniforms[order]
+        self.paths = [self._follow(start) for start in table.starts]
+
+    def follow_joint(self) -> Path:
+        """Return the path of the faults that touch several parts."""
+        times, sources, uniforms = self._faults_in(len(self._table.masters))
+        states = self._table.locate(self._states_at(times))
+        rows, targets = self._outcomes.select(states, sources, uniforms)
+        return Path(times, sources, rows, states, targets)
+
+    def count_joint_states(self, years: float = SERVICE_LIFE_YEARS) -> JointStates:
+        """Return the states of all parts during the first ``years`` of the lives."""
+        lives = np.arange(self.lives)[:, None]
+        ages = (np.arange(_LOOKS) + (lives * _GOLDEN_RATIO) % 1.0) * years / _LOOKS
+        states = self._states_at((SERVICE_LIFE_YEARS * lives + ages).ravel())
+        states = states[np.lexsort(states.T[::-1])]
+        firsts = np.flatnonzero(np.diff(states, axis=0, prepend=-1).any(axis=1))
+        shares = np.diff(firsts, append=len(states)) / len(states)
+        return JointStates(states[firsts], shares, self.lives)
+
+    def _faults_in(self, state: int) -> tuple[Floats, Ints, Floats]:
+        """Return the time, source and random number of the faults that have a cell in a state."""
+        times, sources, uniforms = self._faults
+        meets = self._outcomes.has_cell[state][sources]
+        return times[meets], sources[meets], uniforms[meets]
+
+    def _follow(self, start: int) -> Path:
+        """Return the path of the part that starts in a state; all lives step together."""
+        times, sources, uniforms = self._faults_in(start)
+        bounds = np.searchsorted(times, SERVICE_LIFE_YEARS * np.arange(self.lives + 1))
+        faults, ends, current = bounds[:-1], bounds[1:], np.full(self.lives, start)
+        rows, states, targets = np.zeros((3, times.size), np.int64)
+        while (has_more := faults < ends).any():
+            faults, ends, current = faults[has_more], ends[has_more], current[has_more]
+            states[faults] = current
+            rows[faults], current = self._outcomes.select(
+                current, sources[faults], uniforms[faults]
+            )
+            targets[faults], faults = current, faults + 1
+        return Path(times, sources, rows, states, targets)
+
+    def _states_at(self, times: Floats) -> Ints:
+        """Return the state of each part just before each time; shape (times, parts)."""
+        columns, births = [], times - times % SERVICE_LIFE_YEARS
+        for start, path in zip(self._table.starts, self.paths, strict=True):
+            last = np.searchsorted(path.times, times)
+            has_moved = np.append(-1.0, path.times)[last] >= births
+            columns.append(np.where(has_moved, np.append(start, path.targets)[last], start))
+        return np.column_stack(columns)
+
+
+def draw_joint_states(
+    table: IncidentTable, sources: Sequence[IncidentSource], years: float
+) -> JointStates:
+    """Return the states that the parts are in together during the first ``years`` of service."""
+    return Walk(table, sources, seed=0, moves_only=True).count_joint_states(years)
+
+
+def make_generator(seed: int, name: str) -> ArrayGenerator:
+    """Return the random numbers with which the faults of one name are drawn."""
+    return Streams(seed, 0).stream("annual", "lives", name).generator()
+
+
+def _draw_arrivals(
+    source: IncidentSource, share: float, lives: int, generator: ArrayGenerator
+) -> Floats:
+    """Return the times of a ``share`` of a source's faults, and a uniform number for each."""
+    shift, years = generator.random(), lives * SERVICE_LIFE_YEARS
+    if source.has_memory:
+        times = _draw_renewals(source, lives, generator)
+        times = times[generator.random(times.size) < share]
+    else:
+        times = years * generator.random(round(source.per_year * share * years))
+    # The outcomes follow a low-discrepancy sequence, whose order is independent of the times.
+    uniforms = (shift + _GOLDEN_RATIO * np.arange(times.size)) % 1.0
+    return np.array([times, generator.permutation(uniforms) if source.has_memory else uniforms])
+
+
+def _draw_renewals(source: IncidentSource, lives: int, generator: ArrayGenerator) -> Floats:
+    """Return the times of a stationary renewal process in each life, or those of a calendar."""
+    starts, times = SERVICE_LIFE_YEARS * np.arange(lives), [np.zeros(0)]
+    if source.every is None:
+        return np.add.outer(starts, np.array(source.windows_ns) / YEAR_NS).ravel()
+    quantiles = (np.arange(_UPTIME_QUANTILES) + 0.5) / _UPTIME_QUANTILES
+    uptimes = np.array([source.every.value_at(quantile) for quantile in quantiles.tolist()])
+    gaps = uptimes * source.every.mean_s / (uptimes.mean() or 1.0) / YEAR_S
+    gaps += 1 / source.per_year - gaps.mean()  # The fault's own duration.
+    # A life begins at a uniform point of a gap that is chosen in proportion to its length.
+    ages = generator.choice(gaps, lives, p=gaps / gaps.sum()) * generator.random(lives)
+    while (is_alive := ages < SERVICE_LIFE_YEARS).any():
+        starts, ages = starts[is_alive], ages[is_alive]
+        times.append(starts + ages)
+        ages = ages + generator.choice(gaps, ages.size)
+    return np.concatenate(times)
