@@ -293,7 +293,7 @@ def _translate(
     fault: FailureMode, simulated: FailureMode, trial: Consequences, symmetry: HostSymmetry
 ) -> Consequences:
     """Derive the consequences of a fault from the same fault on an interchangeable host."""
-    if fault.name == simulated.name:
+    if fault.script == simulated.script:
         return trial
     own, other = (mode.script[0].target.rpartition("@")[2] for mode in (fault, simulated))
     names = symmetry.name_mapping(other, own)

@@ -5,6 +5,8 @@ from __future__ import annotations
 import sengu
 from sengu.experiments.api.designs import Design
 from sengu.experiments.commands.faults.answer import analyse_design
+from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.fmea.survey import survey_faults
 from sengu.experiments.spec.symmetry import HostSymmetry
 
 SHOP = """
@@ -68,3 +70,19 @@ def test_the_nodes_of_a_large_cluster_are_tried_once_for_each_zone() -> None:
     assert all(
         is_replica[symmetry.representative(name)] == copies for name, copies in is_replica.items()
     )
+
+
+def test_two_names_for_the_same_fault_get_the_same_outcome() -> None:
+    """With one API server, its hang is also the upgrade of Kubernetes; `sengu FILE` would crash."""
+    design = {
+        "hosts": ["a", "b", "k", "w"],
+        "kubernetes": {"control-plane": ["k"]},
+        "postgresql": {"orders": ["a", "b"]},
+        "cloudnative-pg": {"orders": {}},
+        "applications": {"web": ["w"]},
+    }
+    spec, names = Design.of(design).spec, ("hang kube-apiserver@k", "upgrade kubernetes")
+    faults = [fault for fault in possible_faults(spec, REPAIRED_NS) if fault.name in names]
+    hang, upgrade = survey_faults(spec, faults, trials=1, seed=0, workers=1)
+    assert (hang.fault, upgrade.fault) == names
+    assert hang.trials == upgrade.trials
