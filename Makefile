@@ -20,7 +20,7 @@ export OPENBLAS_NUM_THREADS := 1
 unexport PYTHONDONTWRITEBYTECODE
 
 .DELETE_ON_ERROR:
-.PHONY: help demo lint check test slow coverage validate bench bench-peers docs clean
+.PHONY: help demo lint check test slow coverage validate campaign bench bench-peers docs clean
 
 help:
 	@sed -n 's/^\([a-z-]*\):.*## /\1|/p' Makefile | awk -F'|' '{ printf "make %-12s %s\n", $$1, $$2 }'
@@ -66,6 +66,9 @@ INTERVALS := downtime stopping differences decisions unknown_rates
 validate: .venv/.dev ## models against measurements, and the coverage of confidence intervals (hours)
 	$(BIN)/python -m tests.validation
 	for name in $(INTERVALS); do $(BIN)/python -m tests.validation.coverage.$$name || exit; done
+
+campaign: .venv/.dev ## each shortcut against its slow path, on generated designs (hours); a part: CAMPAIGN="restored --designs 20"
+	$(BIN)/python -m tests.validation.campaign $(CAMPAIGN)
 
 BENCHMARKS := annual speed scaling size memory reading decisions answers
 

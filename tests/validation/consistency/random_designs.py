@@ -8,17 +8,12 @@ identical for any key order, for the output of `sengu show`, and under all engin
 from __future__ import annotations
 
 import json
-import signal
 import traceback
 import warnings
-from collections.abc import Iterator
-from contextlib import contextmanager
-from copy import deepcopy
 from dataclasses import replace
 from functools import partial
 from statistics import median
 from time import process_time
-from types import FrameType
 from typing import Any, Final, NamedTuple
 
 from sengu.experiments.api.configs import check_design
@@ -31,6 +26,7 @@ from sengu.experiments.study.workers import map_in_order, process_pool
 from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import NS_PER_S
 from tests.support.random_designs import Block, drawn
+from tests.support.shrinking import cpu_limit, shrink_document
 from tests.validation.consistency.engines import COST_COLUMN, compare_engines, stress
 from tests.validation.report import Fact, Report
 
@@ -68,7 +64,11 @@ def trial(seed: int, days: float = DAYS) -> Outcome:
     design, profile_block = drawn(seed)
     outcome = check_invariants(design, profile_block, days)
     if outcome.fault:
-        design = _shrink(design, profile_block, days, outcome.fault)
+        design = shrink_document(
+            design,
+            lambda smaller: check_invariants(smaller, profile_block, days).fault == outcome.fault,
+            _SHRINKING_S,
+        )
         shrunk = check_invariants(design, profile_block, days)
         reproduction = f"{shrunk.details}\n{json.dumps(design)}\n{json.dumps(profile_block)}"
         return outcome._replace(details=f"seed {seed}: {shrunk.fault}\n{reproduction}")
@@ -79,7 +79,7 @@ def check_invariants(design: Block, profile_block: Block, days: float) -> Outcom
     """Check the invariants on a design under a profile."""
     began_s = process_time()
     try:
-        with _cpu_limit(MAX_CPU_S), warnings.catch_warnings():
+        with cpu_limit(MAX_CPU_S), warnings.catch_warnings():
             warnings.simplefilter("ignore")
             fault = _find_violation(design, profile_block, round(days * _DAY_NS))
     except Refused:
@@ -147,59 +147,6 @@ def _describe_difference(record: RunRecord, other: RunRecord) -> str:
                 if row[key] != other_row[key]:
                     return f"{name}.{key}: {row[key]!r} and {other_row[key]!r}"
     return ""
-
-
-def _shrink(design: Block, profile_block: Block, days: float, fault: str) -> Block:
-    """Remove every part of the design that is not needed to reproduce the violation."""
-    until_s = process_time() + _SHRINKING_S
-    paths = list(_list_paths(design))
-    while paths and process_time() < until_s:
-        path = paths.pop(0)
-        candidate = deepcopy(design)
-        *parents, last = path
-        block: Any = candidate
-        try:
-            for key in parents:
-                block = block[key]
-            del block[last]
-        except (KeyError, IndexError):
-            continue
-        if check_invariants(candidate, profile_block, days).fault == fault:
-            design = candidate
-    return design
-
-
-def _list_paths(node: Any) -> Iterator[tuple[Any, ...]]:
-    """Yield the path of each value, breadth first."""
-    level: list[tuple[tuple[Any, ...], Any]] = [((), node)]
-    while level:
-        deeper = []
-        for path, child in level:
-            children = child.items() if isinstance(child, dict) else ()
-            if isinstance(child, list):
-                children = reversed(list(enumerate(child)))
-            deeper += [((*path, key), value) for key, value in children]
-        yield from (path for path, _ in deeper)
-        level = deeper
-
-
-@contextmanager
-def _cpu_limit(cpu_s: float) -> Iterator[None]:
-    """Raise TimeoutError in the block after ``cpu_s`` of CPU time, if the platform supports it."""
-
-    def stop(number: int, frame: FrameType | None) -> None:
-        raise TimeoutError(f"more than {cpu_s:g} s")
-
-    if not hasattr(signal, "setitimer"):
-        yield
-        return
-    before = signal.signal(signal.SIGPROF, stop)
-    signal.setitimer(signal.ITIMER_PROF, cpu_s)
-    try:
-        yield
-    finally:
-        signal.setitimer(signal.ITIMER_PROF, 0)
-        signal.signal(signal.SIGPROF, before)
 
 
 def validate_random_designs(trials: int, *, seed: int, workers: int) -> list[Report]:

@@ -1,0 +1,87 @@
+"""A quick sample of the campaign on generated designs; `make campaign` runs hundreds."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from functools import cache
+
+import pytest
+
+import sengu
+from sengu.experiments.spec.symmetry import HostSymmetry
+from sengu.models.assembly.faults import effects
+from tests.support.generated_designs import SYSTEMS, generate_design, generate_document
+from tests.support.shrinking import shrink_document
+from tests.validation.campaign.annual import CAP_S, cap_durations
+from tests.validation.campaign.cases import Case
+from tests.validation.campaign.rows import ROWS, describe_failure, run_check
+
+QUICK = [("restored", 2), ("restored", 3), ("symmetry", 9), ("rewritten", 1), ("paired", 1)]
+QUICK += [("commands", 8)]
+SLOW = [(row, seed) for row in ROWS for seed in (4, 6)]
+
+
+@pytest.mark.parametrize(
+    ("row", "seed"), [*QUICK, *(pytest.param(*case, marks=pytest.mark.slow) for case in SLOW)]
+)
+def test_a_shortcut_agrees_with_its_slow_path(row: str, seed: int) -> None:
+    """If this fails, a design that nobody has tried gets a wrong figure or an internal error."""
+    case = Case(seed, generate_document(seed))
+    result = run_check(row, case)
+    assert not result.problem, describe_failure(result, case, shrink_s=10)
+
+
+def test_a_cache_that_outlives_a_restore_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
+    """If this fails, the campaign would miss incomplete partitions in restored worlds."""
+
+    monkeypatch.setattr(effects, "_lazy", _remember_outside_the_world)
+    assert run_check("restored", Case(29, generate_document(29))).problem == (
+        "a restored world differs"
+    )
+
+
+@cache
+def _look_up(find: Callable[[], Iterable[object]]) -> tuple[object, ...]:
+    return tuple(find())
+
+
+def _remember_outside_the_world(find: Callable[[], Iterable[object]]) -> Callable[[], object]:
+    return lambda: _look_up(find)
+
+
+def test_a_false_symmetry_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
+    """If this fails, the campaign would accept a replica as the twin of its master."""
+    twins = {"orders2": "orders1"}
+    monkeypatch.setattr(HostSymmetry, "representative", lambda _, host: twins.get(host, host))
+    monkeypatch.setattr(HostSymmetry, "name_mapping", lambda *_: {})
+    design = {
+        "hosts": dict.fromkeys(("orders1", "orders2", "web1"), "east"),
+        "redis": {"orders": ["orders1", "orders2"]},
+        "applications": {"web": {"instances": ["web1"]}},
+    }
+    assert run_check("symmetry", Case(1, design)).problem == "a skipped fault differs"
+
+
+@pytest.mark.filterwarnings("ignore::UserWarning")
+def test_generated_designs_are_valid() -> None:
+    """If this fails, the campaign reports its own designs, or no longer covers a system."""
+    for seed, system in enumerate(SYSTEMS):
+        sengu.parse_design(generate_design(seed, stores=1, systems=[system])).require_service()
+    assert len(sengu.parse_design(generate_design(0, stores=10)).spec.used_stores) == 10
+
+
+def test_no_duration_exceeds_the_cap() -> None:
+    """If this fails, the references of the annual row have heavy tails and refute nothing."""
+    profile = cap_durations("own-rooms").spec
+    durations = [fault.lasts for fault in profile.faults.values() if fault.lasts]
+    assert min(law.cdf(CAP_S) for law in (*durations, profile.people.fix)) >= 0.9999
+
+
+def test_shrinking_keeps_only_what_a_failure_needs() -> None:
+    """If this fails, a failure is printed with a design that is too large to read."""
+    design = {"hosts": ["a", "b", "c"], "redis": {"x": {"master": "a"}}, "title": "shop"}
+
+    def still_fails(smaller: dict) -> bool:
+        return {"b", *(["a"] if "redis" in smaller else [])} <= {*smaller.get("hosts", ())}
+
+    assert shrink_document(design, still_fails, cpu_s=60) == {"hosts": ["b"]}

@@ -1,0 +1,94 @@
+"""The input of a check: a generated design, with a shipped profile."""
+
+from __future__ import annotations
+
+from copy import deepcopy
+from dataclasses import dataclass
+from functools import cache
+from pathlib import Path
+from typing import Any, Final
+
+import numpy as np
+from ruamel.yaml import YAML
+
+import sengu
+from sengu.sim.streams import Streams
+from tests.support.generated_designs import Block, to_yaml
+
+PROFILES: Final = (
+    *("evidence-2026", "own-rooms", "two-regions", "cloud-2026"),
+    *("cloud-2015", "office-line", "mistakes"),
+)
+"""The shipped profiles that describe production systems."""
+
+FEW_CAUSES: Final = 3
+
+Figures = dict[str, Any]
+"""What a check measured; it is saved in the results file."""
+
+
+class Disagreement(Exception):
+    """A shortcut differs from its slow path. Shrinking preserves ``kind``."""
+
+    def __init__(self, kind: str, details: str, figures: Figures | None = None) -> None:
+        super().__init__(f"{kind}: {details}")
+        self.kind, self.details, self.figures = kind, details, figures or {}
+
+
+@dataclass(frozen=True)
+class Case:
+    """A design to check, and the options of the campaign.
+
+    Attributes:
+        seed: selects the design, the profile, the faults and the random numbers.
+        document: the design.
+        thorough: use all faults, all commands and the usual sample sizes.
+        years: the whole years of a reference.
+        references: a directory in which references are cached.
+    """
+
+    seed: int
+    document: Block
+    thorough: bool = False
+    years: int = 200
+    references: Path | None = None
+
+    def load(self, document: Block | None = None, name: str = "design") -> sengu.Design:
+        """Load the design or a variant of it; raises SpecError if that is invalid."""
+        return sengu.parse_design(to_yaml(document or self.document), name).require_service()
+
+    def random(self, purpose: str) -> np.random.Generator:
+        """Return random numbers that depend only on the seed and the purpose."""
+        return Streams(self.seed, 0).stream("campaign", purpose).generator()
+
+    @property
+    def profile_name(self) -> str:
+        """One of `PROFILES`."""
+        return PROFILES[self.seed % len(PROFILES)]
+
+    def short_profile(self) -> sengu.Profile:
+        """Return the shipped profile with a few of its causes, or with all if ``thorough``.
+
+        Only causes that affect every design are drawn, and one of them is always a host crash.
+        """
+        profile = read_profile(self.profile_name)
+        if not self.thorough:
+            faults = profile["faults"]
+            targets = ("hosts", "sites", "site-paths", "stores", "applications")
+            others = [name for name in faults if faults[name]["on"] in targets]
+            kept = {"host-crash", *self.random("causes").permutation(others)[: FEW_CAUSES - 1]}
+            profile["faults"] = {name: faults[name] for name in faults if name in kept}
+        return sengu.profile(profile)
+
+
+def read_profile(name: str) -> Block:
+    """Return a copy of a shipped profile as a dict, including what it inherits."""
+    return deepcopy(_read_profile(name))
+
+
+@cache
+def _read_profile(name: str) -> Block:
+    profile: Block = YAML(typ="safe").load(sengu.profile(name).yaml)
+    for fault in profile["faults"].values():
+        fault.pop("source", None)  # Long texts are slow to parse.
+    return {key: profile[key] for key in ("faults", "planned", "people") if key in profile}

@@ -1,0 +1,69 @@
+"""A design's name, the order of its entries and the number of workers must change no result."""
+
+from __future__ import annotations
+
+from typing import Any, Final
+
+import pandas as pd
+
+import sengu
+from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.fmea.survey import survey_faults
+from tests.validation.campaign.cases import Case, Disagreement, Figures
+from tests.validation.campaign.paired import choose_alternative
+from tests.validation.campaign.restored import one_of_each_kind
+
+_YEARS: Final = 20
+"""Two service lives, so that two workers have a task each."""
+
+
+def check_rewritten(case: Case) -> Figures:
+    """Compare single faults and the annual estimate of a renamed copy with shuffled keys."""
+    random = case.random("keys")
+
+    def shuffle(node: Any) -> Any:
+        if not isinstance(node, dict):
+            return node
+        return {key: shuffle(node[key]) for key in random.permutation([*node]).tolist()}
+
+    original, copy = case.load(), case.load(shuffle(case.document), f"copy-{case.seed}")
+    faults = one_of_each_kind(case, possible_faults(original.spec, REPAIRED_NS))
+    surveys = (
+        survey_faults(design.spec, faults, trials=1, seed=case.seed, workers=1)
+        for design in (original, copy)
+    )
+    for first, second in zip(*surveys, strict=True):
+        if first != second or first.trials[0].causes != second.trials[0].causes:
+            raise Disagreement("a fault depends on the order", f"\n  {first}\n  {second}")
+    profile = case.short_profile()
+
+    def estimate(design: sengu.Design) -> pd.DataFrame:
+        return sengu.run(design, profile, seed=case.seed, workers=1).frame.drop(columns="design")
+
+    if not (expected := estimate(original)).equals(actual := estimate(copy)):
+        renamed = estimate(original.named(copy.name))
+        _require_equal("the annual estimate depends on the name", expected, renamed)
+        _require_equal("the annual estimate depends on the order", expected, actual)
+    return {"trials": len(faults)}
+
+
+def check_workers(case: Case) -> Figures:
+    """Compare the annual estimates and whole years of two designs, with one worker and with two."""
+    designs, profile = [case.load(), choose_alternative(case)], case.short_profile()
+    frames = (sengu.run(designs, profile, seed=case.seed, workers=n).frame for n in (1, 2))
+    _require_equal("the annual estimate depends on the workers", *frames)
+    tables = (
+        sengu.run(designs, profile, years=_YEARS, seed=case.seed, workers=n).tables.incidents
+        for n in (1, 2)
+    )
+    _require_equal("whole years depend on the workers", *tables)
+    return {}
+
+
+def _require_equal(kind: str, first: pd.DataFrame, second: pd.DataFrame) -> None:
+    if first.shape != second.shape:
+        raise Disagreement(kind, f"the shapes are {first.shape} and {second.shape}")
+    if not first.equals(second):
+        raise Disagreement(
+            kind, "\n" + first.compare(second).head(3).T.to_string(float_format=repr)
+        )

@@ -1,0 +1,78 @@
+"""A paired difference must be the difference of the two separate estimates, and no less precise."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import suppress
+from copy import deepcopy
+from math import hypot, isclose
+from typing import Final
+
+import sengu
+from tests.support.generated_designs import Block, generate_document
+from tests.validation.campaign.cases import Case, Disagreement, Figures
+
+_METRICS: Final = {"downtime": "downtime", "lost": "writes_lost", "risk": "split_brain_risk"}
+"""A word of each metric's label in `Comparison.frame`, and its attribute."""
+
+_MANAGERS: Final = ("mysqlfailover", "orchestrator", "sentinel", "patroni")
+_SLACK: Final = 1.02
+"""The intervals of the estimates are asymmetric, and can be combined in slightly different ways."""
+
+
+def check_paired(case: Case) -> Figures:
+    """Compare the design with an alternative, together and separately."""
+    designs, profile = [case.load(), choose_alternative(case)], case.short_profile()
+    together = sengu.run(designs, profile, seed=case.seed, workers=1)
+    alone = designs[case.seed % 2]
+    separate = sengu.run(alone, profile, seed=case.seed, workers=1)
+    for attribute in _METRICS.values():
+        joint, own = getattr(together, attribute)[alone.name], getattr(separate, attribute)
+        if (joint.estimate, joint.low, joint.high) != (own.estimate, own.low, own.high):
+            raise Disagreement("another design changes an estimate", f"{joint}, but alone {own}")
+    frame, checked = together.compare().frame, 0
+    for label, rows in frame.groupby("metric"):
+        for attribute in (name for word, name in _METRICS.items() if word in str(label).lower()):
+            best, other = rows.sort_values("rank").to_dict("records")
+            paired = other["difference"], other["difference_low"], other["difference_high"]
+            estimates = (getattr(together, attribute)[row["design"]] for row in (other, best))
+            _check_difference(str(label), paired, *estimates)
+            checked += 1
+    assert checked == len(_METRICS), f"unknown metrics: {frame['metric'].unique()}"
+    return {"trials": checked}
+
+
+def _check_difference(
+    label: str, paired: tuple[float, float, float], worse: sengu.Interval, best: sengu.Interval
+) -> None:
+    difference, low, high = paired
+    expected = worse.estimate - best.estimate
+    details = f"{label}: {difference:.5g} ({low:.5g} to {high:.5g}) between {worse} and {best}"
+    if not isclose(difference, expected, rel_tol=1e-6, abs_tol=1e-9):
+        raise Disagreement("a difference is not that of the estimates", details)
+    if worse.high is None or best.high is None:
+        return
+    below = hypot(worse.estimate - (worse.low or 0.0), best.high - best.estimate)
+    above = hypot(worse.high - worse.estimate, best.estimate - (best.low or 0.0))
+    if high - low > _SLACK * (below + above) + 1e-9:
+        raise Disagreement("pairing loses precision", f"{details}; unpaired: {below + above:.5g}")
+
+
+def choose_alternative(case: Case) -> sengu.Design:
+    """Return a design that a user might compare with the case's."""
+    documents = [*_list_alternatives(case)]
+    for index in case.random("alternative").permutation(len(documents)):
+        with suppress(sengu.SpecError):
+            return case.load(documents[index], "alternative")
+    raise AssertionError("the generator's design is invalid")
+
+
+def _list_alternatives(case: Case) -> Iterator[Block]:
+    """Yield another design, slower restarts, and the design without each failover manager."""
+    yield generate_document(case.seed + 1, stores=1)
+    slower = deepcopy(case.document)
+    for application in slower["applications"].values():
+        application["restart"] = "1min"
+    yield slower
+    for manager in (key for key in _MANAGERS if key in case.document):
+        yield {key: block for key, block in case.document.items() if key != manager}

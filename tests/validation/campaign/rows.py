@@ -1,0 +1,95 @@
+"""The rows of the campaign, and how one design is checked and shrunk."""
+
+from __future__ import annotations
+
+import os
+import traceback
+import warnings
+from collections.abc import Callable, Mapping
+from contextlib import nullcontext, suppress
+from dataclasses import replace
+from typing import Final, NamedTuple
+
+import sengu
+from tests.support.few_trials import one_trial_each
+from tests.support.generated_designs import Block, to_yaml
+from tests.support.shrinking import cpu_limit, shrink_document
+from tests.validation.campaign.annual import check_annual
+from tests.validation.campaign.cases import Case, Disagreement, Figures
+from tests.validation.campaign.commands import check_commands
+from tests.validation.campaign.invariance import check_rewritten, check_workers
+from tests.validation.campaign.paired import check_paired
+from tests.validation.campaign.restored import check_restored
+from tests.validation.campaign.symmetry import check_symmetry
+
+MAX_CPU_S: Final = 900.0
+"""The CPU time after which a check is considered not to terminate."""
+
+
+class Row(NamedTuple):
+    """A check. With ``small_samples``, it holds at any sample size, and so uses the smallest."""
+
+    check: Callable[[Case], Figures]
+    small_samples: bool = False
+
+
+ROWS: Final[Mapping[str, Row]] = {
+    "restored": Row(check_restored),
+    "symmetry": Row(check_symmetry),
+    "annual": Row(check_annual),
+    "paired": Row(check_paired, small_samples=True),
+    "rewritten": Row(check_rewritten, small_samples=True),
+    "workers": Row(check_workers),
+    "commands": Row(check_commands, small_samples=True),
+}
+
+
+class Result(NamedTuple):
+    """The result of one row for one design; ``problem`` is empty if the check passed."""
+
+    row: str
+    seed: int
+    cpu_s: float
+    problem: str
+    details: str
+    figures: Figures
+
+
+def run_check(row: str, case: Case) -> Result:
+    """Check one design. An exception is a problem too."""
+    check, small_samples = ROWS[row]
+    samples = one_trial_each() if small_samples and not case.thorough else nullcontext()
+    began_s, problem, details, figures = _cpu_time_s(), "", "", {}
+    try:
+        with cpu_limit(MAX_CPU_S), samples, warnings.catch_warnings():
+            warnings.simplefilter("ignore")
+            figures = check(case)
+    except Disagreement as error:
+        problem, details, figures = error.kind, error.details, error.figures
+    except Exception as error:
+        last = traceback.extract_tb(error.__traceback__)[-1]
+        problem, details = f"{type(error).__name__} in {last.name}", traceback.format_exc(-8)
+    return Result(row, case.seed, round(_cpu_time_s() - began_s, 2), problem, details, figures)
+
+
+def describe_failure(result: Result, case: Case, shrink_s: float) -> str:
+    """Return a failure's seed and details, with the smallest design that ``shrink_s`` finds."""
+    smallest = result
+
+    def still_fails(document: Block) -> bool:
+        nonlocal smallest
+        with suppress(sengu.SpecError), warnings.catch_warnings(action="ignore"):
+            case.load(document)
+            again = run_check(result.row, replace(case, document=document))
+            smallest = again if again.problem == result.problem else smallest
+            return smallest is again
+        return False
+
+    document = shrink_document(case.document, still_fails, shrink_s)
+    heading = f"{result.row}, seed {result.seed}: {smallest.problem}"
+    return f"{heading}: {smallest.details}\n{to_yaml(document)}"
+
+
+def _cpu_time_s() -> float:
+    """Return the CPU time of this process and its finished workers."""
+    return sum(os.times()[:4])

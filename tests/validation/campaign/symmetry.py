@@ -1,0 +1,108 @@
+"""Faults that are skipped by symmetry must have the consequences that simulating them gives.
+
+Hosts have their own timer phases, so equivalent faults agree only in distribution. A few trials
+screen each fault, and many confirm a difference.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Sequence
+from copy import deepcopy
+from math import sqrt
+from statistics import fmean, variance
+from typing import Final
+
+from sengu.experiments.fmea.consequences import Consequences, simulate_consequences
+from sengu.experiments.fmea.failure_modes import REPAIRED_NS, FailureMode, possible_faults
+from sengu.experiments.fmea.survey import AFTER_NS, survey_faults
+from sengu.experiments.fmea.symmetry import DesignParts, equivalence_key
+from sengu.experiments.simulation.trials.trial import TrialConfig
+from sengu.experiments.spec.symmetry import MANY_SHARDS, HostSymmetry
+from sengu.models.assembly.design.design import DesignSpec
+from tests.support.generated_designs import Block
+from tests.validation.campaign.cases import Case, Disagreement, Figures
+from tests.validation.campaign.restored import one_of_each_kind
+
+_CONFIRMING_TRIALS: Final = 16
+_STANDARD_ERRORS: Final = 5.0
+"""A campaign makes thousands of comparisons, so chance alone would exceed a smaller limit."""
+
+_HARMS: Final[dict[str, Callable[[Consequences], float]]] = {
+    "downtime": lambda trial: trial.unserved_s,
+    "split brain": lambda trial: trial.split_brain_s,
+    "lost writes": lambda trial: trial.writes_lost,
+    "need for an operator": lambda trial: 100.0 * (trial.service == "by a person"),
+}
+
+
+def check_symmetry(case: Case) -> Figures:
+    """Compare the faults that a survey derives from other faults with their own simulation."""
+    design = case.load(_add_twins(case)).spec
+    symmetry, parts = HostSymmetry(design, shards=True), DesignParts(design)
+    classes = defaultdict[object, list[FailureMode]](list)
+    for fault in possible_faults(design, REPAIRED_NS):
+        classes[equivalence_key(symmetry, fault)].append(fault)
+    simulated = {fault: members[0] for members in classes.values() for fault in members}
+    twins = [fault for fault, first in simulated.items() if fault is not first]
+    reduced = [fault for fault in simulated if parts.part_affected_by(fault) != design]
+    faults = [*one_of_each_kind(case, twins), *one_of_each_kind(case, reduced)]
+    for fault in faults:
+        pair = [*dict.fromkeys([simulated[fault], fault])]
+        if _find_difference(design, pair, case.seed, 1) and (
+            difference := _find_difference(design, pair, case.seed, _CONFIRMING_TRIALS)
+        ):
+            raise Disagreement("a skipped fault differs", difference)
+    return {"trials": len(faults)}
+
+
+def _add_twins(case: Case) -> Block:
+    """Scale the design out, so that it has hosts that may be interchangeable.
+
+    Each application gets two more hosts, and a Redis Cluster gets many shards. Every fourth design
+    also gets an unrelated service. The new names sort before or after the old ones.
+    """
+    design, prefix = deepcopy(case.document), "az"[case.seed % 2]
+    hosts = design["hosts"]
+    sites = sorted({*hosts.values()})
+    for name, application in design["applications"].items():
+        twins = [f"{prefix}-{name}{number}" for number in (1, 2)]
+        hosts |= dict.fromkeys(twins, sites[0])
+        instances = application["instances"]
+        application["instances"] = [*twins, *instances] if case.seed % 3 else [*instances, *twins]
+    for name, cluster in design.get("redis-cluster", {}).items():
+        nodes = [f"{name}-node{number}" for number in range(MANY_SHARDS)]
+        hosts |= dict.fromkeys(nodes, sites[0])
+        cluster["shards"] = [[nodes[index - 1], node] for index, node in enumerate(nodes)]
+    if case.seed % 4 == 0:
+        hosts |= {"blog1": sites[0], "blog2": sites[-1]}
+        design.setdefault("redis", {})["pages"] = {"master": "blog1"}
+        use = {"pages": {"resolver": "fixed"}}
+        design["applications"]["blog"] = {"instances": ["blog1", "blog2"], "stores": use}
+    return design
+
+
+def _find_difference(
+    design: DesignSpec, faults: Sequence[FailureMode], seed: int, trials: int
+) -> str:
+    """Describe how the survey's result for the last fault differs from its own trials, if so."""
+    fault = faults[-1]
+    outcomes = survey_faults(design, faults, trials=trials, seed=seed, workers=1)
+    derived = next(outcome for outcome in outcomes if outcome.fault == fault.name).trials
+    until_ns = fault.end_ns + AFTER_NS + max(trial.extension_ns for trial in derived)
+    own = [
+        simulate_consequences(
+            TrialConfig(design, fault.script, until_ns, seed + number), passes=fault.passes
+        )
+        for number in range(trials)
+    ]
+    for harm, measure in _HARMS.items():
+        samples = [[*map(measure, sample)] for sample in (derived, own)]
+        derived_mean, own_mean = map(fmean, samples)
+        error = sqrt(sum(map(variance, samples)) / trials) if trials > 1 else 0.0
+        if abs(derived_mean - own_mean) > _STANDARD_ERRORS * error + 0.02 * own_mean + 0.5:
+            return (
+                f"{fault.name}: {harm} is {derived_mean:.4g} by way of '{faults[0].name}', "
+                f"but {own_mean:.4g} when simulated"
+            )
+    return ""
