@@ -8,17 +8,17 @@ a long study and scaled.
 from __future__ import annotations
 
 import argparse
-import resource
 import time
 import warnings
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
-from typing import Any, Final, TypeVar
+from typing import Final, TypeVar
 
 import numpy as np
 
 import sengu
+from sengu.experiments.annual.batches import forget_outcomes
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.study.annual_study import estimate_year
@@ -31,6 +31,7 @@ QUORUM: Final = "sentinel.shop.quorum"
 
 
 def _timed(work: Callable[[], T]) -> tuple[T, float]:
+    forget_outcomes()
     started_s = time.process_time()
     return work(), time.process_time() - started_s
 
@@ -70,29 +71,6 @@ def compare_sweeps() -> None:
     print(f"sweep: default {default_s:.1f} s, 100 whole years {years_s:.1f} s")
 
 
-def build_stores(count: int) -> sengu.Design:
-    """Return ``count`` copies of `DESIGN` that share nothing but their sites."""
-    blocks: dict[str, Any] = {"hosts": {}, "redis": {}, "sentinel": {}, "applications": {}}
-    for number in range(count):
-        a, b, c, shop = (f"{name}{number}" for name in ("a", "b", "c", "shop"))
-        blocks["hosts"] |= {a: "east", b: "west", c: "west"}
-        blocks["redis"][shop] = {"master": a, "replicas": [b]}
-        blocks["sentinel"][shop] = {"processes": [a, b, c]}
-        blocks["applications"][f"web{number}"] = {"instances": [a, b], "stores": [shop]}
-    return sengu.Design.of(blocks)
-
-
-def compare_sizes() -> None:
-    """Print the cost of ten independent stores, relative to one."""
-    rates = sengu.profile(PROFILE).spec
-    (_, one_s), (ten, ten_s) = (
-        _timed(partial(estimate_year, build_stores(count).spec, rates)) for count in (1, 10)
-    )
-    peak_mb = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024
-    print(f"ten stores: {ten_s / one_s:.1f} times the {one_s:.1f} s of one, {peak_mb:.0f} MB")
-    print(f"  downtime {ten.interval_of('down_s')} s", ten.fallback)
-
-
 def main() -> None:
     """Run the benchmarks and print the results."""
     parser = argparse.ArgumentParser(prog="annual", description=__doc__)
@@ -100,7 +78,6 @@ def main() -> None:
     parser.add_argument("--years", type=int, default=1000)
     options = parser.parse_args()
     warnings.simplefilter("ignore")
-    compare_sizes()
     compare_sweeps()
     compare_errors(options.seeds, options.years)
 

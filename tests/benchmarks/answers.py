@@ -1,63 +1,95 @@
-"""Compare the CPU time of common commands with that at an earlier commit.
+"""Compare the time and memory of every main command with those of the previous release.
 
-Run with ``python -m tests.benchmarks.answers``. Each command runs in one process, start-up
-included. The versions alternate; the fastest run counts.
+Run with ``python -m tests.benchmarks.answers [NAME ...]``. Each command runs in a process of its
+own, start-up included, with one worker unless it says otherwise. The versions alternate. A
+command's line about the annual downtime is printed too, since a wider interval is no speed-up.
 """
 
 from __future__ import annotations
 
 import argparse
+import json
+import shlex
+import shutil
 import sys
 from collections.abc import Sequence
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
 
-from tests.benchmarks.earlier import measure_cpu, unpack
+from tests.benchmarks.earlier import Usage, measure, unpack
+from tests.benchmarks.stores import build_service
 
-BASELINE_COMMIT: Final = "61e18e16"
-ROUNDS: Final = 2
-
-DRAFT: Final = "draft.yaml"
-_ONE_WORKER: Final = ("--workers", "1")
-_CRASH: Final = ("--fault", "down a at 60s", "--repeat", "100")
-_YEARS: Final = ("--profile", "cloud-2026", "--years", "100", *_ONE_WORKER)
+RELEASE: Final = "91a1138b"
+_ROOT: Final = Path(__file__).parents[2]
+_QUORUMS: Final = (
+    "--vary sentinel.cache.quorum=1,2,3 "
+    "--vary applications.web.stores.cache.leaves-on-read-only=yes,no"
+)
 
 COMMANDS: Final = {
-    "a first look at deck-redis": ("deck-redis", *_ONE_WORKER),
-    "what to change in deck-redis": ("improve", "deck-redis", *_ONE_WORKER),
-    "all faults of deck-full": ("faults", "deck-full", *_ONE_WORKER),
-    "all faults of patroni-haproxy": ("faults", "patroni-haproxy", *_ONE_WORKER),
-    "all faults of a drafted Patroni": ("faults", DRAFT, *_ONE_WORKER),
-    "a crash in patroni-haproxy, 100 times": ("inject", "patroni-haproxy", *_CRASH),
-    "100 years of deck-redis": ("run", "deck-redis", *_YEARS),
-    "100 years of patroni-haproxy": ("run", "patroni-haproxy", *_YEARS),
+    "readme": "readme.yaml --profile two-regions",
+    "readme-run": "run readme.yaml --profile two-regions",
+    "shop-run": "run shop.yaml --profile evidence-2026",
+    "1-store": "run 1-store.yaml --profile evidence-2026",
+    "improve": "improve mysql.yaml",
+    "review": "review mysql.yaml --out review.html",
+    "compare": "compare readme.yaml sentinel-3-hosts --profile two-regions",
+    "sweep": f"sweep baseline.yaml --profile two-regions {_QUORUMS}",
+    "faults": "faults deck-full",
+    "faults-json": "faults deck-full --json",
+    "tune": "tune patroni.yml haproxy.cfg",
+    "inject": "inject patroni-haproxy --fault 'down a at 60s' --repeat 100",
+    "years": "run patroni-haproxy --profile cloud-2026 --years 100",
 }
+
+CURRENT_ONLY: Final = {
+    "shop": "shop.yaml --profile evidence-2026",
+    "10-stores": "run 10-stores.yaml --profile evidence-2026",
+    "100-hosts": "run 100-hosts.yaml --profile evidence-2026",
+    "2-workers": f"{COMMANDS['shop-run']} --workers 2",
+    "dask": f"{COMMANDS['shop-run']} --workers 2 --dask local",
+}
+"""The release takes too long for these, or uses one core or whole years."""
+
+
+def write_inputs(directory: Path) -> None:
+    """Put the files that the commands name into a directory."""
+    shutil.copytree(Path(__file__).parent / "inputs", directory)
+    shutil.copy(_ROOT / "notebooks/baseline.yaml", directory)
+    shutil.copy(_ROOT / "tests/validation/annual/designs/readme.yaml", directory)
+    for name, size in {"1-store": (1,), "10-stores": (10,), "100-hosts": (10, 100)}.items():
+        (directory / f"{name}.yaml").write_text(json.dumps(build_service(*size)))
+
+
+def describe(usage: Usage) -> str:
+    """Format the cost of a command, and the annual downtime that it printed."""
+    lines = (" ".join(line.split()) for line in usage.output.decode().splitlines())
+    downtime = next((line for line in lines if line.startswith("downtime ")), "")
+    return (
+        f"{usage.cpu_s:6.1f} CPU s {usage.wall_s:6.1f} s {usage.peak_bytes / 1e6:5.0f} MB "
+        f"exit {usage.code}  {downtime[:44]}"
+    )
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run the benchmark and print the results. Always returns 0."""
-    parser = argparse.ArgumentParser(prog="answers", description="CPU time of common commands.")
-    parser.add_argument("--rounds", type=int, default=ROUNDS)
-    rounds = parser.parse_args(arguments).rounds
-    program = [sys.executable, "-m", "sengu"]
+    commands = COMMANDS | CURRENT_ONLY
+    parser = argparse.ArgumentParser(prog="answers", description=__doc__)
+    parser.add_argument("names", nargs="*", default=[*commands], help=", ".join(commands))
     with TemporaryDirectory(prefix="sengu-earlier-") as directory:
-        earlier, current = Path(directory), Path()
-        unpack(BASELINE_COMMIT, earlier)
-        _, draft = measure_cpu([*program, "design", "--template", "patroni"], earlier)
-        (earlier / DRAFT).write_bytes(draft)
-        print(f"{'CPU s':<40}{BASELINE_COMMIT:>9}{'now':>7}{'ratio':>7}")
-        for label, template in COMMANDS.items():
-            command_line = [str(earlier / word) if word == DRAFT else word for word in template]
-            pairs = [
-                [
-                    measure_cpu([*program, *command_line], version)[0]
-                    for version in (earlier, current)
-                ]
-                for _ in range(rounds)
-            ]
-            before_s, now_s = map(min, zip(*pairs, strict=True))
-            print(f"{label:<40}{before_s:>9.1f}{now_s:>7.1f}{before_s / now_s:>7.1f}", flush=True)
+        release, inputs = Path(directory, "release"), Path(directory, "inputs")
+        unpack(RELEASE, release)
+        write_inputs(inputs)
+        for name in parser.parse_args(arguments).names:
+            words = [sys.executable, "-m", "sengu", *shlex.split(commands[name])]
+            words += ["--workers", "1"] * ("--workers" not in words)
+            before = measure(words, inputs, release) if name in COMMANDS else None
+            if before is not None:
+                print(f"{name:<12}{RELEASE:<9}{describe(before)}", flush=True)
+            now = measure(words, inputs, _ROOT)
+            ratio = f"  ratio {now.cpu_s / before.cpu_s:.2f}" if before else ""
+            print(f"{name:<12}{'now':<9}{describe(now)}{ratio}", flush=True)
     return 0
 
 

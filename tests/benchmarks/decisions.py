@@ -22,7 +22,7 @@ from sengu.experiments.results.parquet import read_columns
 from sengu.experiments.results.statistics.decision import decision_distance
 from sengu.experiments.study.decision import DEFAULT_MARGIN
 from sengu.experiments.study.stopping import Stopping
-from tests.benchmarks.earlier import measure_cpu, unpack
+from tests.benchmarks.earlier import measure, unpack
 
 FIRST_RELEASE_COMMIT: Final = "814a7c9"
 RELEASED_DEFAULT_YEARS: Final = 100
@@ -80,9 +80,7 @@ def _time_released(
     out, years = directory / f"{'-'.join(pair)}-{profile}", PILOT_YEARS[profile]
     arguments = ["compare", *pair, "--profile", profile, "--years", str(years), "--out", str(out)]
     program = "import sys; sys.path.insert(0, '.'); from experiments.cli import main; main()"
-    spent_s, _ = measure_cpu(
-        [sys.executable, "-c", program, *arguments, "--workers", "1"], directory
-    )
+    spent_s, *_ = measure([sys.executable, "-c", program, *arguments, "--workers", "1"], directory)
     columns = [parse_metric(metric).column for metric in METRICS]
     runs = read_columns(out, "runs", ["design", *columns])
     needed = {}
@@ -103,7 +101,7 @@ def _time_current(pair: Sequence[str], profile: str, metric: str) -> tuple[float
     """
     arguments = ["compare", *pair, "--profile", profile, "--decide", metric, "--max-time", MAX_TIME]
     program = [sys.executable, "-m", "sengu", *arguments, "--workers", "1", "--json"]
-    spent_s, printed = measure_cpu(program, Path())
+    spent_s, *_, printed = measure(program, Path())
     document = json.loads(printed)
     look = Stopping.from_json(document["stopping"]).looks[-1]
     return spent_s * max(1.0, look.worst().share) ** 2, str(document["decisions"][-1])

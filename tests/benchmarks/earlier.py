@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-import resource
+import os
 import subprocess
 import tarfile
+import time
 from collections.abc import Sequence
 from io import BytesIO
 from pathlib import Path
+from typing import NamedTuple
 
 
 def unpack(commit: str, directory: Path) -> None:
@@ -17,9 +19,26 @@ def unpack(commit: str, directory: Path) -> None:
         files.extractall(directory, filter="data")
 
 
-def measure_cpu(command: Sequence[str], directory: Path) -> tuple[float, bytes]:
-    """Run a command and return its CPU seconds and stdout, whatever its exit code."""
-    before = resource.getrusage(resource.RUSAGE_CHILDREN)
-    output = subprocess.run(command, cwd=directory, capture_output=True, check=False).stdout
-    after = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime, output
+class Usage(NamedTuple):
+    """What a command has cost, with its workers; ``peak_bytes`` is that of the largest process."""
+
+    cpu_s: float
+    wall_s: float
+    peak_bytes: int
+    code: int
+    output: bytes
+
+
+def measure(command: Sequence[str], directory: Path, source: Path | None = None) -> Usage:
+    """Run a command in a directory, with the sengu of ``source`` or else of that directory."""
+    environment = os.environ | {"PYTHONPATH": str((source or directory).resolve())}
+    started_s = time.monotonic()
+    with subprocess.Popen(
+        command, cwd=directory, env=environment, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL
+    ) as process:
+        assert process.stdout is not None
+        output = process.stdout.read()
+        _, status, used = os.wait4(process.pid, 0)
+        process.returncode = code = os.waitstatus_to_exitcode(status)
+    wall_s = time.monotonic() - started_s
+    return Usage(used.ru_utime + used.ru_stime, wall_s, 1024 * used.ru_maxrss, code, output)

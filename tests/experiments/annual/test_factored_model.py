@@ -115,3 +115,9 @@ def test_a_stored_study_has_the_same_figures(tmp_path) -> None:
     faults = profile(crash=crashes(2), loss=fault("isolate", "sites", "1y", "2h"))
     saved = sengu.run(stores(2), faults, out=tmp_path / "study", workers=1)
     assert sengu.open_study(tmp_path / "study").frame.equals(saved.frame)
+
+
+def test_a_design_past_the_limit_is_refused() -> None:
+    """It would run for hours, without a word about why."""
+    with pytest.raises(sengu.SenguError, match="has 51 stores; annual estimates allow 50"):
+        sengu.run(stores(51), profile(crash=crashes(2)), workers=1)
