@@ -129,6 +129,12 @@ class IoThread(Entity):
             and master.process.incarnation == self.incarnation
         )
 
+    @property
+    def _executes(self) -> bool:
+        """Whether the thread runs, and does not wait in a write to the relay log."""
+        process = self.server.process
+        return process.running and not process.host.blocks_writes
+
     @computed
     def is_receiving(self) -> bool:
         """Whether the thread is receiving the master's events."""
@@ -137,7 +143,7 @@ class IoThread(Entity):
             self.running == "Yes"
             and master is not None
             and self._is_same_peer
-            and self.server.process.running
+            and self._executes
             and master.process.running
             and self._path_state == "open"
             and self.tcp_delivers
@@ -146,12 +152,12 @@ class IoThread(Entity):
 
     @property
     def _is_silent(self) -> bool:
-        return self.running == "Yes" and self.server.process.running and not self.is_receiving
+        return self.running == "Yes" and self._executes and not self.is_receiving
 
     @property
     def _is_broken(self) -> bool:
         """Whether the thread has detected the loss of its connection, by a close or a timeout."""
-        if self.running != "Yes" or not self.server.process.running:
+        if self.running != "Yes" or not self._executes:
             return False
         closed = self._path_state == "open" and self.tcp_delivers and not self._is_same_peer
         return closed or self.net_timeout.due
@@ -160,7 +166,7 @@ class IoThread(Entity):
     def _attempt_outcome(self) -> Attempt:
         """The outcome of an attempt to connect now."""
         master = self.server.master
-        if self.running != "Connecting" or master is None or not self.server.process.running:
+        if self.running != "Connecting" or master is None or not self._executes:
             return "idle"
         outcome = call_outcome(
             self.server.network,

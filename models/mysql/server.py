@@ -131,22 +131,30 @@ class MySqlServer(Transactions):
 
     @property
     def blocks_writes(self) -> bool:
-        """Whether commits wait for a replica or for the disk, so that clients get no reply."""
+        """Whether commits wait for a replica or for the disk, so that clients get no reply.
+
+        On a stalled disk, even commits that are not synced blocked within a second (measured).
+        """
         return (self.semisync.blocks_commits or self.has_stalled_disk) and not self.read_only
 
     @property
-    def has_stalled_disk(self) -> bool:
-        """Whether commits wait for its disk (``ordered_commit`` in ``sql/binlog.cc``)."""
-        return self.process.host.disk_stalls > 0 and self.spec.syncs_commits
+    def blocking_disk(self) -> str:
+        """The host of the stalled disk: its own, or that of a replica that it waits for."""
+        if self.has_stalled_disk or not self.semisync.blocks_commits:
+            return super().blocking_disk
+        hosts = (server.process.host for server in self.group if server.master is self)
+        return next((host.name for host in hosts if host.blocks_writes), "")
 
     @property
     def blocks_status_queries(self) -> bool:
         """Whether SHOW MASTER STATUS waits for ``LOCK_log``, which a stalled commit holds.
 
-        Since 5.7, the InnoDB log is synced under that lock (``process_flush_stage_queue``).
+        Since 5.7, the InnoDB log is synced under that lock (``ordered_commit`` in ``binlog.cc``).
         """
-        is_committing = self.has_stalled_disk and self.is_master and not self.read_only
-        return is_committing and self.process.alive and self.spec.version != "5.6"
+        if not (self.has_stalled_disk and self.process.alive) or self.spec.version == "5.6":
+            return False
+        is_committing = not self.read_only if self.is_master else self.sql_running
+        return is_committing and self.spec.innodb_flush_log_at_trx_commit == 1
 
     @property
     def is_sql_thread_blocked(self) -> bool:

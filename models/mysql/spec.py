@@ -211,11 +211,6 @@ class MySqlSpec(StrictModel):
         return _SYNC_BINLOG.get(self.version, 1) if self.sync_binlog is None else self.sync_binlog
 
     @property
-    def syncs_commits(self) -> bool:
-        """Whether commits wait for an fsync, of the InnoDB log or of the binary log."""
-        return self.innodb_flush_log_at_trx_commit == 1 or self.commits_per_sync > 0
-
-    @property
     def semi_sync(self) -> SemiSyncMode:
         """The point at which a commit waits for a replica's acknowledgement, or ``off``."""
         if not self.rpl_semi_sync_master_enabled:

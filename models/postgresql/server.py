@@ -149,10 +149,14 @@ class PostgresqlServer(ReplicatedData):
 
     @property
     def has_stalled_disk(self) -> bool:
-        """Whether it waits in a WAL flush (``RecordTransactionCommit``, ``XLogWalRcvFlush``)."""
-        if not self.process.host.disk_stalls:
+        """Whether it waits in a WAL flush (``RecordTransactionCommit``, ``XLogWalRcvFlush``).
+
+        A commit that does not flush continues until the file system blocks writes.
+        """
+        host = self.process.host
+        if not host.disk_stalls:
             return False
-        return self.in_recovery or self.spec.synchronous_commit != "off"
+        return self.in_recovery or self.spec.synchronous_commit != "off" or host.blocks_writes
 
     @property
     def blocking_disk(self) -> str:

@@ -1,37 +1,46 @@
 """The append-only file on a stalled disk, which blocks the server's only command thread.
 
 Source: ``flushAppendOnlyFile`` in ``src/aof.c`` of Redis 7.0.15 and 2.8.19. With ``appendfsync
-always``, that thread calls fsync before it replies. With ``everysec``, a background thread does,
-and the command thread postpones its write for 2 s. The write then waits for the pending fsync (the
-comment on ``no-appendfsync-on-rewrite`` in ``redis.conf``). A blocked server does not answer PING,
-so its peers see it as hung. Writes are assumed to arrive all the time, on replicas too.
+always``, that thread calls fsync before it replies. With ``everysec`` and ``no`` it only writes,
+and blocks when the file system does. A blocked server does not answer PING, so its peers see it as
+hung. Writes are assumed to arrive all the time, on replicas too.
 """
 
 from __future__ import annotations
 
 from typing import Final
 
+from sengu.models.base.hosts.host import JOURNAL_COMMIT_NS
 from sengu.models.base.hosts.process import Process
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.state import Entity, state
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
-_POSTPONED_NS: Final = 2 * NS_PER_S
+_BLOCKS_AFTER_NS: Final = {
+    "always": (0, 0),
+    "everysec": (6 * NS_PER_S, 7 * NS_PER_S),
+    "no": (0, JOURNAL_COMMIT_NS),
+}
+"""The range of the time from a stall until the thread blocks, by ``appendfsync``.
+
+A fit to ``tests/fidelity/data/disk-stalls``. With ``everysec``, the journal was committed just
+before the stall, and each write is postponed for 2 s while an fsync is pending.
+"""
 
 
 class AppendOnlyFile(Entity):
     """The file of one server. ``blocked`` is the incarnation that waits for the disk, or 0."""
 
     process: Final[Process]
-    syncs_always: Final[bool]
-    postponed: Final[Timer]
+    appendfsync: Final[str]
+    blocks: Final[Timer]
     blocked: int = state(0)
 
-    def __init__(self, process: Process, *, syncs_always: bool) -> None:
+    def __init__(self, process: Process, appendfsync: str) -> None:
         super().__init__(process.kernel, f"{process.path}/aof")
-        self.process, self.syncs_always = process, syncs_always
-        self.postponed = Timer(self.kernel, f"{self.path}/postponed")
+        self.process, self.appendfsync = process, appendfsync
+        self.blocks = Timer(self.kernel, f"{self.path}/blocks")
         Watch(self.kernel, f"{self.path}/stall", self._stalled_incarnation, self._on_stall, 0)
 
     def _stalled_incarnation(self) -> int:
@@ -39,15 +48,14 @@ class AppendOnlyFile(Entity):
         return process.incarnation if process.host.disk_stalls and process.alive else 0
 
     def _on_stall(self, incarnation: int) -> None:
-        self.postponed.clear()
+        self.blocks.clear()
         if self.process.alive and self.blocked == self.process.incarnation:
             self.process.end_hang()
         self.blocked = 0
-        if incarnation and self.syncs_always:
-            self._block()
-        elif incarnation:
-            next_sync_ns = self.kernel.stream(self.path, "next-sync").between(0, NS_PER_S)
-            self.postponed.set(self.kernel.now + next_sync_ns + _POSTPONED_NS, self._block)
+        if incarnation:
+            now, (low_ns, high_ns) = self.kernel.now, _BLOCKS_AFTER_NS[self.appendfsync]
+            share = self.kernel.stream(self.path, "blocks").uniform_at(now)
+            self.blocks.set(now + low_ns + round(share * (high_ns - low_ns)), self._block)
 
     def _block(self) -> None:
         if self._stalled_incarnation():

@@ -43,7 +43,7 @@ class RedisServer(ReplicatedData):
     spec: Final[RedisSpec]
     snapshots: Final[Snapshots]
     socket: Final[ReceiveBuffer]
-    synced_file: Final[AppendOnlyFile | None]
+    append_only_file: Final[AppendOnlyFile | None]
     history: History = hidden(History())
     run_id_offset: int = hidden(0)
     role: Role = state("master")
@@ -77,8 +77,9 @@ class RedisServer(ReplicatedData):
         self.socket = ReceiveBuffer(self, spec.dataset.write_size)
         self.load_timer = Timer(self.kernel, f"{self.path}/load")
         self.stop_timer = Timer(self.kernel, f"{self.path}/stop")
-        syncs, always = spec.appendonly and spec.appendfsync != "no", spec.appendfsync == "always"
-        self.synced_file = AppendOnlyFile(process, syncs_always=always) if syncs else None
+        self.append_only_file = (
+            AppendOnlyFile(process, spec.appendfsync) if spec.appendonly else None
+        )
         process.program = self
 
     # Observable state ------------------------------------------------------------------------
@@ -102,7 +103,7 @@ class RedisServer(ReplicatedData):
     @property
     def has_stalled_disk(self) -> bool:
         """Whether the server hangs in a write to its append-only file."""
-        return self.synced_file is not None and self.synced_file.blocked > 0
+        return self.append_only_file is not None and self.append_only_file.blocked > 0
 
     @property
     def refusal(self) -> tuple[str, str]:

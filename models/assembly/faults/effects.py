@@ -250,7 +250,7 @@ def slow(fault: FaultContext) -> Effect:
     "disk-stall",
     "host",
     during="the host responds, but no fsync returns: commits block, while health checks that "
-    "only read still pass. A Redis server that syncs its append-only file hangs",
+    "only read still pass. A Redis server with an append-only file hangs",
     after="the pending fsyncs return, and commits continue",
 )
 def stall_disk(fault: FaultContext) -> Effect:
@@ -261,13 +261,7 @@ def stall_disk(fault: FaultContext) -> Effect:
         ends_ns = -1 if lasts_ns is None else host.kernel.now + lasts_ns
         host.stall_ends_ns = max(ends_ns, host.stall_ends_ns if host.disk_stalls else -1)
 
-    def begin() -> None:
-        host.disk_stalls += 1
-
-    def end() -> None:
-        host.disk_stalls -= 1
-
-    return Effect(begin, end, set_duration)
+    return Effect(host.stall_disk, host.end_disk_stall, set_duration)
 
 
 @register_effect(

@@ -10,13 +10,19 @@ from collections.abc import Callable
 from typing import Final
 
 from sengu.sim.clock import NS_PER_S
-from sengu.sim.engine import Kernel
+from sengu.sim.engine import Kernel, ScheduledCall
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.trace import Trace
 
 UNKNOWN_STALL_NS: Final = 30 * NS_PER_S
 """The fsync delay of an open-ended disk stall: Linux times out an NVMe or SCSI command after 30 s
 (``nvme_io_timeout``, ``SD_TIMEOUT``).
+"""
+
+JOURNAL_COMMIT_NS: Final = 5 * NS_PER_S
+"""The longest time for which buffered writes continue on a stalled disk.
+
+A fit to ext4 on Linux (``tests/fidelity/data/disk-stalls``), whose journal commits every 5 s.
 """
 
 
@@ -32,6 +38,7 @@ class Host(Entity):
         added_fsync_ns: the delay that a slow disk adds to each fsync.
         disk_stalls: the number of active faults under which no fsync returns.
         stall_ends_ns: the time at which the last of them ends, if that is known.
+        blocks_writes: whether the stall has come to block even writes that are not synced.
         resolv_conf_lost: resolv.conf was overwritten. The resolver then bypasses 127.0.0.1, so DNS
             cannot resolve the design's names.
     """
@@ -46,6 +53,8 @@ class Host(Entity):
     resolv_conf_lost: int = state(0)
     disk_stalls: int = state(0)
     stall_ends_ns: int = hidden(0)
+    blocks_writes: bool = state(False)
+    journal_commit: ScheduledCall | None = hidden(None)
     base_fsync_ns: int = hidden(0)
     added_fsync_ns: int = hidden(0)
     power_listeners: tuple[Callable[[bool], object], ...] = hidden(())
@@ -109,6 +118,29 @@ class Host(Entity):
             self._record("resumed")
             for listener in self.pause_listeners:
                 listener()
+
+    def stall_disk(self) -> None:
+        """Block each fsync from now on, and each write from the next journal commit on."""
+        self.disk_stalls += 1
+        if self.disk_stalls == 1:
+            kernel = self.kernel
+            share = kernel.stream(self.path, "journal").uniform_at(kernel.now)
+            at_ns, rank = (
+                kernel.now + round(share * JOURNAL_COMMIT_NS),
+                kernel.claim_rank(self.path),
+            )
+            self.journal_commit = kernel.call_at(at_ns, rank, self._block_writes)
+
+    def _block_writes(self) -> None:
+        self.blocks_writes, self.journal_commit = True, None
+
+    def end_disk_stall(self) -> None:
+        """Undo one ``stall_disk``."""
+        self.disk_stalls -= 1
+        if self.disk_stalls == 0:
+            if self.journal_commit is not None:
+                self.journal_commit.cancel()
+            self.blocks_writes, self.journal_commit = False, None
 
     def _record(self, event: str) -> None:
         self.trace.add(self.kernel.now, self.path, event)

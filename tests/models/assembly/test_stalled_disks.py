@@ -32,6 +32,9 @@ DESIGNS: Final = {
     "redis": "redis: {db: [a, b, c]}\nsentinel: {db: [a, b, c]}\n",
 }
 DATABASES: Final = [name for name in DESIGNS if name != "redis"]
+SEMI_SYNC: Final = tuple(
+    f"mysql.db.rpl-semi-sync-{role}-enabled=yes" for role in ("master", "slave")
+)
 ALWAYS: Final = ("redis.db.appendonly=yes", "redis.db.appendfsync=always")
 
 
@@ -80,6 +83,7 @@ def test_an_operator_fences_the_stalled_master(name: str) -> None:
     ("name", "sets", "low_s", "high_s"),
     [
         ("mysqlfailover", (), 0, 0),
+        ("mysqlfailover", (*SEMI_SYNC, "mysql.db.slaves=[b]"), 10, 11),
         ("patroni", (), 0, 0),
         ("patroni", ("patroni.db.synchronous-mode=yes",), 60, 71),
         ("galera", (), 720, 730),
@@ -102,8 +106,13 @@ def test_a_stalled_replica_blocks_only_the_commits_that_wait_for_it(
     assert not low_s or "the stalled disk of b" in cause
 
 
-@pytest.mark.parametrize(("sets", "is_replaced"), [((), False), (ALWAYS, True)])
-def test_redis_hangs_only_if_it_syncs_its_file(sets: tuple[str, ...], is_replaced: bool) -> None:
+@pytest.mark.parametrize(
+    ("sets", "is_replaced"),
+    [((), False), (ALWAYS, True), ((ALWAYS[0], "redis.db.appendfsync=no"), True)],
+)
+def test_redis_hangs_only_with_an_append_only_file(
+    sets: tuple[str, ...], is_replaced: bool
+) -> None:
     """If this fails, Sentinel misses a blocked master, or clients ask a blocked Sentinel."""
     trial, cause = stall("redis", "a", *sets)
     assert (writers(trial) != ["a"]) == is_replaced
