@@ -27,6 +27,7 @@ from sengu.experiments.spec.scalars import parse_plain_scalar
 from sengu.models.application.commands import APPLICATION_COMMANDS
 from sengu.models.assembly.configs.rules.registry import RULES
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.faults.coverage import SYMPTOMS, get_status, name_system
 from sengu.models.assembly.faults.kinds import FAULT_KINDS
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.evidence import Level
@@ -70,6 +71,7 @@ def pages() -> dict[Path, str]:
         "columns": _render_columns(),
         "commands": _render_commands(),
         "faults": _render_faults(),
+        "coverage": _render_coverage(),
         "rules": _render_rules(),
         "asks": _render_script_commands(),
         **_render_evidence(),
@@ -267,6 +269,30 @@ def _render_faults() -> str:
         for sort, row in fault.rows.items()
     ]
     return table(("fault", "while it lasts", "when it ends"), rows)
+
+
+def _render_coverage() -> str:
+    """Render the table of fault symptoms against programs, and why some are harmless."""
+    marks = {"simulated": "yes", "harmless": "harmless", "not modelled": "**no**", "rejected": "–"}
+    statuses = {name: [get_status(system, name) for system in SYSTEMS] for name in SYMPTOMS}
+    varying = [name for name in SYMPTOMS if len({*statuses[name]}) > 1]
+    kinds = (
+        (symptom.text, ", ".join(f"`{kind}`" for kind in symptom.kinds.split()))
+        for symptom in SYMPTOMS.values()
+    )
+    rows = (
+        (name_system(system), *(marks[str(statuses[name][index])] for name in varying))
+        for index, system in enumerate(SYSTEMS)
+    )
+    reasons = (
+        f"- {name_system(system)}: {system.faults.reason}"
+        for system in SYSTEMS
+        if system.faults.reason
+    )
+    columns = ("program", *(SYMPTOMS[name].text for name in varying))
+    return "\n\n".join(
+        (table(("symptom", "faults"), kinds), table(columns, rows), "\n".join(reasons))
+    )
 
 
 # Commands -------------------------------------------------------------------------------------

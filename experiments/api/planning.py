@@ -34,6 +34,7 @@ from sengu.experiments.simulation.world.faults import (
     find_unkilled_stores,
     unsupervised_kill_targets,
 )
+from sengu.experiments.simulation.world.unmodelled import describe_unmodelled_faults
 from sengu.experiments.spec.catalogue import restore_profile_prefix, split_overrides
 from sengu.experiments.study.analysis.sweep import Variation, read_variation
 from sengu.experiments.study.decision import DECIDABLE, DEFAULT_MARGIN, MIN_YEARS, Decision, Goal
@@ -284,6 +285,8 @@ def _build_point(
         recovery = "its host boots" + " or an outage pages an operator" * is_on_call
         killed = f"in {design.name}, {cause} kills {', '.join(names)}"
         note(f"{killed}, and no restart is set: each stays dead until {recovery}")
+    if unmodelled := describe_unmodelled_faults(design.spec, fitted, world.targets.names):
+        note(f"in {design.name}, {unmodelled}")
     for system in find_unkilled_stores(design.spec, fitted):
         note(
             f"{system.singular} never crashes in {design.name}: no fault of {profile.name} kills it"

@@ -19,6 +19,7 @@ from sengu.models.base.changes import (
     propose_supervisor,
 )
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import ProposedChange, System
 from sengu.sim.clock import NS_PER_S
 
@@ -133,6 +134,12 @@ APPLICATION: Final = System(
         Level.FITTED,
         "Compared with real database clients during a failover, and with seven HTTP clients. "
         "Connector/J was not tested.",
+    ),
+    faults=FaultCoverage(
+        simulated="loss names",
+        unmodelled="delay slow latent",
+        harmless="fsync stall",
+        reason="Applications are assumed to keep all data in stores (The Twelve-Factor App, VI).",
     ),
     omits=(
         "Individual requests, retries, latency and queues are not simulated: an application is "

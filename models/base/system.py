@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.models.base.evidence import Evidence
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.log_lines import ProgramLog
 
 if TYPE_CHECKING:
@@ -128,6 +129,7 @@ class System:
         role: its description in the legend of a drawing.
         name: the name of its package, its design block and its page in ``docs/models``.
         omits: the limits of the model that a reviewer must know.
+        faults: the symptoms of faults that it simulates, is immune to, or does not model.
         evidence: how well the model is validated; None for a user's script or a part of a system.
         letter: its symbol in a drawing; without one, it is not drawn.
         process: its name in ``process@host``; empty if the design names its processes.
@@ -168,6 +170,7 @@ class System:
     role: str
     name: str
     omits: str
+    faults: FaultCoverage
     evidence: Evidence | None = None
     letter: str = ""
     process: str = ""

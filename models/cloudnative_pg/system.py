@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import round_trip_ns
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import HALTED, ProposedChange, System, label_by_name
 from sengu.models.cloudnative_pg.log_lines import CLOUDNATIVE_PG_LOG
 
@@ -92,6 +93,7 @@ CLOUDNATIVE_PG: Final = System(
         Level.SOURCE_ONLY,
         "The operator was never run. The model was compared with four published timings.",
     ),
+    faults=FaultCoverage(unmodelled="loss delay slow fsync stall latent"),
     omits=(
         "Poolers, replica clusters and the operator's own tolerations are left out, and so is the "
         "failover that a failed status call could start before 1.28.3 and 1.29.1."

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import ProposedChange, System
 from sengu.models.consul.log_lines import CONSUL_LOG
 
@@ -37,6 +38,7 @@ CONSUL: Final = System(
         "were simulated first, then measured on Consul 1.7.3. Versions before 0.7, such as the "
         "talk's, were not measured.",
     ),
+    faults=FaultCoverage(simulated="slow fsync stall", unmodelled="loss delay latent"),
     omits="Multiple datacenters, ACLs, and TCP and TTL checks are left out.",
     process="consul",
     selector="consul-agents",

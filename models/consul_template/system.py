@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import System
 
 CONSUL_TEMPLATE: Final = System(
@@ -18,6 +19,7 @@ CONSUL_TEMPLATE: Final = System(
         "The model was compared with hosts files rendered by version 0.19.5 in the Consul trials. "
         "Version 0.10 was not measured.",
     ),
+    faults=FaultCoverage(simulated="slow", unmodelled="loss delay fsync stall latent"),
     omits="Keys in templates, splay and dedup are left out.",
     process="consul-template",
     selector="consul-templates",

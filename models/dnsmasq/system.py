@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import System
 
 DNSMASQ: Final = System(
@@ -18,6 +19,7 @@ DNSMASQ: Final = System(
         "Answers and forwarding were compared with dnsmasq 2.90 in the Consul trials. Restarts by "
         "an init system were not measured.",
     ),
+    faults=FaultCoverage(simulated="slow names", unmodelled="loss delay fsync stall latent"),
     omits="AAAA queries and the cloud's name servers are left out.",
     process="dnsmasq",
     selector="dnsmasqs",

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import System
 
 ENDPOINT: Final = System(
@@ -17,6 +18,7 @@ ENDPOINT: Final = System(
         Level.SOURCE_ONLY,
         "Failover times are the providers' published figures.",
     ),
+    faults=FaultCoverage(unmodelled="loss delay slow fsync stall latent"),
     omits=(
         "The failover time of a managed database is its provider's published figure, and is not "
         "simulated. The DNS name, the connection pool and the application are simulated."

@@ -6,6 +6,7 @@ from typing import Final
 
 from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import System
 from sengu.models.etcd.log_lines import ETCD_LOG
 
@@ -21,6 +22,7 @@ ETCD: Final = System(
         "Elections follow the source code. Elections and client timeouts were compared with "
         "measurements.",
     ),
+    faults=FaultCoverage(simulated="loss", unmodelled="delay slow fsync stall latent"),
     omits="Learners, snapshots, compaction, quotas and a slow disk are left out.",
     process="etcd",
     selector="etcd",

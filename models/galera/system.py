@@ -15,6 +15,7 @@ from sengu.models.base.changes import (
     unused_site_name,
 )
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import HALTED, ProposedChange, System, label_by_name
 from sengu.models.galera.log_lines import GALERA_LOG
 
@@ -50,6 +51,7 @@ GALERA: Final = System(
         "The write outage after a crash and restart on 26.4.23 was predicted in 11 of 12 trials "
         "with new timeouts. Merge and state transfer times are fitted.",
     ),
+    faults=FaultCoverage(simulated="slow stall", unmodelled="loss delay fsync latent"),
     omits=(
         "Conflicts between writes of several nodes, flow control, full state transfers (SST), load "
         "and locks are left out; a write may still commit after its client times out."
@@ -91,6 +93,11 @@ GARBD: Final = System(
     shares_hosts=True,
     role="garbd, the arbitrator of a Galera cluster",
     name="galera",
+    faults=FaultCoverage(
+        unmodelled="loss delay slow latent",
+        harmless="fsync stall",
+        reason="It stores no cluster state (garbd(8) of Galera 26.4.13).",
+    ),
     omits="garbd is assumed to use the same options as the nodes.",
     process="garbd",
     unit="garb",

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import HALTED, Fields, ProposedChange, System
 from sengu.models.group_replication.log_lines import GROUP_LOG
 from sengu.models.mysql.versions import MAJOR_UPGRADE_WARNING
@@ -61,6 +62,7 @@ GROUP_REPLICATION: Final = System(
         "after a crash was often later than predicted. Start-up, recovery and TCP backoff are "
         "fitted.",
     ),
+    faults=FaultCoverage(simulated="slow stall latent", unmodelled="loss delay fsync"),
     omits=(
         "Multi-primary mode, flow control, the message cache, load and locks are left out; a write "
         "may still commit after its client times out. Not simulated: after a crash and a quick "

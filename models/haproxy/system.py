@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final, TypeVar
 
 from sengu.models.base.changes import propose_local_proxies, propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import HALTED, Fields, ProposedChange, System
 from sengu.models.haproxy.log_lines import HAPROXY_LOG
 
@@ -64,6 +65,11 @@ HAPROXY: Final = System(
         "HAProxy",
         Level.FITTED,
         "Timers follow the source code. Health checks were compared with 2.6.12.",
+    ),
+    faults=FaultCoverage(
+        unmodelled="loss delay slow latent",
+        harmless="fsync stall",
+        reason="It accesses no file after start-up (HAProxy 2.6 Management Guide, section 2).",
     ),
     omits=(
         "HTTP, queues, maxconn, stick tables and agent checks are left out: HAProxy "

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import HALTED, Fields, ProposedChange, System
 from sengu.models.keepalived.log_lines import KEEPALIVED_LOG
 
@@ -62,6 +63,7 @@ KEEPALIVED: Final = System(
         Level.FITTED,
         "Timers follow the source code. Virtual IP failovers were compared with 2.2.7.",
     ),
+    faults=FaultCoverage(unmodelled="loss delay slow fsync stall latent"),
     omits="Lost advertisements, IPv6, sync groups, unicast peers and notify scripts are left out.",
     process="keepalived",
     selector="keepalived",

@@ -6,6 +6,7 @@ from typing import Final
 
 from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import System
 
 KUBERNETES: Final = System(
@@ -20,6 +21,7 @@ KUBERNETES: Final = System(
         "Compared with Patroni on a real API server, and with node failures under 1.34.3. Only "
         "kube-proxy's delay after an unreachable API server was predicted before measurement.",
     ),
+    faults=FaultCoverage(unmodelled="loss delay slow fsync stall latent"),
     omits="The scheduler and volumes are left out: a stateful pod restarts on the same node.",
     process="kube-apiserver",
     selector="kube-apiserver",

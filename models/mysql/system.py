@@ -14,6 +14,7 @@ from sengu.models.base.changes import (
     round_trip_ns,
 )
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import HALTED, ProposedChange, System
 from sengu.models.mysql.log_lines import MYSQL_LOG
 from sengu.models.mysql.versions import MAJOR_UPGRADE_WARNING, command_for_version
@@ -140,6 +141,7 @@ MYSQL: Final = System(
         "Lost writes and semi-synchronous waits in failovers of 5.7.20 were predicted and then "
         "measured. Replication lag and crash recovery times are assumed.",
     ),
+    faults=FaultCoverage(simulated="loss delay slow stall latent", unmodelled="fsync"),
     omits=(
         "Purged binary logs, filters, multi-threaded replicas, conflicts that stop the SQL thread, "
         "load and locks are left out; a rebuilt replica has its data immediately."

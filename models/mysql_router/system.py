@@ -6,6 +6,7 @@ from typing import Final
 
 from sengu.models.base.changes import propose_local_proxies, propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import HALTED, System, label_route
 
 MYSQL_ROUTER: Final = System(
@@ -20,6 +21,7 @@ MYSQL_ROUTER: Final = System(
         Level.SOURCE_ONLY,
         "Router was never run; the group trials used a client that imitates it.",
     ),
+    faults=FaultCoverage(unmodelled="loss delay slow fsync stall latent"),
     omits="Read-only ports and ClusterSet are left out.",
     process="mysqlrouter",
     selector="mysql-router",

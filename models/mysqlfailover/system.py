@@ -12,6 +12,7 @@ from sengu.models.base.changes import (
     propose_supervisor,
 )
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.fencing.changes import (
     HookSetting,
     propose_address_move,
@@ -135,6 +136,7 @@ MYSQLFAILOVER: Final = System(
     ),
     unit="mysqlfailover",
     package="mysql-utilities",
+    faults=FaultCoverage(simulated="slow names", unmodelled="loss delay fsync stall latent"),
     omits="Missing privileges and a mix of host names and IP addresses are left out.",
     selector="mysqlfailover",
     lanes={

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.fencing.changes import HookSetting, propose_address_move, propose_power_off
 from sengu.models.base.fencing.names import ACTIONS
 from sengu.models.base.system import HALTED, ProposedChange, System, label_by_name
@@ -73,6 +74,7 @@ ORCHESTRATOR: Final = System(
         Level.FITTED,
         "Step durations are fitted to real 3.2.6 failovers; six blocked recoveries were predicted.",
     ),
+    faults=FaultCoverage(unmodelled="loss delay slow fsync stall latent"),
     omits=(
         "Hooks other than the named actions, chained replicas and the backend database are left "
         "out. For Raft, only the majority and the election time are simulated."

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import propose_supervisor, round_trip_ns
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import HALTED, Fields, ProposedChange, System, label_by_name
 from sengu.models.patroni.log_lines import PATRONI_LOG
 from sengu.models.patroni.versions import HAS_QUORUM_COMMIT, RELEASES
@@ -92,6 +93,7 @@ PATRONI: Final = System(
         "Fault sequences were simulated first, then measured on Patroni 4.1.5. Failovers were also "
         "validated against versions 3.0.2 and 4.1.5.",
     ),
+    faults=FaultCoverage(simulated="delay slow stall", unmodelled="loss fsync latent"),
     omits="Standby clusters, cascading replicas, replication slots and callbacks are left out.",
     process="patroni",
     selector="patroni",

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import propose_fewer_replicas, propose_replica, propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import HALTED, ProposedChange, System, label_lost_writes
 from sengu.models.postgresql.log_lines import POSTGRESQL_LOG
 
@@ -40,6 +41,7 @@ POSTGRESQL: Final = System(
         Level.PREDICTED,
         "Writes lost in fault sequences were simulated first, then measured on PostgreSQL 15.18.",
     ),
+    faults=FaultCoverage(simulated="delay slow stall latent", unmodelled="loss fsync"),
     omits="WAL archives, logical replication, load and locks are left out.",
     process="postgresql",
     selector="postgresql",

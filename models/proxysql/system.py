@@ -6,6 +6,7 @@ from typing import Final
 
 from sengu.models.base.changes import propose_local_proxies, propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import HALTED, System, label_route
 
 INTERVALS: Final = {
@@ -23,6 +24,7 @@ PROXYSQL: Final = System(
     role="ProxySQL, through which applications connect",
     name="proxysql",
     evidence=Evidence("ProxySQL", Level.SOURCE_ONLY, "ProxySQL was never run."),
+    faults=FaultCoverage(unmodelled="loss delay slow fsync stall latent"),
     omits="Query rules, reader hostgroups and multiplexing are left out.",
     process="proxysql",
     selector="proxysql",

@@ -13,6 +13,7 @@ from sengu.models.base.changes import (
     reroute_clients,
 )
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import HALTED, ProposedChange, System, label_lost_writes
 from sengu.models.redis.instructions import RENDERER
 from sengu.models.redis.log_lines import REDIS_LOG
@@ -101,6 +102,7 @@ REDIS: Final = System(
         Level.PREDICTED,
         "Writes lost in fault sequences were simulated first, then measured on Redis 7.0.15.",
     ),
+    faults=FaultCoverage(simulated="loss delay slow stall latent", unmodelled="fsync"),
     omits="Cluster mode, WAIT, memory limits, eviction and scripts are left out.",
     process="redis",
     selector="redis",

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import System, label_by_name
 
 REDIS_CLUSTER: Final = System(
@@ -21,6 +22,7 @@ REDIS_CLUSTER: Final = System(
         "redis-cli --cluster call <host>:6379 INFO replication | grep -E 'role|link_status'"
         "   # a master for each shard, and up for all replicas"
     ),
+    faults=FaultCoverage(simulated="delay slow fsync stall latent logins", unmodelled="loss"),
     omits="Slot migration is left out.",
     lanes={
         "cluster-bus": {

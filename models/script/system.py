@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import HALTED, Fields, System
 
 
@@ -17,6 +18,7 @@ SCRIPT: Final = System(
     letter="X",
     role="a user script",
     name="script",
+    faults=FaultCoverage(simulated="loss delay", unmodelled="slow fsync stall latent"),
     omits="A script's computations take no time. It sees only what it queries.",
     selector="scripts",
     lanes={

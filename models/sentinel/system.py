@@ -12,6 +12,7 @@ from sengu.models.base.changes import (
     propose_voter_move,
 )
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import Fields, ProposedChange, System, label_by_name
 from sengu.models.sentinel.log_lines import SENTINEL_LOG
 
@@ -67,6 +68,7 @@ SENTINEL: Final = System(
         "Fault sequences were simulated first, then measured on Redis 7.0.15. Two "
         "millisecond-scale delays are fitted to failovers measured on 7.0.15 and 2.8.19.",
     ),
+    faults=FaultCoverage(simulated="loss delay fsync stall", unmodelled="slow latent"),
     omits="Notification scripts, NAT, passwords and CPU load are left out.",
     selector="sentinels",
     unit="redis-sentinel",

@@ -6,6 +6,7 @@ from typing import Final
 
 from sengu.models.base.changes import propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
+from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import HALTED, Fields, System
 from sengu.models.vip_manager.log_lines import VIP_MANAGER_LOG
 
@@ -29,6 +30,7 @@ VIP_MANAGER: Final = System(
         Level.FITTED,
         "Timers follow the source code. Failovers were compared with 5.0.0.",
     ),
+    faults=FaultCoverage(unmodelled="loss delay slow fsync stall latent"),
     omits="Hetzner's API, IPv6 and Windows are left out.",
     process="vip-manager",
     selector="vip-manager",

@@ -23,6 +23,8 @@ from sengu.experiments.results.formatting import (
 )
 from sengu.experiments.results.metrics import DOWNTIME, HARM, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.wording import cause_label
+from sengu.experiments.simulation.trials.trial import list_targets
+from sengu.experiments.simulation.world.unmodelled import describe_unmodelled_faults
 from sengu.experiments.spec.phrases import capitalise_first, join_words
 from sengu.experiments.study.analysis.promise import error_budget_s, format_exact_percent
 
@@ -95,10 +97,22 @@ def _judge_design(review: Review) -> Verdict:
         elif not year.mean_of("down_s"):
             title = "No simulated fault of this profile causes downtime"
     lines = [("SLO", describe_slo(slo)) for slo in review.results.slo_results if len(years) == 1]
-    lines += [("Redundancy", design.verdict.survives), *_describe_weaknesses(review)]
+    lines += [
+        *_describe_unmodelled(review),
+        ("Redundancy", design.verdict.survives),
+        *_describe_weaknesses(review),
+    ]
     for label, fix in zip(("Best fix", "Second fix"), list_best_fixes(review), strict=False):
         lines.append((label, _describe_fix(review, fix)))
     return Verdict(title, lines)
+
+
+def _describe_unmodelled(review: Review) -> Iterator[tuple[str, str]]:
+    """Qualify an SLO verdict by the faults that some program's model ignores."""
+    for point in review.plan.study.points[:1] if review.results.slo_results else ():
+        names = list_targets(point.design)
+        if text := describe_unmodelled_faults(point.design, point.profile, names):
+            yield "Limit", f"{capitalise_first(text)}."
 
 
 def _describe_weaknesses(review: Review) -> Iterator[tuple[str, str]]:

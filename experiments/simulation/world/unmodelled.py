@@ -1,0 +1,54 @@
+"""The faults of a profile that reach a program whose model ignores them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from sengu.experiments.simulation.world.faults import resolve_targets
+from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
+from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.faults.coverage import SYMPTOMS, find_symptoms, get_status, name_system
+from sengu.models.assembly.faults.kinds import resolve_target
+from sengu.models.assembly.faults.targets import TargetNames
+from sengu.models.assembly.systems import SYSTEMS
+from sengu.models.base.system import System
+
+_MAX_NAMED: Final = 3
+"""Heuristic: more programs than this are counted, so that the note stays short."""
+
+
+def describe_unmodelled_faults(design: DesignSpec, profile: ProfileSpec, names: TargetNames) -> str:
+    """Return a clause that lists the ignored symptoms with their programs; empty if none."""
+    reached = {symptom: set[System]() for symptom in SYMPTOMS}
+    for fault in profile.faults.values():
+        for symptom in find_symptoms(fault.fault, fault.options):
+            if SYMPTOMS[symptom].default is None:
+                reached[symptom].update(_find_reached_systems(design, fault, names))
+    clauses = []
+    for symptom, systems in reached.items():
+        programs = [
+            name_system(system)
+            for system in SYSTEMS
+            if system in systems and get_status(system, symptom) == "not modelled"
+        ]
+        if programs:
+            listed = f"{len(programs)} programs" if programs[_MAX_NAMED:] else join_words(programs)
+            clauses.append(f"{SYMPTOMS[symptom].text} on {listed}")
+    return f"the figures omit the effect of {'; '.join(clauses)} (not modelled)" * bool(clauses)
+
+
+def _find_reached_systems(
+    design: DesignSpec, fault: FaultSpec, names: TargetNames
+) -> Iterator[System]:
+    """Yield the systems of the targeted processes, and of all programs on the targeted hosts."""
+    targets = [resolve_target(fault.fault, text, names) for text in resolve_targets(fault, design)]
+    ends = {name for target in targets for name in target.names}
+    hosts = {host for end in ends for host in names.hosts_of(end)}
+    for program in design.programs():
+        if program.host in hosts or f"{program.process}@{program.host}" in ends:
+            # A block may add a system of its own to its programs, as Redis Cluster does.
+            block = program.place[0] if program.place else ""
+            yield program.system
+            yield from (each for each in SYSTEMS if each.name == block != program.system.name)

@@ -1,0 +1,31 @@
+"""A program's record of the symptoms of faults: simulated, harmless, or not modelled."""
+
+from __future__ import annotations
+
+from typing import Literal, NamedTuple
+
+Status = Literal["simulated", "harmless", "not modelled", "rejected"]
+"""How a symptom is treated. A fault with a ``rejected`` symptom is an input error."""
+
+
+class FaultCoverage(NamedTuple):
+    """The symptoms of ``assembly/faults/coverage.py`` by status, separated by spaces.
+
+    ``unmodelled`` includes the symptoms that are only partly simulated. ``reason`` says why the
+    real program is immune to the ``harmless`` ones, and cites its source in parentheses.
+    """
+
+    simulated: str = ""
+    unmodelled: str = ""
+    harmless: str = ""
+    reason: str = ""
+
+    @property
+    def statuses(self) -> list[tuple[str, Status]]:
+        """Each listed symptom with its status."""
+        groups: dict[Status, str] = {
+            "simulated": self.simulated,
+            "harmless": self.harmless,
+            "not modelled": self.unmodelled,
+        }
+        return [(word, status) for status, words in groups.items() for word in words.split()]
