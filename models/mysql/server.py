@@ -133,7 +133,7 @@ class MySqlServer(Transactions):
     def blocks_writes(self) -> bool:
         """Whether commits wait for a replica or for the disk, so that clients get no reply.
 
-        On a stalled disk, even commits that are not synced blocked within a second (measured).
+        On a stalled disk, even commits that are not synced blocked within 4 s (measured).
         """
         return (self.semisync.blocks_commits or self.has_stalled_disk) and not self.read_only
 

@@ -135,7 +135,7 @@ class RunbookOf(Entity, Generic[D_co]):
     def stalled_server(self) -> Server | None:
         """Return a running server whose disk blocks all commits, if a spare can replace it."""
         store = self.store
-        if self.planned or store.writable_masters:
+        if not store.has_stalled_disk or self.planned or store.writable_masters:
             return None
         for master in store.servers.values():
             host = master.blocking_disk if master.is_master and master.process.running else ""

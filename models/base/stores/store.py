@@ -67,6 +67,11 @@ class StoreOf(Entity, Generic[S_co]):
         """The masters that would acknowledge a write now. Two or more mean a split brain."""
         return tuple(server for server in self.servers.values() if server.accepts_writes)
 
+    @computed
+    def has_stalled_disk(self) -> bool:
+        """Whether the disk of any of its hosts is stalled. It spares guards the details."""
+        return any(server.process.host.disk_stalls for server in self.servers.values())
+
     @property
     def is_volatile(self) -> bool:
         """Whether its servers write no data to disk."""
