@@ -42,6 +42,7 @@ class FakeServer(Entity):
     fetch_s: float = state(0.0)
     is_replicating: bool = state(False)
     is_sql_thread_blocked: bool = state(False)
+    blocks_status_queries: bool = state(False)
     is_connected_to_master: bool = state(True)
     read_only: bool = state(False)
     statements: tuple[str, ...] = hidden(())
