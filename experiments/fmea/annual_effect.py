@@ -1,12 +1,13 @@
-"""The annual effect of a change: what it gains, what it costs, and whether it does harm."""
+"""The annual effect of a change: what it gains, what it costs, and whether it is worth making."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, NamedTuple
+from math import inf
+from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.annual.harm import NEGLIGIBLE
-from sengu.experiments.api.annual_table import HEADLINE, format_mean
+from sengu.experiments.api.annual_table import HEADLINE, format_mean, formatter_for
 from sengu.experiments.fmea.changes import MANY_WRITES
 from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.results.formatting import format_percent
@@ -19,11 +20,28 @@ if TYPE_CHECKING:
 FAR_WORSE: Final = 1.5
 """Heuristic: a metric is far worse if it grows by this factor."""
 
-MINOR_SHARE: Final = 0.1
-"""Heuristic: an insignificant rise below this share of the net gain needs no full estimate."""
+HOST_GAIN_S: Final = 60.0
+HOST_GAIN_SHARE: Final = 0.25
+"""Heuristic: a new host must save this much harm a year, or this share of all harm."""
+
+Objection = Literal["", "harmful", "negligible", "costly", "moved"]
+"""Why a change that helps against some fault is not recommended; empty if it is."""
+
+OBJECTIONS: Final[dict[Objection, str]] = {
+    "harmful": "does more harm than good over a year",
+    "negligible": "gains next to nothing over a year",
+    "costly": "gains too little over a year to justify a new host",
+    "moved": "only moves the weakness elsewhere",
+}
+"""Each objection as a predicate."""
 
 _WEIGHTS_S: Final = {"down_s": 1.0, "split_brain_s": 1.0, "writes_lost": LONG_S / MANY_WRITES}
 """Heuristic: the seconds of downtime that one unit of each harm is worth."""
+
+
+def is_negligible(harm: str, weighted_s: float) -> bool:
+    """Return whether an annual amount of a harm, in seconds of downtime, is too small to matter."""
+    return weighted_s < _WEIGHTS_S[harm] * NEGLIGIBLE[harm]
 
 
 class AnnualEffect(NamedTuple):
@@ -33,12 +51,27 @@ class AnnualEffect(NamedTuple):
     after: YearlyTotal
     is_rough: bool = False
 
+    def find_objection(self, added_hosts: int, known_gain_s: float = 0.0) -> Objection:
+        """Return why a change is not worth making. Every command decides by this rule.
+
+        ``known_gain_s`` is a gain that single faults have shown, weighted like `net_gain_s`. It
+        counts even if the annual estimates are too imprecise to confirm it. Pass infinity for a
+        fault that the profile has no rate for: that gain outweighs any harm that is not far worse.
+        """
+        if self.is_harmful and (known_gain_s < inf or any(map(self._is_far_worse, self.losses))):
+            return "harmful"
+        if not (self.gains or known_gain_s):
+            return "negligible"
+        gain_s = max(known_gain_s, self.net_gain_s if self.gains else 0.0)
+        total_s = sum(weight * self.before.mean_of(harm) for harm, weight in _WEIGHTS_S.items())
+        needed_s = added_hosts * min(HOST_GAIN_S, HOST_GAIN_SHARE * total_s)
+        return "costly" if added_hosts > 0 and gain_s < needed_s else ""
+
     @property
-    def may_lose(self) -> bool:
-        """Whether any harm rises significantly, or seems far worse and is not minor."""
-        worse = [*filter(self._is_far_worse, NEGLIGIBLE)]
-        rise_s = -sum(_WEIGHTS_S.get(harm, 0.0) * self._reduction(harm) for harm in worse)
-        return bool(self.losses) or (bool(worse) and rise_s >= MINOR_SHARE * self.net_gain_s)
+    def is_doubtful(self) -> bool:
+        """Whether the change seems to do harm, but the estimates are too imprecise to show it."""
+        seems_worse = self.net_gain_s < 0 and any(map(self._is_far_worse, NEGLIGIBLE))
+        return seems_worse and not self.is_harmful
 
     @property
     def net_gain_s(self) -> float:
@@ -65,7 +98,7 @@ class AnnualEffect(NamedTuple):
 
     @property
     def text(self) -> str:
-        """Any gains and losses as a sentence: with both figures, or in percent if rough."""
+        """Any gains and losses as a sentence: with both figures, or the change if rough."""
         gains, losses = self._describe(self.gains, "falls"), self._describe(self.losses, "rises")
         if "long_split_brains" in self.losses:
             risks = (format_percent(year.risk().estimate) for year in (self.before, self.after))
@@ -106,6 +139,7 @@ class AnnualEffect(NamedTuple):
     def _describe_amount(self, harm: str) -> str:
         if not self.is_rough:
             return f"from {format_mean(self.before, harm)} to {format_mean(self.after, harm)}"
-        reduction = self._reduction(harm)
+        if (reduction := self._reduction(harm)) < 0:
+            return f"by about {formatter_for(harm)(-reduction)}"
         percent = max(10, 10 * round(10 * reduction / max(self.before.mean_of(harm), reduction)))
         return "by over 90 %" if percent > 90 else f"by about {percent} %"

@@ -5,8 +5,9 @@ from __future__ import annotations
 from itertools import permutations
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.failure_modes import UPGRADE
-from sengu.experiments.fmea.wording import PERSON, FaultRow, OutageDuration, fault_row
+from sengu.experiments.fmea.consequences import LASTING_RETURNS
+from sengu.experiments.fmea.failure_modes import QUICK_RESTART, UPGRADE
+from sengu.experiments.fmea.wording import PERSON, OutageDuration, fault_row
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.spec.phrases import join_words
 
@@ -33,6 +34,7 @@ _CLAUSES: Final = {
     "disk-full": "the disk of {} is full",
     "logins": "{} accepts no logins",
     "restart": "{} is restarted",
+    QUICK_RESTART: "{} is restarted within 1 s at a bad moment",
     "reboot": "{} is rebooted",
     "shutdown": "{} is shut down",
     "drain": "the node of {} is drained",
@@ -102,7 +104,7 @@ def describe_effect(outcome: FaultOutcome, harm: HarmKind) -> str:
     if harm == "lost writes":
         return "an acknowledged write is lost" if row.writes_lost == 1 else f"up to {lost}"
     if harm == "outage":
-        return describe_outage(row, masterless=outcome.masterless)
+        return describe_outage(outcome)
     stores = f" of {join_words(row.two_masters_of)}" if row.two_masters_of else ""
     if row.writes_lost <= 1:
         return (
@@ -114,16 +116,20 @@ def describe_effect(outcome: FaultOutcome, harm: HarmKind) -> str:
     return f"{text}, and one of them loses its writes"
 
 
-def describe_outage(row: FaultRow, *, masterless: bool = False) -> str:
+def describe_outage(outcome: FaultOutcome) -> str:
     """Describe the impact of a fault on users as a clause."""
+    row = fault_row(outcome)
     if row.worst.is_brief:
         return (
             f"{row.affected_users} wait {row.downtime_cell}"
             if row.downtime_cell
             else "no request fails"
         )
-    users = "nobody can write" if masterless and not row.share else f"{row.affected_users} are down"
-    return f"{users} {_duration(row.worst)}" + ", at worst" * row.down.is_brief
+    is_total = outcome.masterless and not row.share
+    users = "nobody can write" if is_total else f"{row.affected_users} are down"
+    lasting = sum(trial.serving in LASTING_RETURNS for trial in outcome.trials)
+    trials = f", in {lasting} of {len(outcome.trials)} trials" * row.down.is_brief
+    return f"{users} {_duration(row.worst)}{trials}"
 
 
 def _duration(duration: OutageDuration) -> str:

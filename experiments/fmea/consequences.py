@@ -26,6 +26,9 @@ RETURNS: Final[tuple[Return, ...]] = ("never gone", "by itself", "after repair",
 "by a person": the harm outlasts the repair, or one of the design's operators ended it.
 """
 
+LASTING_RETURNS: Final = RETURNS[2:]
+"""The kinds of recovery that wait for the repair or for an operator."""
+
 LONG_S: Final = 60.0
 """Heuristic: the minimum duration of a long outage."""
 

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.changes import LEAST_S, MANY_WRITES, Change
 from sengu.experiments.fmea.clauses import FaultClause, build_clause
-from sengu.experiments.fmea.consequences import LONG_S, Consequences
+from sengu.experiments.fmea.consequences import LASTING_RETURNS, LONG_S, Consequences
 from sengu.experiments.fmea.counterparts import MatchedFault, match_faults
 from sengu.experiments.fmea.findings import build_finding
 from sengu.experiments.fmea.wording import PERSON, SOME_TIME, FaultRow, fault_row
@@ -134,16 +134,23 @@ def _describe_shared_weakness(
     rows: Sequence[MatchedFault], designs: Mapping[str, DesignSpec]
 ) -> list[ContrastSummary]:
     """Describe the worst loss of a host or site that none of the designs survives."""
-    lasting = [
-        row.found[0]
+    losses = [
+        [*zip(filter(None, row.found), designs.values(), strict=True)]
         for row in rows
-        if all(side and fault_row(side).is_lasting for side in row.found)
+        if row.name.startswith("down ")
+        and all(side and fault_row(side).is_lasting for side in row.found)
     ]
-    design = next(iter(designs.values()))
-    lost = [outcome for outcome in lasting if outcome and outcome.fault.startswith("down ")]
-    worst = min(lost, key=lambda outcome: _rank(outcome.fault, design), default=None)
-    finding = worst and build_finding(worst, design)
-    return [ContrastSummary(f"In all designs: w{finding.title[1:]}")] if finding else []
+
+    def rank(side: tuple[FaultOutcome, DesignSpec]) -> int:
+        return _rank(side[0].fault, side[1])
+
+    sides = min(losses, key=lambda sides: min(map(rank, sides)), default=[])
+    findings = [*filter(None, (build_finding(*side) for side in sorted(sides, key=rank)))]
+    if not findings:
+        return []
+    is_same = len({finding.effect for finding in findings}) == 1
+    effect = findings[0].effect if is_same else "the service does not recover by itself"
+    return [ContrastSummary(f"In all designs: w{findings[0].when[1:]}, {effect}.")]
 
 
 def _rank(fault: str, design: DesignSpec) -> int:
@@ -209,7 +216,8 @@ def _find_difference(row: MatchedFault, designs: Mapping[str, DesignSpec]) -> Di
         contrast = FaultContrast(f"{contrast.text}; but {rivals.text}", frozenset())
     ranks = {name: _rank(outcome.fault, names[name]) for name, outcome in sides.items()}
     clauses = {name: build_clause(outcome.fault, names[name]) for name, outcome in sides.items()}
-    main = min(ranks, key=ranks.__getitem__)
+    # A smaller design may stand in with an equivalent fault, which is another fault in the others.
+    main = min(sides, key=lambda name: (not sides[name].fault.startswith(f"{kind} "), ranks[name]))
     aliases = tuple(
         f"{outcome.fault.partition(' ')[2]} in {name}"
         for name, outcome in sides.items()
@@ -263,11 +271,10 @@ def _describe_recoveries(rows: Mapping[str, FaultRow]) -> list[str]:
 
 def _contrast_split_brains(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
     """Contrast the designs by whether a fault causes a lasting split brain."""
-    lasting = ("after repair", "by a person")
     split = [
         name
         for name, outcome in sides.items()
-        if _is_true_of_most_trials(outcome, lambda trial: trial.one_master in lasting)
+        if _is_true_of_most_trials(outcome, lambda trial: trial.one_master in LASTING_RETURNS)
     ]
     others = [name for name in sides if name not in split]
     if not split or not (others or absent):

@@ -2,8 +2,9 @@
 
 Every command that recommends a change gets its costs from here. The design is simulated with and
 without the change on the same seeds, so a fault that the change does not affect has the same
-consequences. Each fault is screened with one seed, and replayed with all seeds if that trial is
-worse or ends differently.
+consequences; it is not simulated if the change lies outside its scope. Each fault is screened with
+one seed, and replayed with all seeds if that trial is worse or ends differently, or if the outcome
+depends on the phases of timers.
 """
 
 from __future__ import annotations
@@ -15,19 +16,24 @@ from functools import cached_property, partial
 from itertools import islice
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.annual.estimator import OnProgress
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design
-from sengu.experiments.api.progress import show_annual_progress
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.candidates import adds_second_site, affects, proposed_changes
 from sengu.experiments.fmea.changes import MANY_WRITES
 from sengu.experiments.fmea.clauses import describe_effect, describe_fault
 from sengu.experiments.fmea.counterparts import match_faults
 from sengu.experiments.fmea.exposure import FaultRates
-from sengu.experiments.fmea.failure_modes import REPAIRED_NS, FailureMode, possible_faults
+from sengu.experiments.fmea.failure_modes import (
+    QUICK_RESTART,
+    REPAIRED_NS,
+    FailureMode,
+    possible_faults,
+    quick_restarts,
+)
 from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with
+from sengu.experiments.fmea.symmetry import FaultScopes
 from sengu.experiments.fmea.wording import LONG, fault_row
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.study.annual_study import estimate_year
@@ -66,6 +72,7 @@ class Regression(NamedTuple):
         is_serious: its harm has become lasting or total, or it loses much more data.
         harm: the harm that has grown; None if only redundancy is lost.
         is_rare: the fault is rare under the evaluator's profile.
+        annual_s: the harm that it adds to a year; see `FaultRates.annual_harm_s`.
     """
 
     fault: str
@@ -74,6 +81,7 @@ class Regression(NamedTuple):
     is_serious: bool
     harm: HarmKind | None = None
     is_rare: bool = False
+    annual_s: float = 0.0
 
     @property
     def priority(self) -> tuple[bool, bool]:
@@ -125,8 +133,7 @@ class FixEvaluator:
 
     ``outcomes`` is the design's table of single faults, if the caller has it; its seeds then
     replace those from ``seed`` on. ``lasts_ns`` is the time to repair each fault. Annual
-    effects are estimated under ``profile``, by default the design's default profile. Unless
-    ``silent``, these estimates show their progress.
+    effects are estimated under ``profile``, by default the design's default profile.
     """
 
     def __init__(
@@ -138,14 +145,13 @@ class FixEvaluator:
         seed: int = 0,
         lasts_ns: int = REPAIRED_NS,
         profile: ProfileSpec | None = None,
-        silent: bool = True,
     ) -> None:
-        self._silent = silent
-        self._profile, self._years = profile, dict[tuple[Settings, bool], "YearlyTotal"]()
+        self._profile, self._years = profile, dict[tuple[str, bool], "YearlyTotal"]()
         self.design, self.map_over, self._lasts_ns = design, map_over, lasts_ns
         self.seeds = outcomes[0].seeds if outcomes else range(seed, seed + TRIALS)
         self._designs: dict[Scenario, DesignSpec | None] = {BASELINE: design.spec}
         self._modes: dict[Scenario, dict[str, FailureMode]] = {}
+        self._scopes: dict[Scenario, FaultScopes] = {}
         self._outcomes = {(BASELINE, outcome.fault, self.seeds): outcome for outcome in outcomes}
 
     @cached_property
@@ -155,22 +161,35 @@ class FixEvaluator:
 
     def estimate_years(self, *changes: Settings, rough: bool = False) -> list[YearlyTotal]:
         """Return the annual estimate of the design with each of some valid overrides."""
-        new = [*dict.fromkeys(each for each in changes if (each, rough) not in self._years)]
-        jobs = [(each, design) for each in new if (design := self.build(Scenario(each)))]
-        with show_annual_progress(len(new), silent=self._silent or not new) as progress:
-            estimate = partial(_estimate, self.profile, self.seeds.start, rough, progress)
-            for settings, year in progress.track(self.map_over(estimate, jobs)):
-                self._years[settings, rough] = year
-        return [self._years[settings, rough] for settings in changes]
+        designs = [*filter(None, (self.build(Scenario(settings)) for settings in changes))]
+        return self.estimate_designs(designs, rough=rough)
+
+    def estimate_designs(
+        self,
+        designs: Sequence[DesignSpec],
+        *,
+        rough: bool,
+        on_finished: Callable[[int], object] = lambda estimates: None,
+    ) -> list[YearlyTotal]:
+        """Return the annual estimates of some designs; each is simulated only once."""
+        keys = [design.model_dump_json() for design in designs]
+        jobs = dict(zip(keys, designs, strict=True))
+        new = [job for job in jobs.items() if (job[0], rough) not in self._years]
+        on_finished(len(keys) - len(new))
+        estimate = partial(_estimate, self.profile, self.seeds.start, rough)
+        for key, year in self.map_over(estimate, new):
+            self._years[key, rough] = year
+            on_finished(1)
+        return [self._years[key, rough] for key in keys]
 
     def reuse_baseline(self, year: YearlyTotal) -> None:
         """Use the caller's full estimate of the unchanged design, instead of simulating it."""
-        self._years[(), False] = year
+        self._years[self.design.spec.model_dump_json(), False] = year
 
     def annual_effect(self, change: ProposedChange) -> AnnualEffect:
-        """Return the annual effect of a change; it is rough only if no harm seems to rise."""
+        """Return the annual effect of a change; it is rough unless that leaves it doubtful."""
         before, after = self.estimate_years((), change.settings, rough=True)
-        if (effect := AnnualEffect(before, after, is_rough=True)).may_lose:
+        if (effect := AnnualEffect(before, after, is_rough=True)).is_doubtful:
             before, after = self.estimate_years((), change.settings)
             return AnnualEffect(before, after)
         return effect
@@ -196,10 +215,11 @@ class FixEvaluator:
             return None
 
     def faults(self, scenario: Scenario) -> dict[str, FailureMode]:
-        """Return the single faults of a scenario by name; none if it is invalid."""
+        """Return a scenario's single faults and quick restarts by name; none if it is invalid."""
         if scenario not in self._modes:
             design = self.build(scenario)
             modes = possible_faults(design, self._lasts_ns) if design else ()
+            modes += tuple(quick_restarts(design, modes) if design else ())
             self._modes[scenario] = {mode.name: mode for mode in modes}
         return self._modes[scenario]
 
@@ -225,9 +245,13 @@ class FixEvaluator:
                 cache[scenario, name, seeds] = replace(
                     complete, first_seed=seeds.start, trials=trials
                 )
-        missing = [modes[name] for name in names if (scenario, name, seeds) not in cache]
+        missing = [name for name in names if (scenario, name, seeds) not in cache]
         if missing and (design := self.build(scenario)):
-            for outcome in survey_with(self.map_over, design, missing, seeds):
+            origin = Scenario((), scenario.placement) if scenario.settings else BASELINE
+            same = [name for name in missing if self._has_same_scope(modes[name], scenario, origin)]
+            known = self.replay(origin, same, seeds) if same else {}
+            others = [modes[name] for name in missing if name not in known]
+            for outcome in (*known.values(), *survey_with(self.map_over, design, others, seeds)):
                 cache[scenario, outcome.fault, seeds] = outcome
         return {name: cache[scenario, name, seeds] for name in names}
 
@@ -237,6 +261,16 @@ class FixEvaluator:
         assert before is not None
         assert after is not None
         return list_steps(before, after)
+
+    def _has_same_scope(self, fault: FailureMode, scenario: Scenario, origin: Scenario) -> bool:
+        """Return whether two scenarios differ only in parts that cannot notice a fault."""
+        if scenario == origin or fault.name not in self.faults(origin):
+            return False
+        for each in {scenario, origin} - self._scopes.keys():
+            design = self.build(each)
+            assert design is not None
+            self._scopes[each] = FaultScopes(design)
+        return self._scopes[scenario].design_for(fault) == self._scopes[origin].design_for(fault)
 
     def regressions(
         self, change: ProposedChange, placement: Placement = INITIAL
@@ -253,20 +287,26 @@ class FixEvaluator:
         suspects = [
             (after.fault, before.fault if before else "")
             for _, (after, before) in match_faults([(changed, screens[0]), (unchanged, screens[1])])
-            if after is not None and _may_be_worse(before, after)
+            if after is not None and (_may_be_worse(before, after) or self._is_race(before))
         ]
         now, earlier = (
             self.replay(scenario, [names[side] for names in suspects])
             for side, scenario in enumerate(scenarios)
         )
         suspects.sort(key=lambda names: now[names[0]].severity, reverse=True)
+        rates = FaultRates(changed, self.profile)
         regressions = (
-            _find_regression(earlier.get(before), now[after], changed)
+            _find_regression(earlier.get(before), now[after], changed, rates)
             for after, before in dict(suspects).items()
         )
-        rates = FaultRates(changed, self.profile)
-        rated = (each._replace(is_rare=rates.is_rare(each.fault)) for each in regressions if each)
-        return sorted(rated, key=lambda regression: regression.priority)
+        return sorted(filter(None, regressions), key=lambda regression: regression.priority)
+
+    def _is_race(self, outcome: FaultOutcome | None) -> bool:
+        """Return whether a fault is a quick restart, or its known trials end in different ways."""
+        if outcome is None or outcome.fault.startswith(QUICK_RESTART):
+            return outcome is not None
+        trials = self._outcomes.get((BASELINE, outcome.fault, self.seeds), outcome).trials
+        return len({(trial.service, trial.failover_s is None) for trial in trials}) > 1
 
     def preserve_redundancy(
         self, change: ProposedChange, helps: Callable[[ProposedChange], bool] = lambda change: True
@@ -309,15 +349,11 @@ class FixEvaluator:
 
 
 def _estimate(
-    profile: ProfileSpec,
-    seed: int,
-    rough: bool,
-    on_progress: OnProgress,
-    job: tuple[Settings, DesignSpec],
-) -> tuple[Settings, YearlyTotal]:
-    """Return an annual estimate with its settings, since workers may finish in any order."""
-    settings, design = job
-    return settings, estimate_year(design, profile, seed, rough=rough, on_progress=on_progress)
+    profile: ProfileSpec, seed: int, rough: bool, job: tuple[str, DesignSpec]
+) -> tuple[str, YearlyTotal]:
+    """Return an annual estimate with its key, since workers may finish in any order."""
+    key, design = job
+    return key, estimate_year(design, profile, seed, rough=rough)
 
 
 def _propose_restorers(design: DesignSpec, hosts: Sequence[str]) -> Iterator[ProposedChange]:
@@ -350,7 +386,7 @@ def loses_far_more(before: FaultOutcome | None, after: FaultOutcome) -> bool:
 
 
 def _find_regression(
-    before: FaultOutcome | None, after: FaultOutcome, design: DesignSpec
+    before: FaultOutcome | None, after: FaultOutcome, design: DesignSpec, rates: FaultRates
 ) -> Regression | None:
     """Return the most serious way in which a fault has become worse, if there is one."""
     old, new = fault_row(before), fault_row(after)
@@ -360,8 +396,12 @@ def _find_regression(
         effect = "redundancy stays lost until an operator acts"
     else:
         return None
-    when = describe_fault(after, design)
-    return Regression(after.fault, when, effect, is_serious(before, after), harm)
+    when, is_rare = describe_fault(after, design), rates.is_rare(after.fault)
+    annual_s = 0.0
+    if harm:
+        annual_s = rates.annual_harm_s(after, harm)
+        annual_s -= rates.annual_harm_s(replace(before, fault=after.fault), harm) if before else 0.0
+    return Regression(after.fault, when, effect, is_serious(before, after), harm, is_rare, annual_s)
 
 
 def worsened_harm(before: FaultOutcome | None, after: FaultOutcome) -> HarmKind | None:

@@ -6,7 +6,8 @@ sites and processes come from the design, so this module names no system.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 from itertools import combinations
 from typing import Final, NamedTuple
 
@@ -30,6 +31,12 @@ its failover.
 LASTING: Final = "for {lasts}"
 RESTART: Final = "after 5s"
 """Heuristic: the downtime of a process that is restarted, as in an upgrade."""
+
+QUICK_RESTART: Final = "quick-restart"
+"""The fault name for a restart that takes a second, which a failover manager may not notice."""
+
+RACE_DELAYS_NS: Final = tuple(step * 19 * NS_PER_S // 10 for step in range(3))
+"""Heuristic: the moments of a quick restart, spread over a short check interval."""
 
 POD_DOWNTIME: Final = "for 2min"
 """Heuristic: the downtime of a pod that is drained or deleted."""
@@ -76,7 +83,8 @@ class FailureMode(NamedTuple):
     """A failure mode or a pair of them: its name (``down a01``) and its fault commands.
 
     ``passes`` is true if the fault ends without a repair. ``runs_on_ns`` is how long it may
-    continue after its last command has ended.
+    continue after its last command has ended. The script is tried with each of ``delays_ns``, and
+    the worst counts.
     """
 
     name: str
@@ -84,6 +92,7 @@ class FailureMode(NamedTuple):
     script: tuple[FaultCommand, ...]
     passes: bool
     runs_on_ns: int = 0
+    delays_ns: tuple[int, ...] = (0,)
 
     @property
     def end_ns(self) -> int:
@@ -100,6 +109,22 @@ def possible_faults(design: DesignSpec, lasts_ns: int) -> tuple[FailureMode, ...
         for kind, target, words in _single_faults(design, names)
     )
     return (*single, *_upgrades(design, names, lasts_ns), *_operations(design, names))
+
+
+def quick_restarts(design: DesignSpec, faults: Iterable[FailureMode]) -> Iterator[FailureMode]:
+    """Yield a quick variant of each restart of a master among ``faults``."""
+    servers = [program for program in design.programs() if program.system.stores_data]
+    copied = {(server.group, server.copies) for server in servers}
+    masters = {
+        f"{each.process}@{each.host}" for each in servers if (each.group, each.host) in copied
+    }
+    for fault in faults:
+        command = fault.script[0]
+        if command.kind == "restart" and command.target in masters:
+            order = fault.orders[0].replace(RESTART, "after 1s")
+            script = (replace(command, lasts_ns=NS_PER_S),)
+            name = f"{QUICK_RESTART} {command.target}"
+            yield FailureMode(name, (order,), script, passes=True, delays_ns=RACE_DELAYS_NS)
 
 
 def _operations(design: DesignSpec, names: TargetNames) -> Iterator[FailureMode]:

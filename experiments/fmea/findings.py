@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.fmea.annual_effect import OBJECTIONS
 from sengu.experiments.fmea.changes import MANY_WRITES
 from sengu.experiments.fmea.clauses import affected_hosts, describe_effect, describe_fault
 from sengu.experiments.fmea.evaluator import Regression, list_costs, summarise_costs
@@ -19,7 +20,7 @@ from sengu.experiments.fmea.wording import LONG, SOME_TIME, OutageDuration, faul
 from sengu.experiments.results.formatting import format_rate
 
 if TYPE_CHECKING:
-    from sengu.experiments.fmea.annual_effect import AnnualEffect
+    from sengu.experiments.fmea.annual_effect import AnnualEffect, Objection
     from sengu.experiments.fmea.attribution import BlamedOption
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
@@ -39,6 +40,8 @@ NOTICEABLE: Final = OutageDuration(SOME_TIME, 15.0)
 """Heuristic: from this length on, a normal failover can outrank a rare fault."""
 
 NO_FIX: Final = "None of the simulated changes helps."
+
+NO_RATE: Final = "The profile has no rate for this fault, so annual figures omit this gain."
 
 HANG_ADVICE: Final = (
     "Add a watchdog that restarts the process if it stops answering (not simulated)."
@@ -60,6 +63,8 @@ class Remedy(NamedTuple):
         regressions: the other faults that the change makes worse, the most serious first.
         annual: the annual estimates without and with the change.
         steps: the lines and commands that apply the change to the real programs.
+        is_unrated: the profile has no rate for the faults of the finding.
+        objection: why the change is not worth making; empty if it is.
     """
 
     change: ProposedChange
@@ -68,6 +73,8 @@ class Remedy(NamedTuple):
     regressions: tuple[Regression, ...] = ()
     annual: AnnualEffect | None = None
     steps: tuple[Step, ...] = ()
+    is_unrated: bool = False
+    objection: Objection = ""
 
     @property
     def costs(self) -> tuple[str, ...]:
@@ -85,6 +92,7 @@ class Remedy(NamedTuple):
         sentences = (
             f"{self.change.text}. Then {self.result}.",
             self.remains and f"It still happens when {self.remains}.",
+            NO_RATE * self.is_unrated,
             self.annual.text if self.annual else "",
             self.cost and f"Cost: {self.cost}.",
             self.change.note and f"Note: {self.change.note}.",
@@ -101,6 +109,7 @@ class Remedy(NamedTuple):
             "remains": self.remains,
             "costs": [*self.costs],
             "note": self.change.note,
+            "has_rate": not self.is_unrated,
             "annual": self.annual.to_json() if self.annual else None,
         }
 
@@ -116,12 +125,14 @@ class Finding(NamedTuple):
         outcome: the trials of the costliest fault; ``others``: those of the other faults.
         per_year: the profile's rate for the fault in ``when``; None if it has none.
         assumed: the fault affects only hosts that sengu has assumed.
-        remedy: None if no fix was tried, or none helped.
+        remedy: None if no fix was tried, or none is worth making.
+        rejected: the best change that helps against the fault, if none is worth making.
         placement: where the master is when the fault occurs.
         settings: the overrides that give the design that placement.
         excludes_blips: the profile also has shorter faults of this kind, which ``per_year`` omits.
         rare_faults: its faults that are rare; see `FaultRates.is_rare`.
         blamed: further options that are shown to cause the harm.
+        inherent: why a sound design has this weakness; empty if the design is not sound.
     """
 
     harm: HarmKind
@@ -138,6 +149,8 @@ class Finding(NamedTuple):
     excludes_blips: bool = False
     rare_faults: tuple[str, ...] = ()
     blamed: tuple[BlamedOption, ...] = ()
+    rejected: Remedy | None = None
+    inherent: str = ""
 
     @property
     def cause(self) -> str:
@@ -156,6 +169,11 @@ class Finding(NamedTuple):
         """The fix, or a statement that none was found; valid once fixes have been tried."""
         if self.remedy:
             return self.remedy.text
+        if self.inherent:
+            return f"None is needed: {self.inherent}."
+        if self.rejected:
+            best, objection = self.rejected.change.text, OBJECTIONS[self.rejected.objection]
+            return f"None is worth making. The best change, “{best}”, {objection}."
         if self.is_client_partition:
             return f"{NO_FIX} {PARTITION_ADVICE}"
         is_hang = self.harm == "outage" and self.outcome.fault.startswith("hang ")
@@ -207,15 +225,17 @@ class Finding(NamedTuple):
 
 
 class PlacedTable(NamedTuple):
-    """The fault outcomes for one master placement, and the design with that initial placement.
-
-    ``share`` is the weight of these outcomes in a ranking: the placement's share of the time.
-    """
+    """The fault outcomes for one master placement, and the design with that initial placement."""
 
     placement: Placement
     design: DesignSpec
     outcomes: Sequence[FaultOutcome]
-    share: float = 1.0
+
+    @property
+    def share(self) -> float:
+        """Heuristic: its weight in a ranking. In the long run, each server is master as often."""
+        servers = [each for each in self.design.programs() if each.system.stores_data]
+        return 1 / max(1, sum(server.group == self.placement.store for server in servers))
 
 
 def harms_of(outcome: FaultOutcome) -> list[HarmKind]:
@@ -279,6 +299,8 @@ def rank_findings(
     comes after all distinct ones. ``moved`` are the tables of other master placements; they add the
     mechanisms that the initial placement does not have. If rare faults would lead, the costliest
     normal failover is ranked too.
+
+    A design is *sound* if all its weaknesses are inherent. It has one finding for each reason.
     """
     rates = FaultRates(design, profile)
     groups: dict[_Group, tuple[PlacedTable, list[FaultOutcome]]] = {}
@@ -313,7 +335,30 @@ def rank_findings(
         )
         for group in sorted(groups, key=rank, reverse=True)
     ]
-    return _order_for_display(findings)
+    reasons = [_explain_inherent(finding) for finding in findings]
+    if not all(reasons):
+        return _order_for_display(findings)
+    return [findings[reasons.index(why)]._replace(inherent=why) for why in dict.fromkeys(reasons)]
+
+
+def _explain_inherent(finding: Finding) -> str:
+    """Return why even a sound design of this kind has a weakness; "" if it is a flaw."""
+    outcome, kinds = finding.outcome, finding.reason.kinds
+    if finding.harm != "outage":
+        is_bounded = finding.harm == "lost writes" and outcome.writes_lost < MANY_WRITES
+        is_lag = is_bounded and "partitioned-master" in kinds
+        return "replication is asynchronous" * is_lag
+    if fault_row(outcome).worst < LONG:
+        return "a failure must be detected before it is handled"
+    if _is_planned([outcome, *finding.others]):
+        return "a cluster that was stopped as a whole must be started as a whole"
+    if finding.per_year and not finding.is_rare:
+        return ""
+    if finding.is_client_partition:
+        return "with one master, a partition separates some clients from it"
+    if outcome.unserved.hosts == (outcome.fault.partition("@")[2],):
+        return "an instance depends on the programs on its own host"
+    return "the failover manager has no check for this fault" * (kinds == {"undetected"})
 
 
 def _order_for_display(findings: Sequence[Finding]) -> list[Finding]:

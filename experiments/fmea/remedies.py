@@ -3,16 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import partial
 from itertools import islice
+from math import inf
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.attribution import MIN_EFFECT, find_responsible_options, verify_options
+from sengu.experiments.api.prices import list_paid_hosts
+from sengu.experiments.fmea.annual_effect import is_negligible
+from sengu.experiments.fmea.attribution import find_responsible_options, verify_options
 from sengu.experiments.fmea.candidates import (
+    are_disjoint,
     measure_change,
 )
 from sengu.experiments.fmea.changes import MANY_WRITES
 from sengu.experiments.fmea.clauses import (
+    build_clause,
     describe_effect,
     describe_fault,
     describe_outage,
@@ -25,6 +30,7 @@ from sengu.experiments.fmea.evaluator import (
     is_serious,
     worsened_harm,
 )
+from sengu.experiments.fmea.exposure import FaultRates
 from sengu.experiments.fmea.findings import (
     Finding,
     PlacedTable,
@@ -35,6 +41,8 @@ from sengu.experiments.fmea.findings import (
 )
 from sengu.experiments.fmea.placements import INITIAL, host_signature, reached_placements
 from sengu.experiments.fmea.screening import (
+    ENOUGH,
+    TARGETED_HARMS,
     addresses_cause,
     is_reduced,
     list_candidates,
@@ -46,6 +54,7 @@ from sengu.experiments.fmea.screening import (
 )
 from sengu.experiments.fmea.wording import LONG, fault_row
 from sengu.experiments.spec.phrases import join_words
+from sengu.models.base.changes import combine
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.survey import FaultOutcome
@@ -97,8 +106,7 @@ class _Demerits(NamedTuple):
 def survey_placements(evaluator: FixEvaluator) -> list[PlacedTable]:
     """Return the weaknesses of each other master placement that failovers lead to.
 
-    A host that is interchangeable with one already examined is skipped. Each placement is weighted
-    by its share of the service life.
+    A host that is interchangeable with one already examined is skipped.
     """
     design, screen = evaluator.design.spec, evaluator.seeds[:1]
     deaths = [f"down {host}" for host in hosts_of_masters(design)]
@@ -123,10 +131,7 @@ def survey_placements(evaluator: FixEvaluator) -> list[PlacedTable]:
         if worse:
             outcomes = [*evaluator.replay(scenario, worse).values()]
             tables.append(PlacedTable(placement, moved, outcomes))
-    if not tables:
-        return []
-    shares = evaluator.estimate_years((), rough=True)[0].placements
-    return [table._replace(share=table.placement.share_in(design, shares)) for table in tables]
+    return tables
 
 
 def find_weaknesses(evaluator: FixEvaluator, outcomes: Iterable[FaultOutcome]) -> list[Finding]:
@@ -150,8 +155,11 @@ def complete_findings(
         verified = verify_cause(finding, evaluator)
         on_cause(verified)
         remedy = find_remedy(verified, evaluator, chosen)
-        chosen += [remedy.change] if remedy else []
-        yield verified._replace(remedy=remedy)
+        if remedy and not remedy.objection:
+            chosen.append(remedy.change)
+            yield verified._replace(remedy=remedy)
+        else:
+            yield verified._replace(rejected=remedy)
 
 
 def verify_cause(finding: Finding, evaluator: FixEvaluator) -> Finding:
@@ -176,12 +184,14 @@ def verify_cause(finding: Finding, evaluator: FixEvaluator) -> Finding:
 def find_remedy(
     finding: Finding, evaluator: FixEvaluator, preferred: Sequence[ProposedChange] = ()
 ) -> Remedy | None:
-    """Return the best remedy that does no annual harm; `_Demerits` ranks them.
+    """Return the best remedy that is worth making, or else the best with its objection.
 
-    Two changes are combined if no single change helps, or if the best one causes a split brain or
-    leaves a long outage.
+    `_Demerits` ranks them. Two changes are combined if no single change helps, or if the best one
+    causes a split brain or leaves a long outage.
     """
     design, contest = evaluator.design.spec, _Contest(finding, evaluator)
+    if finding.inherent and contest.is_unrated:
+        return None
     if not (best := contest.enter(preferred)) or not contest.is_flawless(best):
         best = contest.enter(list_candidates(finding, design))
     singles = [*dict.fromkeys((*preferred, *list_candidates(finding, design)))]
@@ -190,19 +200,36 @@ def find_remedy(
         best = contest.enter(propose_completions(finding, evaluator, best.change, singles))
     fenced = best and contest.enter(propose_fencing(best.change, _new_splits(best)[:1], evaluator))
     first = best if fenced and _new_splits(fenced) else fenced
-    for remedy in sorted(contest.rank(), key=lambda remedy: remedy != first):
-        annual = evaluator.annual_effect(remedy.change)
-        if not annual.is_harmful:
-            return remedy._replace(annual=annual)
-    return None
+    rejected = []
+    for remedy in map(contest.judge, sorted(contest.rank(), key=lambda remedy: remedy != first)):
+        if not remedy.objection:
+            return remedy
+        rejected.append(remedy)
+    if rejected and rejected[0].objection == "harmful":
+        # The fix of an earlier finding, such as fencing, may make it safe.
+        change = rejected[0].change
+        contest = _Contest(finding, evaluator)
+        both = contest.enter(
+            combine(each, change) for each in preferred if are_disjoint(each, change)
+        )
+        if both and not (both := contest.judge(both)).objection:
+            return both
+    return next(iter((*rejected, *contest.moves)), None)
 
 
 class _Contest:
-    """The remedies that were evaluated for one finding, with their demerits."""
+    """The remedies that were evaluated for one finding, with their demerits.
+
+    ``moves`` are the changes that only move the weakness to another host, site or link.
+    """
 
     def __init__(self, finding: Finding, evaluator: FixEvaluator) -> None:
         self._finding, self._evaluator = finding, evaluator
+        self._rates = FaultRates(evaluator.design.spec, evaluator.profile)
+        self._faults = {outcome.fault: outcome for outcome in (finding.outcome, *finding.others)}
+        self.is_unrated = not any(map(self._rates.covers, self._faults))
         self.demerits: dict[Remedy, _Demerits] = {}
+        self.moves: list[Remedy] = []
 
     def enter(self, changes: Iterable[ProposedChange]) -> Remedy | None:
         """Evaluate the most promising of some changes, and return the best remedy so far."""
@@ -229,14 +256,54 @@ class _Contest:
         ranked = sorted(self.demerits, key=self.demerits.__getitem__)
         classes = [self.demerits[remedy].essentials for remedy in ranked]
         tied = ranked[: classes.count(classes[0])] if ranked else []
-        if len(tied) < 2:
-            return ranked
-        changes = (remedy.change.settings for remedy in tied)
-        before, *years = self._evaluator.estimate_years((), *changes, rough=True)
-        gains_s = [AnnualEffect(before, after).net_gain_s for after in years]
-        limit_s = max(gains_s) - MIN_EFFECT * before.mean_of("trouble_s")
-        outdone = {remedy for remedy, gain_s in zip(tied, gains_s, strict=True) if gain_s < limit_s}
-        return [*sorted(tied, key=outdone.__contains__), *ranked[len(tied) :]]
+        gains_s = {remedy: self._estimate_gain_s(remedy) for remedy in tied}
+        limit_s = ENOUGH * max((0.0, *gains_s.values()))
+        tied.sort(key=lambda remedy: max(0.0, gains_s[remedy]) < limit_s)
+        return [*tied, *ranked[len(tied) :]]
+
+    def judge(self, remedy: Remedy) -> Remedy:
+        """Add the annual effect to a remedy, and the objection to it if there is one.
+
+        Without a rate, the gain is unknown. It then justifies a new host only if the harm lasts.
+        """
+        finding, evaluator = self._finding, self._evaluator
+        changed = evaluator.build(Scenario(remedy.change.settings))
+        assert changed is not None
+        hosts = len(list_paid_hosts(changed)) - len(list_paid_hosts(evaluator.design.spec))
+        gain_s = self._estimate_gain_s(remedy)
+        if self.is_unrated and (finding.is_lasting or hosts <= 0):
+            gain_s = inf
+        elif is_negligible(TARGETED_HARMS[finding.harm][0], gain_s):
+            gain_s = 0.0
+        annual = evaluator.annual_effect(remedy.change)
+        objection = annual.find_objection(hosts, gain_s)
+        return remedy._replace(annual=annual, is_unrated=self.is_unrated, objection=objection)
+
+    def _estimate_gain_s(self, remedy: Remedy) -> float:
+        """Return a remedy's annual gain on the finding's faults, less that of its regressions."""
+        finding = self._finding
+        scenario = Scenario(remedy.change.settings, finding.placement)
+        harm_s = partial(self._rates.annual_harm_s, harm=finding.harm)
+        after = self._evaluator.replay(scenario, self._faults).values()
+        gain_s = sum(map(harm_s, self._faults.values())) - sum(map(harm_s, after))
+        return gain_s - sum(
+            cost.annual_s for cost in remedy.regressions if cost.harm == finding.harm
+        )
+
+    def _moves_weakness(self, remedy: Remedy) -> bool:
+        """Return whether the finding's kind of fault now does as much harm on another target."""
+        finding = self._finding
+        scenario = Scenario(remedy.change.settings, finding.placement)
+        changed = self._evaluator.build(scenario)
+        assert changed is not None
+        kind = build_clause(finding.outcome.fault, self._evaluator.design.spec).template
+        faults = [
+            cost.fault
+            for cost in remedy.regressions
+            if cost.harm == finding.harm and build_clause(cost.fault, changed).template == kind
+        ]
+        after = self._evaluator.replay(scenario, faults).values()
+        return not all(is_reduced(finding.outcome, outcome, finding.harm) for outcome in after)
 
     def is_flawless(self, remedy: Remedy) -> bool:
         """Return whether a remedy helps against all faults of the finding, at no serious cost."""
@@ -246,6 +313,9 @@ class _Contest:
         """Record a remedy, unless it has a serious cost and the harm is minor or still lasts."""
         finding = self._finding
         remedy, after = _evaluate(finding, change, self._evaluator)
+        if self._moves_weakness(remedy):
+            self.moves.append(remedy._replace(objection="moved"))
+            return None
         costs = [regression for regression in remedy.regressions if regression.is_serious]
         is_worse = is_serious(finding.outcome, after)
         outage = fault_row(after).worst
@@ -316,7 +386,7 @@ def _evaluate(
 def _describe_result(finding: Finding, after: FaultOutcome) -> str:
     """Describe the effect of a finding's fault after a change, as a clause."""
     row = fault_row(after)
-    outage = describe_outage(row, masterless=after.masterless)
+    outage = describe_outage(after)
     if finding.harm == "outage":
         if row.down.is_brief and not row.worst.is_brief:
             outage = f"the wait is usually {row.down.text or 'negligible'}, but {outage}"

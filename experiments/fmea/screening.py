@@ -48,11 +48,12 @@ ENOUGH: Final = 0.5
 ENOUGH_FOR_DELAY: Final = 0.7
 """Heuristic: the same for an outage that ends by itself, which is a sum of several waits."""
 
-_TARGETED_HARMS: Final[dict[HarmKind, tuple[Harm, ...]]] = {
+TARGETED_HARMS: Final[dict[HarmKind, tuple[Harm, ...]]] = {
     "outage": ("down_s",),
     "split brain": ("split_brain_s", "writes_lost"),
     "lost writes": ("writes_lost", "split_brain_s"),
 }
+"""The annual harms that a change must reduce to help against each harm, the main one first."""
 
 
 def replay_worst(
@@ -86,7 +87,7 @@ def list_candidates(finding: Finding, design: DesignSpec) -> list[ProposedChange
     The likeliest are those of a setting that its cause names.
     """
     targets = finding.outcome.fault.partition(" ")[2]
-    changes = candidate_fixes(design, _TARGETED_HARMS[finding.harm])
+    changes = candidate_fixes(design, TARGETED_HARMS[finding.harm])
     changes.sort(key=lambda change: not addresses_cause(finding, change.settings[:1]))
     return [
         change
@@ -199,7 +200,7 @@ def propose_fencing(
     changed = evaluator.build(Scenario(change.settings))
     if not faults or changed is None:
         return
-    for second in candidate_fixes(changed, _TARGETED_HARMS["split brain"])[:MAX_SCREENED]:
+    for second in candidate_fixes(changed, TARGETED_HARMS["split brain"])[:MAX_SCREENED]:
         both = combine(change, second)
         screened = evaluator.replay(Scenario(both.settings), faults, evaluator.seeds[:1])
         rows = map(fault_row, screened.values())

@@ -17,7 +17,7 @@ from sengu.experiments.fmea.consequences import (
     UnservedUsers,
 )
 from sengu.experiments.fmea.failure_modes import THEN, FailureMode
-from sengu.experiments.fmea.symmetry import DesignParts, equivalence_key
+from sengu.experiments.fmea.symmetry import FaultScopes, equivalence_key
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.simulation.trials.runner import TrialRunner
@@ -328,9 +328,9 @@ def _batches(
     design: DesignSpec, faults: Iterable[FailureMode], seeds: range
 ) -> Iterator[TrialBatch]:
     """Yield the batches, ordered so that consecutive ones reuse the same worlds."""
-    parts, by_part = DesignParts(design), defaultdict(list)
+    scopes, by_part = FaultScopes(design), defaultdict(list)
     for fault in faults:
-        part = parts.part_affected_by(fault)
+        part = scopes.design_for(fault)
         by_part[id(part)].append((part, fault))
     for group in by_part.values():
         for first in range(0, len(seeds), BATCH_SEEDS):
@@ -343,15 +343,22 @@ def run_batch(batch: TrialBatch) -> tuple[FailureMode, dict[int, Consequences]]:
     design, seeds, fault = batch
     results = {}
     for seed in seeds:
-        runner, recorder = _RUNNERS.get(design, seed)
-        trial = runner.run(fault.script, _until_ns(fault))
-        results[seed] = recorder.consequences(trial, passes=fault.passes)
-        if results[seed].service == "by a person" and (extension_ns := _await_recovery(trial)):
-            trial = runner.run(fault.script, _until_ns(fault) + extension_ns)
-            slow = recorder.consequences(trial, passes=fault.passes)
-            if slow.service != "by a person":
-                results[seed] = replace(slow, extension_ns=extension_ns)
+        trials = (_run_trial(design, seed, fault, delay_ns) for delay_ns in fault.delays_ns)
+        results[seed] = max(trials, key=lambda trial: trial.severity)
     return fault, results
+
+
+def _run_trial(design: DesignSpec, seed: int, fault: FailureMode, delay_ns: int) -> Consequences:
+    runner, recorder = _RUNNERS.get(design, seed)
+    script = tuple(replace(command, at_ns=command.at_ns + delay_ns) for command in fault.script)
+    trial = runner.run(script, _until_ns(fault))
+    result = recorder.consequences(trial, passes=fault.passes)
+    if result.service == "by a person" and (extension_ns := _await_recovery(trial)):
+        trial = runner.run(script, _until_ns(fault) + extension_ns)
+        slow = recorder.consequences(trial, passes=fault.passes)
+        if slow.service != "by a person":
+            return replace(slow, extension_ns=extension_ns)
+    return result
 
 
 def _await_recovery(trial: Trial) -> int:

@@ -8,8 +8,10 @@ from dataclasses import replace
 from sengu.experiments.fmea.failure_modes import FailureMode
 from sengu.experiments.simulation.trials.trial import no_faults
 from sengu.experiments.simulation.world.building import build_world
+from sengu.experiments.spec.parts import SHARED, DesignParts
 from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.spec.cache import cache_per_design
 from sengu.sim.engine import Kernel
 
 
@@ -21,47 +23,56 @@ def equivalence_key(symmetry: HostSymmetry, fault: FailureMode) -> object:
     return replace(command, target=symmetry.representative(command.target))
 
 
-class DesignParts:
-    """The independent parts of a design: groups of hosts that communicate, and their programs.
+class FaultScopes:
+    """The smallest design in which each fault has the same consequences as in the whole.
 
-    Unrelated stores do not notice each other's faults. Simulating one of ten such stores gives the
-    same consequences in a tenth of the time.
+    A fault is noticed only by the hosts that communicate with its target, and a fault of one data
+    store needs no other store. Simulating one of ten stores takes a tenth of the time.
     """
 
     def __init__(self, design: DesignSpec) -> None:
-        self.design = design
-        self._peers = _peer_groups(design) if len(design.applications) > 1 else {}
-        self._parts: dict[frozenset[str], DesignSpec] = {}
+        self._design = design
+        is_divisible = max(len(design.applications), len(design.stores)) > 1
+        self._peers = _peer_groups(design) if is_divisible else {}
+        self._parts: dict[frozenset[str], DesignParts] = {}
+        self._scopes: dict[tuple[frozenset[str], str], DesignSpec] = {}
 
-    def part_affected_by(self, fault: FailureMode) -> DesignSpec:
-        """Return the design without the hosts that cannot notice a fault."""
-        hosts: frozenset[str] = frozenset()
-        for command in fault.script:
-            peers = self._peers.get(command.target.rpartition("@")[2])
-            if not peers:
-                return self.design
-            hosts |= peers
+    def design_for(self, fault: FailureMode) -> DesignSpec:
+        """Return the design without the hosts and stores that cannot notice a fault."""
+        targets = [command.target for command in fault.script]
+        peers = [self._peers.get(target.rpartition("@")[2], frozenset()) for target in targets]
+        if not all(peers):
+            return self._design
+        hosts = frozenset().union(*peers)
         if hosts not in self._parts:
-            part = _restrict_to(hosts, self.design)
-            self._parts[hosts] = part if part.applications else self.design
-        return self._parts[hosts]
+            group = self._scopes[hosts, SHARED] = _restrict_to(hosts, self._design)
+            self._parts[hosts] = DesignParts(group)
+        part, *others = self._parts[hosts].touched_by(", ".join(targets))
+        key = hosts, SHARED if others else part
+        if key not in self._scopes:
+            self._scopes[key] = self._parts[hosts].design_of(part)
+        return self._scopes[key]
 
 
+@cache_per_design
 def _peer_groups(design: DesignSpec) -> dict[str, frozenset[str]]:
     """Return each host's peers, or an empty dict if the design cannot be split."""
     world = build_world(design, no_faults(), Kernel(), traced=False)
     # A weakness that exists at rest is part of the consequences of every fault.
-    if design.operator is not None or world.service.availability_class != "good":
+    if world.service.availability_class != "good":
         return {}
+    everyone = frozenset(design.hosts)  # An operator acts on all hosts.
     return {
-        host: frozenset(world.network.find_peers(host)) & design.hosts.keys()
+        host: everyone if design.operator else everyone.intersection(world.network.find_peers(host))
         for host in design.hosts
         if host not in design.sites
     }
 
 
 def _restrict_to(hosts: Collection[str], design: DesignSpec) -> DesignSpec:
-    """Return the part of a design that runs on a closed group of hosts."""
+    """Return the part of a design that runs on a closed group of hosts, if it serves users."""
+    if len(hosts) == len(design.hosts):
+        return design
     places = {program.place[:2] for program in design.programs() if program.host in hosts}
     keys = {place[0] for place in places}
     part: dict[str, object] = {"hosts": {name: design.hosts[name] for name in sorted(hosts)}}
@@ -71,4 +82,5 @@ def _restrict_to(hosts: Collection[str], design: DesignSpec) -> DesignSpec:
             part[str(key)] = {name: group for name, group in block.items() if (key, name) in places}
         elif key not in keys:
             part[str(key)] = None
-    return design.model_copy(update=part)
+    group = design.model_copy(update=part)
+    return group if group.applications else design

@@ -48,17 +48,24 @@ def format_finding(number: int, finding: Finding) -> list[str]:
         "an assumed host" * finding.assumed,
     ]
     brackets = f" ({'; '.join(filter(None, notes))})" * any(notes)
-    title = f"{number}. {finding.title.removesuffix('.')}{brackets}."
-    return [_wrap_item(title), _wrap_item(f"   Cause: {finding.cause}")]
+    title = f"{number}. {finding.title.removesuffix('.')}{brackets}"
+    if finding.inherent:
+        return [_wrap_item(f"{title}: {finding.inherent}.")]
+    return [_wrap_item(f"{title}."), _wrap_item(f"   Cause: {finding.cause}")]
 
 
 def format_fix(finding: Finding, earlier: Sequence[Finding] = ()) -> list[str]:
     """Return the fix of a finding, or say that none was found. A change is spelled out once."""
-    remedy = finding.remedy
+    remedy, label = finding.remedy, "Optional" if finding.inherent else "Fix"
+    if finding.inherent and not remedy:
+        return []
     for number, other in enumerate(earlier, 1):
         if remedy and other.remedy and other.remedy.change == remedy.change:
-            return [_wrap_item(f"   Fix: As for {number}. Then {remedy.result}.")]
-    return [_wrap_item(f"   Fix: {finding.advice}"), *indent_steps(remedy.steps if remedy else ())]
+            return [_wrap_item(f"   {label}: As for {number}. Then {remedy.result}.")]
+    return [
+        _wrap_item(f"   {label}: {finding.advice}"),
+        *indent_steps(remedy.steps if remedy else ()),
+    ]
 
 
 def indent_steps(steps: Iterable[Step], indent: int = 5) -> list[str]:

@@ -39,20 +39,27 @@ def design_verdict(
     """Judge a design by its table of single faults and all its ranked findings.
 
     A design *survives* a fault if service returns by itself, with one master, before the repair.
+    It is *sound* if it survives the loss of any host or site, and all its findings are inherent.
     """
     losses = {
         outcome.fault.removeprefix("down "): outcome
         for outcome in outcomes
         if outcome.fault.startswith("down ")
     }
-    return DesignVerdict(
-        _describe_survival(design, losses, findings), _describe_worst(design, findings)
+    survives = _describe_survival(design, losses, findings)
+    is_fragile = any(
+        fault_row(outcome).is_lasting for lost, outcome in losses.items() if (lost,) != design.sites
     )
+    if is_fragile or not all(finding.inherent for finding in findings):
+        return DesignVerdict(f"The design {survives}", _describe_worst(design, findings))
+    rest = "What remains is inherent in its kind." if findings else _describe_worst(design, ())
+    return DesignVerdict(f"The design is sound: it {survives}", rest)
 
 
 def _describe_survival(
     design: DesignSpec, losses: dict[str, FaultOutcome], findings: Sequence[Finding]
 ) -> str:
+    """Describe the losses that a design survives, as a predicate."""
     rows = {target: fault_row(outcome) for target, outcome in losses.items()}
     always = {
         target: f"{target} (split brain)" if row.worst.is_brief else target
@@ -69,17 +76,17 @@ def _describe_survival(
     fatal = {*always, *after_failover} - design.hosts.keys()
     sites = [site for site in design.sites if site in fatal]
     if len(hosts) == len(design.hosts):
-        return "The design does not survive the loss of any host."
+        return "does not survive the loss of any host."
     has_sites = len(design.sites) > 1
     if len(hosts) > MAX_NAMED:
-        text = f"The design survives the loss of only {len(design.hosts) - len(hosts)} of its hosts"
+        text = f"survives the loss of only {len(design.hosts) - len(hosts)} of its hosts"
     elif hosts:
-        text = f"The design survives the loss of any host except {_name(hosts, always, 'and')}"
+        text = f"survives the loss of any host except {_name(hosts, always, 'and')}"
     else:
         is_complete = has_sites and not sites
         survived = [row for target, row in rows.items() if is_complete or target in design.hosts]
         scope = "any host or site" if is_complete else "any host"
-        text = f"The design survives the loss of {scope} {_describe_recovery(survived)}"
+        text = f"survives the loss of {scope} {_describe_recovery(survived)}"
     if not has_sites:
         return f"{text}. All hosts are at one site."
     if not sites:

@@ -10,7 +10,13 @@ import math
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from sengu.experiments.fmea.consequences import LONG_S, RETURNS, Consequences, Return
+from sengu.experiments.fmea.consequences import (
+    LASTING_RETURNS,
+    LONG_S,
+    RETURNS,
+    Consequences,
+    Return,
+)
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.spec.phrases import pluralise
@@ -107,7 +113,7 @@ class FaultRow(NamedTuple):
     @property
     def is_lasting(self) -> bool:
         """Whether the harm lasts until the fault is repaired or an operator acts."""
-        return self.returns in ("after repair", "by a person")
+        return self.returns in LASTING_RETURNS
 
     @property
     def requires_operator(self) -> bool:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from contextlib import contextmanager
 from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any
 
@@ -17,7 +18,7 @@ from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.display import Verbatim, format_paragraph
 from sengu.experiments.api.planning import build_study
-from sengu.experiments.api.progress import print_status, show_annual_progress, show_progress
+from sengu.experiments.api.progress import emit, print_status, show_annual_progress, show_progress
 from sengu.experiments.fmea.changes import OUTAGE, Change, change_headline, find_changes
 from sengu.experiments.fmea.clauses import affected_hosts, hosts_of_masters
 from sengu.experiments.fmea.contrast import contrast_designs
@@ -114,7 +115,7 @@ def analyse_design(
     single = possible_faults(design.spec, lasts_ns)
     double = possible_pairs(design.spec, lasts_ns) if pairs else ()
     master_host_faults = {f"down {host}" for host in hosts_of_masters(design.spec)}
-    with show_progress(0) as progress:
+    with _keep_partial_table(outcomes_so_far), show_progress(0) as progress:
         if not pairs:
             progress.show(lambda: partial_table(outcomes_so_far))
         outcomes = survey_faults(
@@ -134,6 +135,17 @@ def analyse_design(
         )
     tried = len(double) or len(single)
     return Faults(design, outcomes, called or [design.name], tried, lasts_ns=lasts_ns)
+
+
+@contextmanager
+def _keep_partial_table(outcomes: Sequence[FaultOutcome]) -> Iterator[None]:
+    """Print the worst faults so far if the ``with`` block is interrupted."""
+    try:
+        yield
+    except KeyboardInterrupt:
+        if table := partial_table(outcomes):
+            emit(table)
+        raise
 
 
 def tabulate_faults(

@@ -29,13 +29,16 @@ from sengu.experiments.commands.improve.wording import (
     describe_costs,
     describe_dominated,
     describe_price,
+    describe_rejected,
     describe_result,
+    describe_unranked,
     describe_year,
     improvement_table,
 )
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
-from sengu.experiments.fmea.findings import SHOWN
+from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
 from sengu.experiments.fmea.survey import sort_worst_first
 from sengu.experiments.fmea.table import indent_steps
@@ -65,7 +68,7 @@ def find_improvements(
     """Evaluate design changes. The baseline and the first helpful change are printed early."""
     design.require_service()
     root_seed = read_integer("seed", seed)
-    so_far: list[Variant] = []
+    so_far, findings = list[Variant](), list[Finding]()
 
     def on_result(variant: Variant) -> None:
         if not variant.changes and variant.is_rough:
@@ -90,28 +93,24 @@ def find_improvements(
             if not (variant := _add_regressions(variant, evaluator)).is_trade_off(baseline):
                 emit(f"Best so far: {describe_result(variant, baseline)}")
 
-        result = Search(
-            design.spec,
-            profile.spec,
-            build,
-            root_seed,
-            map_over,
-            on_result,
-            announce,
-            progress.make_counter,
-            evaluator.preserve_redundancy,
-        ).run(compute_benefit, _list_fixes(evaluator))
+        def list_fixes() -> Iterator[ProposedChange]:
+            findings.extend(_find_fixes(evaluator))
+            yield from (finding.remedy.change for finding in findings if finding.remedy)
+
+        search = Search(
+            evaluator, build, on_result, announce, progress.make_counter, has_prices=all(prices[:2])
+        )
+        result = search.run(compute_benefit, list_fixes())
         helpful = [_add_regressions(variant, evaluator) for variant in result.helpful]
     helpful.sort(key=lambda variant: variant.is_trade_off(result.baseline))
-    return Improvements(design, profile, result._replace(helpful=helpful), prices)
+    return Improvements(design, profile, result._replace(helpful=helpful), prices, findings)
 
 
-def _list_fixes(evaluator: FixEvaluator) -> Iterator[ProposedChange]:
-    """Yield the fixes of the findings that `sengu FILE` prints."""
-    outcomes = sort_worst_first(evaluator.replay(BASELINE, evaluator.faults(BASELINE)).values())
-    for finding in complete_findings(find_weaknesses(evaluator, outcomes)[:SHOWN], evaluator):
-        if finding.remedy:
-            yield finding.remedy.change
+def _find_fixes(evaluator: FixEvaluator) -> Iterator[Finding]:
+    """Yield the findings that `sengu FILE` prints, with their fixes."""
+    faults = [mode.name for mode in possible_faults(evaluator.design.spec, REPAIRED_NS)]
+    outcomes = sort_worst_first(evaluator.replay(BASELINE, faults).values())
+    return complete_findings(find_weaknesses(evaluator, outcomes)[:SHOWN], evaluator)
 
 
 def _add_regressions(variant: Variant, evaluator: FixEvaluator) -> Variant:
@@ -150,8 +149,14 @@ class Improvements(Rows):
     """
 
     def __init__(
-        self, chosen: Design, profile: Profile, found: SearchResult, prices: Prices
+        self,
+        chosen: Design,
+        profile: Profile,
+        found: SearchResult,
+        prices: Prices,
+        findings: Sequence[Finding] = (),
     ) -> None:
+        self._findings = findings
         self.design, self.profile, self.found, self._prices = chosen, profile, found, prices
         designs = [build_changed_design(chosen, variant.settings) for variant in found.helpful]
         names = (f"{chosen.name}-{number}" for number in range(1, len(designs) + 1))
@@ -221,11 +226,17 @@ class Improvements(Rows):
     def parts(self) -> Iterable[Table | str]:
         """Yield the helpful changes (best first), the redundant ones, the rates and a table."""
         baseline, helpful = self.found.baseline, self.found.helpful[:MAX_SHOWN]
-        ineffective = "; ".join(variant.text for variant in self.found.ineffective)
+        ranked = {variant.settings for variant in (*self.found.helpful, *self.found.dominated)}
+        unranked = {
+            finding.remedy.change.settings: describe_unranked(finding)
+            for finding in reversed(self._findings)
+            if finding.remedy and finding.remedy.change.settings not in ranked
+        }
+        ineffective = [each for each in self.found.ineffective if each.settings not in unranked]
         yield describe_year(baseline)
         if not helpful:
-            yield f"None of the simulated changes helps: {ineffective or 'no fault costs enough'}."
-            yield from self.rates
+            yield "None of the simulated changes improves the annual figures enough."
+            yield from (*unranked.values(), *describe_rejected(ineffective, baseline), *self.rates)
             return
         for number, variant in enumerate(helpful, start=1):
             price = describe_price(variant, baseline, self._prices)
@@ -238,10 +249,10 @@ class Improvements(Rows):
                 yield redundant
         if dominated := describe_dominated(self.found.dominated, baseline):
             yield dominated
+        yield from unranked.values()
         yield from format_paragraph(["", *self.rates])
         yield improvement_table(baseline, helpful, self._prices)
-        if ineffective:
-            yield f"No benefit: {ineffective}."
+        yield from describe_rejected(ineffective, baseline)
 
     def __repr__(self) -> str:
         return f"<{len(self.found.helpful)} changes that help {self.design.name}>"

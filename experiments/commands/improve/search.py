@@ -7,16 +7,14 @@ alone, and finally further changes on top of the best one.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from functools import partial
-from itertools import combinations
+from itertools import combinations, filterfalse
 from typing import Final, NamedTuple
 
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.commands.improve.variant import NOTABLE, Variant, potential_gain
+from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.candidates import are_disjoint, proposed_changes
-from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.study.annual_study import estimate_year
-from sengu.experiments.study.workers import MapInOrder
+from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
 
@@ -51,33 +49,27 @@ class SearchResult(NamedTuple):
 class Search:
     """A search for helpful changes to a design; the result depends only on the seed.
 
-    ``build`` returns the design with the given settings applied, or None if the result is invalid.
-    ``on_result`` is called with each evaluated design, and ``on_first_gain`` with the first
-    significant improvement and the baseline. ``make_counter`` receives the total number of
-    estimates, and returns a progress callback. ``make_safe`` returns a form of a change that keeps
-    the design's redundancy, or None.
+    ``evaluator`` supplies the annual estimates. ``build`` returns the design with some settings, or
+    None if it is invalid. ``on_result`` is called with each evaluated design, and ``on_first_gain``
+    with the first significant improvement and the baseline. ``make_counter`` receives the total
+    number of estimates, and returns a progress callback. With ``has_prices``, the user's prices
+    judge a new host.
     """
 
     def __init__(
         self,
-        design: DesignSpec,
-        profile: ProfileSpec,
+        evaluator: FixEvaluator,
         build: Callable[[tuple[str, ...]], DesignSpec | None],
-        seed: int,
-        map_over: MapInOrder,
-        on_result: Callable[[Variant], object] = lambda variant: None,
-        on_first_gain: Callable[[Variant, Variant], object] = lambda variant, baseline: None,
-        make_counter: Callable[[int], Callable[[int], object]] = lambda total: (
-            lambda estimates: None
-        ),
-        make_safe: Callable[[ProposedChange], ProposedChange | None] = lambda change: change,
+        on_result: Callable[[Variant], object],
+        on_first_gain: Callable[[Variant, Variant], object],
+        make_counter: Callable[[int], Callable[[int], object]],
+        *,
+        has_prices: bool,
     ) -> None:
-        self._make_safe = make_safe
-        self._design, self._profile, self._build = design, profile, build
-        self._map_over, self._make_counter = map_over, make_counter
+        self._evaluator, self._build, self._make_counter = evaluator, build, make_counter
         self._on_result, self._on_first_gain = on_result, on_first_gain
-        self._seed, self._variants = seed, dict[tuple[Changes, bool], Variant]()
-        self._designs: dict[Changes, DesignSpec] = {(): design}
+        self._has_prices, self._variants = has_prices, dict[tuple[Changes, bool], Variant]()
+        self._designs: dict[Changes, DesignSpec] = {(): evaluator.design.spec}
 
     def run(
         self, worth: Callable[[Variant, Variant], float], fixes: Iterable[ProposedChange] = ()
@@ -87,50 +79,37 @@ class Search:
         ``worth`` rates a change against the baseline. ``fixes`` is read after the first report.
         """
         (first,) = self._simulate([()], rough=True)
-        safe = map(self._make_safe, self._candidates(first))
+        safe = map(self._evaluator.preserve_redundancy, self._candidates(first))
         proposed = [(change,) for change in safe if change is not None]
         self._report_first(proposed[:EARLY_CANDIDATES], lambda variant: worth(variant, first))
         variants = self._evaluate(dict.fromkeys((*proposed, *zip(fixes))), first)
         (baseline,) = self._simulate([()])
-        least_s = min((variant.mean_of("down_s") for variant in variants), default=0.0)
-        if least_s > baseline.mean_of("down_s") / 2:
-            variants += self._evaluate(
-                _pair_ineffective_changes(
-                    [variant for variant in variants if not variant.is_worthwhile(baseline)],
-                    baseline,
-                ),
-                baseline,
-            )
+
+        def is_worthwhile(variant: Variant) -> bool:
+            return variant.is_worthwhile(baseline, has_prices=self._has_prices)
 
         def rank(variant: Variant) -> tuple[bool, float]:
             """Return a sort key that puts recommended changes before trade-offs."""
             return bool(variant.worse(baseline)), -worth(variant, baseline)
 
-        good = sorted(
-            (variant for variant in variants if variant.is_worthwhile(baseline)), key=rank
-        )
+        rough = self._simulate([variant.changes for variant in variants], rough=True)
+        outdone = [
+            variant for variant in variants if variant.is_rough and variant.is_outdone(rough, first)
+        ]
+        variants = [variant for variant in variants if variant not in outdone]
+        least_s = min((variant.mean_of("down_s") for variant in variants), default=0.0)
+        if least_s > baseline.mean_of("down_s") / 2:
+            pairs = _pair_ineffective_changes(filterfalse(is_worthwhile, variants), baseline)
+            variants += self._evaluate(pairs, baseline)
+        good = sorted(filter(is_worthwhile, variants), key=rank)
         helpful = [variant for variant in good if not any(other.beats(variant) for other in good)]
-        dominated = [variant for variant in good if variant not in helpful]
+        dominated = [*(variant for variant in good if variant not in helpful), *outdone]
         ineffective = [variant for variant in variants if variant not in good]
         best = next((variant for variant in helpful if variant.helps("down_s", baseline)), None)
-        if best is None:
-            return SearchResult(baseline, helpful, dominated, ineffective, None, [])
-        redundant = self._extend_best(best)
-        additions = [
-            variant
-            for variant in redundant
-            if variant.helps("down_s", best) and variant.is_worthwhile(baseline)
-        ]
-        helpful += sorted(additions, key=rank)[:1]
-        helpful.sort(key=rank)
-        return SearchResult(
-            baseline,
-            helpful,
-            dominated,
-            ineffective,
-            best,
-            [variant for variant in redundant if variant not in additions],
-        )
+        addition, redundant = self._extend_best(best) if best else (None, [])
+        if addition and is_worthwhile(addition):
+            helpful = sorted((*helpful, addition), key=rank)
+        return SearchResult(baseline, helpful, dominated, ineffective, best, redundant)
 
     def _report_first(
         self, candidates: Iterable[Changes], worth: Callable[[Variant], float]
@@ -146,17 +125,27 @@ class Search:
             if best.helps("down_s", baseline) and not best.worse(baseline):
                 self._on_first_gain(best, baseline)
 
-    def _extend_best(self, best: Variant) -> list[Variant]:
-        """Try further changes together with the best one."""
+    def _extend_best(self, best: Variant) -> tuple[Variant | None, list[Variant]]:
+        """Try further changes with the best one; return the best, and those that add nothing."""
         remaining = [
-            change
+            (*best.changes, change)
             for change in self._candidates(best)
             if change.against == "down_s"
             and all(are_disjoint(change, each) for each in best.changes)
         ]
-        return self._evaluate(
-            [(*best.changes, change) for change in remaining[:MAX_ADDITIONS]], best
-        )
+        valid = filter(self._is_valid, remaining[:MAX_ADDITIONS])
+        alone, *variants = self._simulate([best.changes, *valid], rough=True)
+        redundant = [variant for variant in variants if not variant.may_help("down_s", alone)]
+        promising = [variant for variant in variants if variant not in redundant]
+        if not promising:
+            return None, redundant
+        leader = max(promising, key=lambda variant: AnnualEffect(alone, variant).net_gain_s)
+        (leader,) = self._simulate([leader.changes])
+        if not leader.helps("down_s", best):
+            return None, [*redundant, leader]
+        return leader if leader.is_worthwhile(
+            best, has_prices=self._has_prices
+        ) else None, redundant
 
     def _candidates(self, variant: Variant) -> list[ProposedChange]:
         """Return the changes that the design's systems propose, the most promising first."""
@@ -174,11 +163,14 @@ class Search:
         return sorted(promising, key=lambda change: (change.against != "down_s", -gains[change]))
 
     def _evaluate(self, candidates: Iterable[Changes], baseline: Variant) -> list[Variant]:
-        """Screen each change with a rough estimate, and run a full estimate if it may help."""
+        """Screen each change with a rough estimate, and run a full one if it may be the best."""
         valid = (changes for changes in candidates if self._is_valid(changes))
         rough_baseline, *variants = self._simulate([baseline.changes, *valid], rough=True)
         promising = (
-            variant.changes for variant in variants if variant.is_promising(rough_baseline)
+            variant.changes
+            for variant in variants
+            if variant.is_promising(rough_baseline)
+            and not variant.is_outdone(variants, rough_baseline)
         )
         refined = self._simulate([baseline.changes, *promising])
         by_changes = {variant.changes: variant for variant in refined}
@@ -196,13 +188,12 @@ class Search:
     def _simulate(self, candidates: Sequence[Changes], *, rough: bool = False) -> list[Variant]:
         new = [changes for changes in candidates if (changes, rough) not in self._variants]
         on_finished = self._make_counter(len(self._variants) + len(new))
-        estimate = partial(estimate_year, profile=self._profile, seed=self._seed, rough=rough)
-        years = self._map_over(estimate, [self._designs[changes] for changes in new])
+        designs = [self._designs[changes] for changes in new]
+        years = self._evaluator.estimate_designs(designs, rough=rough, on_finished=on_finished)
         for changes, year in zip(new, years, strict=True):
             design = self._designs[changes]
             variant = Variant(changes=changes, design=design, is_rough=rough, **vars(year))
             self._variants[changes, rough] = variant
-            on_finished(1)
             self._on_result(variant)
         return [self._variants[changes, rough] for changes in candidates]
 

@@ -67,7 +67,9 @@ class Variant(YearlyTotal):
         return reduction >= max(NEGLIGIBLE[harm], NOTABLE * baseline.mean_of(harm))
 
     def is_promising(self, baseline: Variant) -> bool:
-        """Return whether the change may reduce a harm, or saves hosts."""
+        """Return whether the change may reduce a harm, or saves hosts, and may be harmless."""
+        if AnnualEffect(baseline, self).is_harmful:
+            return False
         return self.hosts < baseline.hosts or any(
             self.may_help(harm, baseline) for harm in NEGLIGIBLE
         )
@@ -97,21 +99,34 @@ class Variant(YearlyTotal):
             return [harm for harm in reduced if harm != "split_brain_s"]
         return reduced
 
-    def is_worthwhile(self, baseline: Variant) -> bool:
-        """Return whether the change reduces a harm at a fair cost, or only saves hosts."""
+    def is_worthwhile(self, baseline: Variant, *, has_prices: bool = False) -> bool:
+        """Return whether the change reduces a harm at a fair cost, or only saves hosts.
+
+        With ``has_prices``, the reader judges a new host by its price.
+        """
         if self.reduced_harms(baseline):
-            return not AnnualEffect(baseline, self).is_harmful
+            added_hosts = 0 if has_prices else self.hosts - baseline.hosts
+            return not AnnualEffect(baseline, self).find_objection(added_hosts)
         return self.hosts < baseline.hosts and not self.worse(baseline)
 
     def beats(self, other: Variant) -> bool:
         """Return whether this change dominates another: better in one way, and worse in none."""
-        costs = self.hosts, self.added_latency_ns
-        if any(
-            own > theirs
-            for own, theirs in zip(costs, (other.hosts, other.added_latency_ns), strict=True)
-        ):
-            return False
-        return bool(self.reduced_harms(other)) and not self.worse(other)
+        return (
+            self._is_as_cheap(other) and bool(self.reduced_harms(other)) and not self.worse(other)
+        )
+
+    def is_outdone(self, rivals: Iterable[Variant], baseline: Variant) -> bool:
+        """Return whether rough estimates show that the change helps, and that a rival beats it."""
+        return bool(AnnualEffect(baseline, self).gains) and any(
+            rival._is_as_cheap(self)
+            and AnnualEffect(self, rival).gains
+            and not any(self.may_help(harm, rival) for harm in NEGLIGIBLE)
+            for rival in rivals
+            if rival is not self
+        )
+
+    def _is_as_cheap(self, other: Variant) -> bool:
+        return self.hosts <= other.hosts and self.added_latency_ns <= other.added_latency_ns
 
 
 def potential_gain(change: ProposedChange, faults: Iterable[YearlyFault]) -> float:

@@ -16,6 +16,7 @@ from sengu.experiments.api.annual_table import (
 from sengu.experiments.api.prices import Prices
 from sengu.experiments.commands.improve.variant import NOTABLE, Variant
 from sengu.experiments.fmea.evaluator import summarise_regressions
+from sengu.experiments.fmea.findings import NO_RATE, Finding
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.spec.phrases import capitalise_first, join_words, pluralise
@@ -131,10 +132,27 @@ def describe_dominated(dominated: Sequence[Variant], baseline: Variant) -> str:
         return ""
     entries = []
     for variant in dominated:
-        harms = variant.reduced_harms(baseline)
-        main_harm = _format_harm(harms[0], variant) if harms else ""
+        harms = [harm for harm in NEGLIGIBLE if variant.may_help(harm, baseline)]
+        main_harm = "about " * variant.is_rough + _format_harm(harms[0], variant) if harms else ""
         entries.append(f"{_lowercase_first(variant.text)} ({main_harm})")
     return f"These also help, but less: {'; '.join(entries)}."
+
+
+def describe_unranked(finding: Finding) -> str:
+    """Describe the fix of a finding whose gain the annual figures do not show."""
+    assert finding.remedy is not None
+    reason = NO_RATE if finding.remedy.is_unrated else "Its gain is small beside the total."
+    when = _lowercase_first(finding.when)
+    return f"Also: {finding.remedy.change.text}. Then, {when}, {finding.remedy.result}. {reason}"
+
+
+def describe_rejected(rejected: Sequence[Variant], baseline: Variant) -> Iterator[str]:
+    """Yield a sentence for the changes without a benefit, and for those whose cost is too high."""
+    costly = [variant for variant in rejected if variant.reduced_harms(baseline)]
+    useless = [variant for variant in rejected if variant not in costly]
+    for label, variants in (("Not worth their cost", costly), ("No benefit", useless)):
+        if variants:
+            yield f"{label}: {'; '.join(variant.text for variant in variants)}."
 
 
 def improvement_table(baseline: Variant, variants: Sequence[Variant], prices: Prices) -> Table:

@@ -252,7 +252,8 @@ class Trials(Answer):
         return TrialReport(self._configs[0])
 
     def parts(self) -> Iterable[Table | str]:
-        return [describe_user_impact(self.rows), build_main_table(self.rows, self._title)]
+        table = build_main_table(self.rows, self._title)
+        return [describe_user_impact(self.rows), *[table] * bool(table.row_count)]
 
     def printed(self) -> Iterable[Table | str]:
         if len(self.rows) > 1:

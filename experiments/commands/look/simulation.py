@@ -1,4 +1,4 @@
-"""The simulations of `sengu FILE`: a verdict, three findings, annual figures, a next step."""
+"""The simulations of `sengu FILE`: a verdict, annual figures, three findings, a next step."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from sengu.experiments.api.arguments import read_workers
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.display import Verbatim, format_notes
 from sengu.experiments.api.evidence import describe_evidence
-from sengu.experiments.api.progress import emit
+from sengu.experiments.api.progress import emit, show_annual_progress
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import SHOWN, Finding
@@ -20,6 +20,7 @@ from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.results.formatting import (
     format_percent,
 )
+from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.worker_map import worker_map
 from sengu.models.script.code import available_files, format_script_args
 
@@ -63,11 +64,11 @@ class FirstLook:
         (point,) = build_study(self._design, self._profile, years=1).points
         emit(*format_notes([*describe_frequent_faults(point)]), "")
         faults = analyse_design(self._design, workers=self._workers, called=self._called)
-        year = self._print_findings(faults, everything)
+        self._print_findings(faults, everything)
         if everything:
             emit(*faults.table_parts(), CAPACITY)
         search = self._print_chain(everything)
-        emit("", *self._describe_year(year, everything), describe_evidence(self._design.spec))
+        emit(describe_evidence(self._design.spec))
         review = f"sengu review {join([*self._called, '--profile', self._profile.word])}"
         emit(Verbatim(f"Next: {review}"))
         if everything:
@@ -78,28 +79,35 @@ class FirstLook:
                 )
             )
 
-    def _print_findings(self, faults: Faults, everything: bool) -> YearlyTotal:
-        """Print the verdict, findings and fixes as they are found; return the annual estimate."""
-        spec, profile, printed = self._design.spec, self._profile.spec, list[Finding]()
+    def _print_findings(self, faults: Faults, everything: bool) -> None:
+        """Print the verdict and the annual figures, then each finding as its fix is found.
+
+        After Ctrl-C, the remaining findings are printed without fixes.
+        """
+        spec, profile = self._design.spec, self._profile.spec
+        begun, completed = list[Finding](), list[Finding]()
 
         def print_finding(finding: Finding) -> None:
-            emit(*format_finding(len(printed) + 1, finding))
+            begun.append(finding)
+            emit(*format_finding(len(begun), finding))
 
         with worker_map(self._workers, None, short=True) as map_over:
-            evaluator = FixEvaluator(
-                self._design, map_over, faults.outcomes, profile=profile, silent=False
-            )
+            evaluator = FixEvaluator(self._design, map_over, faults.outcomes, profile=profile)
             findings = find_weaknesses(evaluator, faults.outcomes)
-            emit(design_verdict(spec, faults.outcomes, findings).text, *[""] * bool(findings))
-            for finding in complete_findings(findings[:SHOWN], evaluator, print_finding):
-                emit(*format_fix(finding, printed))
-                printed.append(finding)
-            if everything:
-                for number, finding in enumerate(findings[SHOWN:], SHOWN + 1):
-                    emit(*format_finding(number, finding))
-            else:
-                emit(*format_other_findings(findings))
-            return evaluator.estimate_years(())[0]
+            emit(design_verdict(spec, faults.outcomes, findings).text)
+            try:
+                with show_annual_progress() as progress:
+                    year = estimate_year(spec, profile, on_progress=progress, map_over=map_over)
+                evaluator.reuse_baseline(year)
+                emit("", *self._describe_year(year, everything), *[""] * bool(findings))
+                for finding in complete_findings(findings[:SHOWN], evaluator, print_finding):
+                    emit(*format_fix(finding, completed))
+                    completed.append(finding)
+            finally:
+                for finding in findings[len(begun) : None if everything else SHOWN]:
+                    print_finding(finding)
+        if not everything:
+            emit(*format_other_findings(findings))
 
     def _print_chain(self, everything: bool) -> str:
         """Print the result of a quick search for chains; return the command for a full search."""

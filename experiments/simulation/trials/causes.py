@@ -206,7 +206,7 @@ class CauseRecorder:
             obstacle = stalled or _describe_hung_manager(manager) or manager.partition_note
             if stage in ("detect", "agree") and first.process.alive and not first.process.running:
                 text = f"{manager.title} does not detect that the master on {{}} hangs"
-                obstacle = obstacle or Cause(text, (_host(first),), "undetected")
+                obstacle = obstacle or Cause(text, (_host(first),))
             return obstacle, stalled if is_gone and stalled else _describe_delay(stage, manager)
         if stage in _DELAYS:
             is_stalled = stage == "false-alarm" and stalled

@@ -67,7 +67,8 @@ def test_files_are_checked_drafted_and_simulated(capsys: pytest.CaptureFixture[s
     assert findings.startswith("sentinel.conf:2: error: No failover once one host is lost")
     verdict, assumed = "The design survives the loss of", "not mentioned in any file: app1 and app2"
     places = [
-        rest.index(text) for text in (verdict, "single fault", assumed, "An average year under")
+        rest.index(text)
+        for text in (verdict, "An average year under", "\n1. ", "single fault", assumed)
     ]
     assert places == sorted(places)
     assert "app1" not in rest[: rest.index("\n2. ")]

@@ -5,10 +5,6 @@ from __future__ import annotations
 import pytest
 
 import sengu
-from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
-from sengu.experiments.annual.harm import coefficients_of
-from sengu.experiments.annual.model import random_signs
-from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.commands.faults.answer import Faults
 from sengu.experiments.fmea.annual_effect import AnnualEffect
@@ -18,7 +14,7 @@ from sengu.experiments.fmea.findings import build_finding, rank_findings
 from sengu.experiments.fmea.remedies import complete_findings, verify_cause
 from sengu.experiments.fmea.screening import list_candidates, select_helpful
 from sengu.experiments.fmea.verdict import design_verdict
-from tests.support.single_faults import HOST_CRASHES, survey
+from tests.support.single_faults import HOST_CRASHES, survey, year_with
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -82,15 +78,6 @@ def complete(design, fault, harm):
     evaluator = FixEvaluator(design, map, outcomes, profile=HOST_CRASHES)
     (finding,) = complete_findings([build_finding(outcomes[0], design.spec, harm)], evaluator)
     return finding
-
-
-def year_with(**means: float) -> YearlyTotal:
-    """Return an annual estimate with these means, each known to 1 %."""
-    mean = sum(value * coefficients_of(harm, ()) for harm, value in means.items())
-    errors = 0.01 * random_signs(1, str(means)) * mean
-    return YearlyTotal(
-        (YearlyFault(IncidentSource("crash", "a", 1.0), (), mean, errors, 0 * mean),)
-    )
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,7 @@ from sengu.experiments.fmea.failure_modes import (
     possible_pairs,
 )
 from sengu.experiments.fmea.survey import TrialBatch, run_batch
-from sengu.experiments.fmea.symmetry import DesignParts
+from sengu.experiments.fmea.symmetry import FaultScopes
 from sengu.experiments.spec.load import parse_spec
 from sengu.models.assembly.design.design import DesignSpec
 from tests.support.shipped_specs import design_of
@@ -46,10 +46,10 @@ def design() -> DesignSpec:
 @pytest.mark.slow
 def test_a_part_has_the_consequences_of_the_whole(design: DesignSpec) -> None:
     """A large design would get other results than its systems do separately."""
-    parts, sizes = DesignParts(design), set()
+    parts, sizes = FaultScopes(design), set()
     faults = possible_faults(design, REPAIRED_NS)
     for fault in (*faults, *possible_pairs(design, REPAIRED_NS)[::200]):
-        part = parts.part_affected_by(fault)
+        part = parts.design_for(fault)
         sizes.add(len(part.hosts))
         if part is not design:
             whole = TrialBatch(design, range(7, 8), fault)
@@ -61,18 +61,18 @@ def test_a_part_has_the_consequences_of_the_whole(design: DesignSpec) -> None:
 def test_shared_clusters_keep_a_design_whole(name: str) -> None:
     """Consul and etcd would be missing from trials that depend on them."""
     whole = design_of(name)
-    parts = DesignParts(whole)
+    parts = FaultScopes(whole)
     for fault in possible_faults(whole, REPAIRED_NS):
-        assert parts.part_affected_by(fault).consul == whole.consul
-        assert parts.part_affected_by(fault).etcd == whole.etcd
+        assert parts.design_for(fault).consul == whole.consul
+        assert parts.design_for(fault).etcd == whole.etcd
 
 
 def test_a_design_that_starts_unprotected_is_not_split(design: DesignSpec) -> None:
     """A store without a replica would be protected again after any fault."""
     stock = design.redis["stock"].model_copy(update={"replicas": ()})
     unprotected = design.model_copy(update={"redis": {**design.redis, "stock": stock}})
-    parts = DesignParts(unprotected)
+    parts = FaultScopes(unprotected)
     assert {
-        parts.part_affected_by(fault) is unprotected
+        parts.design_for(fault) is unprotected
         for fault in possible_faults(unprotected, REPAIRED_NS)
     } == {True}

@@ -6,7 +6,7 @@ import pytest
 
 from sengu.experiments.commands.inject.remarks import list_remarks
 from sengu.experiments.fmea.failure_modes import possible_faults
-from sengu.experiments.fmea.symmetry import DesignParts
+from sengu.experiments.fmea.symmetry import FaultScopes
 from tests.support.short_trials import PROXIED_REDIS, downtime_s, parse_design, run_faults
 
 BALANCED = """
@@ -38,9 +38,9 @@ def test_a_partition_between_caller_and_proxy_is_an_outage(resolver: str, fault:
 def test_a_caller_is_never_simulated_without_its_backends() -> None:
     """If this fails, `sengu faults` drops hosts that an application needs, and crashes."""
     design = parse_design(BALANCED)
-    parts = DesignParts(design)
+    parts = FaultScopes(design)
     for fault in possible_faults(design, 60 * 10**9):
-        assert parts.part_affected_by(fault).hosts.keys() >= design.hosts.keys() - {"spare"}
+        assert parts.design_for(fault).hosts.keys() >= design.hosts.keys() - {"spare"}
 
 
 def test_a_cut_that_no_traffic_crosses_is_reported() -> None:

@@ -16,7 +16,7 @@ from typing import Final
 from sengu.experiments.fmea.consequences import Consequences, simulate_consequences
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, FailureMode, possible_faults
 from sengu.experiments.fmea.survey import AFTER_NS, survey_faults
-from sengu.experiments.fmea.symmetry import DesignParts, equivalence_key
+from sengu.experiments.fmea.symmetry import FaultScopes, equivalence_key
 from sengu.experiments.simulation.trials.trial import TrialConfig
 from sengu.experiments.spec.symmetry import MANY_SHARDS, HostSymmetry
 from sengu.models.assembly.design.design import DesignSpec
@@ -39,13 +39,13 @@ _HARMS: Final[dict[str, Callable[[Consequences], float]]] = {
 def check_symmetry(case: Case) -> Figures:
     """Compare the faults that a survey derives from other faults with their own simulation."""
     design = case.load(_add_twins(case)).spec
-    symmetry, parts = HostSymmetry(design, shards=True), DesignParts(design)
+    symmetry, parts = HostSymmetry(design, shards=True), FaultScopes(design)
     classes = defaultdict[object, list[FailureMode]](list)
     for fault in possible_faults(design, REPAIRED_NS):
         classes[equivalence_key(symmetry, fault)].append(fault)
     simulated = {fault: members[0] for members in classes.values() for fault in members}
     twins = [fault for fault, first in simulated.items() if fault is not first]
-    reduced = [fault for fault in simulated if parts.part_affected_by(fault) != design]
+    reduced = [fault for fault in simulated if parts.design_for(fault) != design]
     faults = [*one_of_each_kind(case, twins), *one_of_each_kind(case, reduced)]
     for fault in faults:
         pair = [*dict.fromkeys([simulated[fault], fault])]

@@ -1,0 +1,165 @@
+"""A fix must earn its place, a sound design is called sound, and a sentence names its own fault."""
+
+from __future__ import annotations
+
+from math import inf
+
+import pytest
+
+from sengu.experiments.api.designs import Design, Profile, parse_design
+from sengu.experiments.fmea.annual_effect import AnnualEffect
+from sengu.experiments.fmea.contrast import contrast_designs
+from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario
+from sengu.experiments.fmea.findings import NO_RATE, build_finding, rank_findings
+from sengu.experiments.fmea.remedies import complete_findings
+from sengu.experiments.fmea.table import format_finding, format_fix
+from sengu.experiments.fmea.verdict import design_verdict
+from sengu.models.base.stores.cause import Cause
+from sengu.models.base.system import ProposedChange
+from tests.support.single_faults import HOST_CRASHES, survey, year_with
+
+pytestmark = pytest.mark.usefixtures("few_trials")
+
+PATRONI = parse_design("""
+hosts: {pg1: a, pg2: b, pg3: c, app: a}
+postgresql: {db: [pg1, pg2, pg3]}
+patroni: {db: {synchronous-mode: yes, version: "3.0"}}
+etcd: [pg1, pg2, pg3]
+applications: {web: {instances: [app], stores: [db]}}
+""")
+SENTINEL = parse_design("""
+hosts: {a: east, b: west, c: north}
+redis: {shop: {master: a, replicas: [b, c], appendonly: yes, min-replicas-to-write: 1}}
+sentinel: {shop: {processes: [a, b, c], down-after-milliseconds: 5s}}
+applications: {web: {instances: [a, b, c], stores: [shop]}}
+""")
+SLOW_SENTINEL = Design.of(SENTINEL, ["sentinel.shop.down-after-milliseconds=90s"])
+MYSQL = parse_design("""
+hosts: [db1, db2, mon]
+mysql: {db: {master: db1, slaves: [db2], read-only: replicas}}
+address: {vip: {hosts: [db1, db2]}}
+mysqlfailover:
+  monitor: {host: mon, interval: 5s, exec-after: [make-new-master-writable, move-address]}
+applications: {web: {instances: [mon], stores: {db: {resolver: address, lookup: vip}}}}
+""")
+EVIDENCE = Profile.of("evidence-2026").spec
+
+
+def complete(design, fault):
+    outcomes = survey(design, fault)
+    evaluator = FixEvaluator(design, map, outcomes, profile=HOST_CRASHES)
+    (finding,) = complete_findings([build_finding(outcomes[0], design.spec, "outage")], evaluator)
+    return finding
+
+
+@pytest.mark.parametrize(
+    ("before_s", "after_s", "hosts", "known_gain_s", "objection"),
+    [
+        (600, 300, 1, 0, ""),
+        (600, 560, 0, 0, ""),
+        (600, 560, 1, 0, "costly"),
+        (600, 510, 2, 0, "costly"),
+        (80, 40, 1, 0, ""),
+        (600, 599, 0, 0, "negligible"),
+        (600, 599, 0, 20, ""),
+        (600, 599, 1, 20, "costly"),
+        (600, 700, 0, 20, "harmful"),
+        (600, 700, 1, inf, ""),
+        (600, 1200, 0, inf, "harmful"),
+    ],
+)
+def test_a_change_needs_a_gain_that_matters(before_s, after_s, hosts, known_gain_s, objection):
+    """Users would be told to buy a host, or to change a setting, for nothing."""
+    effect = AnnualEffect(year_with(down_s=before_s), year_with(down_s=after_s))
+    assert effect.find_objection(hosts, known_gain_s) == objection
+
+
+def test_moving_a_weakness_is_no_fix():
+    """A fourth replica would be advised, which only becomes the synchronous standby itself."""
+    finding = complete(PATRONI, "down pg2")
+    assert finding.remedy is None
+    assert finding.advice.endswith("only moves the weakness elsewhere.")
+
+
+@pytest.mark.slow
+def test_a_fault_without_a_rate_keeps_its_fix():
+    """A fix would be dropped as useless, because the profile does not know its fault."""
+    remedy = complete(SLOW_SENTINEL, "hang redis@a").remedy
+    assert remedy.change.settings == ("sentinel.shop.down-after-milliseconds=5s",)
+    assert NO_RATE in remedy.text
+    assert NO_RATE not in complete(SLOW_SENTINEL, "down a").remedy.text
+
+
+def test_a_cost_that_depends_on_timing_is_found():
+    """Starting read-only would seem free, although a master that restarts quickly stays so."""
+    change = ProposedChange("Start read-only", ("mysql.db.read-only=yes",))
+    evaluator = FixEvaluator(MYSQL, map, survey(MYSQL, "down db2", trials=8))
+    costs = {cost.fault: cost for cost in evaluator.regressions(change)}
+    assert costs["quick-restart mysql@db1"].is_serious
+    assert costs["quick-restart mysql@db1"].effect.endswith(" of 8 trials")
+
+
+def test_a_sound_design_is_called_sound():
+    """A good design would get a list of findings that nothing can fix."""
+    outcomes = survey(SENTINEL, "down a", "down b", "cut east-west", "cut east-north")
+    (finding,) = rank_findings(SENTINEL.spec, EVIDENCE, outcomes)
+    verdict = design_verdict(SENTINEL.spec, outcomes, [finding])
+    assert verdict.text.startswith("The design is sound: it survives the loss of any host or site")
+    assert "with one master" in " ".join(" ".join(format_finding(1, finding)).split())
+    assert format_fix(finding) == []
+
+
+@pytest.mark.parametrize(
+    ("setting", "fault", "profile"),
+    [
+        ("redis.shop.min-replicas-to-write=0", "isolate a", "evidence-2026"),
+        ("sentinel.shop.down-after-milliseconds=90s", "down a", "evidence-2026"),
+        ("sentinel.shop.quorum=3", "down a", "evidence-2026"),
+        ("sentinel.shop.quorum=2", "cut east-west", "two-regions"),
+    ],
+)
+def test_a_flaw_is_not_called_inherent(setting, fault, profile):
+    """A split brain, a slow or missing failover, or a frequent partition would pass as sound."""
+    design = Design.of(SENTINEL, [setting])
+    outcomes = survey(design, fault)
+    findings = rank_findings(design.spec, Profile.of(profile).spec, outcomes)
+    assert "sound" not in design_verdict(design.spec, outcomes, findings).text
+
+
+def test_a_comparison_names_the_fault_of_all_designs():
+    """The partition of one of three sites would be called a cut between two of them."""
+    two = Design.of(SENTINEL, ["hosts.c=east", "applications.web.instances=[b]"])
+    three = Design.of(two, ["hosts.c=north", "hosts.d=east"])
+    outcomes = {"two": survey(two, "cut east-west")}
+    outcomes["three"] = survey(three, "cut east-west", "partition east")
+    first, *_ = contrast_designs({"two": two.spec, "three": three.spec}, outcomes)
+    assert first.text.startswith("When east is partitioned from the rest, “three” recovers")
+
+
+def test_a_change_to_one_store_replays_only_its_faults():
+    """The cost of a fix would grow with the number of data stores."""
+    design = parse_design("""
+hosts: [a, b, c, d, app]
+redis: {one: [a, b], two: [c, d]}
+sentinel: {one: [a, b, app], two: {processes: {t1: c, t2: d, t3: app}}}
+applications: {web: {instances: [app], stores: [one, two]}}
+""")
+    evaluator, faults = FixEvaluator(design, map), ["down a", "down c"]
+    before = evaluator.replay(BASELINE, faults)
+    after = evaluator.replay(Scenario(("sentinel.one.down-after-milliseconds=5s",)), faults)
+    assert after["down c"].trials[0] is before["down c"].trials[0]
+    assert after["down a"].down_worst_s < before["down a"].down_worst_s / 2
+
+
+def test_a_cause_is_compared_and_renamed_as_data():
+    """A host called like a word of the sentence would change the cause, or its group."""
+    gap = Cause("nothing stops the old master").suspecting("min_replicas")
+    cause = Cause("Sentinel promotes {} while {} hang, and {}", ("old", ("a", "b"), gap))
+    renamed = cause.rename({"old": "new", "b": "c"})
+    assert renamed.mechanism == cause.mechanism
+    assert renamed.describe("quorum: 1") == (
+        "Sentinel promotes new while a and c hang, and nothing stops the old master "
+        "(min_replicas, quorum: 1)"
+    )
+    assert cause.root.option == "min-replicas"
+    assert "(" not in cause.keep_options().text
