@@ -71,6 +71,11 @@ DOWNTIME: Final = Metric(
 )
 """The headline downtime: all time in which users are not served, including split brain."""
 
+WORST_YEAR: Final = DOWNTIME._replace(
+    column="", number="unserved_minutes_p95", word="worst-year", name="downtime in a bad year"
+)
+"""The downtime that one year in twenty exceeds; it is in summaries, but has no column."""
+
 CLASS_DOWN: Final = Metric(
     *("downtime_s", "downtime outside split brain, min/year", 60.0, "downtime_minutes_per_year"),
     *("downtime", "downtime outside split brain", " min"),

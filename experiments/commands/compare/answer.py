@@ -287,7 +287,7 @@ class Comparison(AnnualResults):
 class EstimatedComparison(Comparison):
     """A comparison of annual estimates.
 
-    ``rankings``, ``summaries``, ``ranges`` and the released JSON keys describe whole years, which
+    ``rankings``, ``summaries``, ``ranges`` and their JSON keys describe whole years, which
     are simulated on first use.
     """
 
@@ -309,5 +309,5 @@ class EstimatedComparison(Comparison):
     def json(self) -> dict[str, object]:
         advice = {name: advice.to_json() for name, advice in self.recommendations.items()}
         ranked = rankings_to_json(self._shown, self.hosts)["rankings"]
-        document = self._whole_years.json()
+        document = self._whole_years.json() | {"recommendations": advice}
         return document | estimates_to_json(self._stored, rankings=ranked, recommendations=advice)

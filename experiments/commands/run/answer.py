@@ -502,13 +502,14 @@ class Results(AnnualResults):
     def json(self) -> object:
         """Return the study's provenance, decisions, SLO verdicts and all metrics.
 
-        The key ``annual`` has the annual estimates, if any. All others describe the whole years.
+        The verdicts are those that are printed, and set the exit code. The key ``annual`` has the
+        annual estimates, if any; ``summaries`` describe the whole years.
         """
         document: dict[str, object] = {**read_provenance(self._stored), "failed": self.failed}
         if self.decisions:
             document["decisions"] = [*self.decisions]
         if self._slo is not None:
-            document["promise"] = [slo.to_json() for slo in check_slo(self._stored, *self._slo)]
+            document["promise"] = [slo.to_json() for slo in self.slo_results]
         document["summaries"] = to_json(self._stored.summaries())
         return document | estimates_to_json(
             self._stored, slo=[s.to_json() for s in self.slo_results]

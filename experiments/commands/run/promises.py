@@ -136,6 +136,7 @@ class Promises(Renderable, list[Promise]):
                 else f"{verdict.design} under {verdict.profile}"
             )
             needed = f"\n(about {verdict.years_needed:,} years)" if verdict.years_needed else ""
+            needed = f"\n(uncertain rate of {verdict.to_count})" if verdict.to_count else needed
             cells = (f"{verdict.answer}{needed}", verdict.rate, verdict.credit, verdict.worst)
             table.add_row(name, *cells)
         yield table

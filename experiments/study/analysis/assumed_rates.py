@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.world.faults import resolve_targets
-from sengu.experiments.spec.catalogue import load_profile
+from sengu.experiments.spec.catalogue import find, load_profile
 from sengu.experiments.spec.shipped import shipped
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.spec.assumed import NETWORK
@@ -172,10 +172,23 @@ def describe_study_rates(stored: StudyResult) -> list[str]:
     return sentences
 
 
+def _find_shipped_origin(name: str, profile: ProfileSpec) -> str:
+    """Return the shipped profile that this one is, copies or extends; empty if there is none.
+
+    A renamed or changed copy is recognised by its title.
+    """
+    if name in (names := shipped("profile")):
+        return name
+    line = f"title: {profile.title}"  # Parsing every shipped profile would slow each answer.
+    copied = (other for other in names if line in find("profile", other).text.splitlines())
+    return next(copied, profile.extends if profile.extends in names else None) or ""
+
+
 def profile_site_kind(name: str, profile: ProfileSpec) -> Sites | None:
-    """Return the kind of sites that a profile is for, judging by its name or its base's name."""
+    """Return the kind of sites that a profile is for, judging by its origin or its base."""
     by_profile = {sites.profile: sites for sites in KINDS.values()}
-    return by_profile.get(name) or by_profile.get(profile.extends or "")
+    origin = _find_shipped_origin(name, profile)
+    return by_profile.get(origin) or by_profile.get(profile.extends or "")
 
 
 def describe_assumed_sites(design: DesignSpec, name: str, profile: ProfileSpec) -> str:
@@ -252,8 +265,7 @@ def _describe_main_cause(cause: str, name: str, profile: ProfileSpec) -> str:
 
 def _is_shipped_rate(cause: str, name: str, profile: ProfileSpec) -> bool:
     """Return whether a cause's rate comes from a shipped profile rather than from the user."""
-    base = name if name in shipped("profile") else profile.extends
-    if base is None or base not in shipped("profile"):
+    if not (base := _find_shipped_origin(name, profile)):
         return False
     faults = load_profile(base)[1].faults
     return cause in faults and faults[cause].every == profile.faults[cause].every

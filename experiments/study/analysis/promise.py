@@ -224,7 +224,7 @@ class Promise(NamedTuple):
             return f"more years would not settle it; measure your own rate of {self.to_count}"
         if self.years_needed is None:
             return "the share is too close to that limit for more years to settle it"
-        return "that takes more years; without --years, sengu estimates it from single incidents"
+        return f"that takes about {self.years_needed:,} years"
 
 
 def format_exact_percent(share: float) -> str:

@@ -1,11 +1,12 @@
 """The rule that recommends a design, for `compare`, `review`, `improve` and the board.
 
-A difference is *decisive* if it is significant and large enough to matter (`is_material`). A design
-is recommended if, against each other design, it is decisively better in at least one headline
-metric and decisively worse in none. With ``--decide``, only the chosen metric counts, and the
-recommendation states the design's disadvantages in the other metrics. If no design qualifies, the
-result is either a trade-off or no significant difference. Nothing is recommended if the sample is
-too small to compare a metric.
+A difference is *decisive* if it is significant and large enough to matter (`is_material`), and
+*possible* if it is as large but not significant. A design *dominates* another if it has a decisive
+advantage in one headline metric, and the other has neither kind in any. A design that dominates all
+others is recommended. With ``--decide``, only the chosen metric counts, and the recommendation
+states the design's disadvantages in the other metrics. If no design qualifies, the result is either
+a trade-off or no significant difference. Nothing is recommended if the sample is too small to
+compare a metric.
 
 Time with two masters is only potential harm: an old master that reboots is writable for some
 seconds even in a good design, and no client may be connected to it. So a difference in split brain
@@ -15,12 +16,13 @@ difference exceeds both a minute a year and the downtime that this design saves.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import permutations, product
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.annual.estimate import HARM_OF, YearlyTotal
+from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.annual.summary import AnnualSummary
 from sengu.experiments.results.formatting import format_percent, short_number
 from sengu.experiments.results.metrics import (
@@ -28,6 +30,7 @@ from sengu.experiments.results.metrics import (
     LONG_SPLIT_BRAIN_S,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
+    WORST_YEAR,
     WRITES_LOST,
     Metric,
 )
@@ -42,7 +45,7 @@ if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
 
-HEADLINE: Final = (DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
+HEADLINE: Final = (DOWNTIME, WORST_YEAR, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
 """The metrics of the default table."""
 
 Excess = Callable[[Metric, str, str], "Interval | None"]
@@ -52,7 +55,10 @@ MeanOf = Callable[[Metric, str], float]
 """``mean_of(metric, design)``: the design's yearly mean, in the unit of the metric."""
 
 MIN_SHARE: Final = 0.05
-_MIN_DIFFERENCE: Final = {DOWNTIME: 0.05, SPLIT_BRAIN: 1.0, WRITES_LOST: 1.0}
+_MIN_DIFFERENCE: Final = {
+    metric: NEGLIGIBLE.get(harm, 0.01) / metric.scale
+    for metric, harm in (HARM_OF | {WORST_YEAR: "down_s"}).items()
+}
 """Heuristic: a smaller yearly difference, relative or in the metric's unit, does not matter."""
 
 _Pair = tuple[str, str]
@@ -69,6 +75,7 @@ class Recommendation:
         better: for each (design, other), the metrics in which the design is significantly better.
         undecided: the metrics in which designs differ, but not significantly.
         decisive: the part of ``better`` that is large enough to matter.
+        possible: the advantages that are large enough to matter, but not significant.
     """
 
     design: str
@@ -77,6 +84,17 @@ class Recommendation:
     better: Mapping[tuple[str, str], tuple[Metric, ...]]
     undecided: tuple[Metric, ...] = ()
     decisive: Mapping[tuple[str, str], tuple[Metric, ...]] = field(default_factory=dict)
+    possible: Mapping[tuple[str, str], tuple[Metric, ...]] = field(default_factory=dict)
+
+    def list_dominating(self, design: str) -> list[str]:
+        """Return the designs that dominate this one; only those rule it out."""
+        return [
+            other
+            for (other, loser), wins in self.decisive.items()
+            if loser == design
+            and wins
+            and not (self.decisive[design, other] or self.possible.get((design, other)))
+        ]
 
     @property
     def text(self) -> str:
@@ -100,6 +118,7 @@ class Recommendation:
             "text": self.text,
             "significantly_better": pairs_to_json(self.better),
             "decisively_better": pairs_to_json(self.decisive),
+            "possibly_better": pairs_to_json(self.possible),
             "undecided": [metric.word for metric in self.undecided],
         }
 
@@ -148,12 +167,14 @@ def recommend(
         *evidence.describe_minor_costs(contenders, designs if outcome == "take" else contenders)
     ]:
         reason += f" Too small to matter: {'; '.join(minor)}."
-    undecided = evidence.undecided_metrics(contenders if len(contenders) > 1 else designs)
-    if undecided and outcome in ("take", "trade-off"):
-        names = join_words([metric.name for metric in undecided], "or")
-        reason += f" No significant difference in {names}."
     design = contenders[0] if outcome == "take" else ""
-    return Recommendation(design, outcome, reason, evidence.better, undecided, evidence.decisive)
+    undecided = evidence.undecided_metrics(contenders if len(contenders) > 1 else designs)
+    if design and undecided:
+        bounds = [evidence.describe_bound(design, metric) for metric in undecided]
+        reason += f" Not significant, but it may have {join_words(bounds, 'or')}."
+    return Recommendation(
+        design, outcome, reason, evidence.better, undecided, evidence.decisive, evidence.possible
+    )
 
 
 def _choose_outcome(
@@ -162,33 +183,35 @@ def _choose_outcome(
     """Return the outcome and its reason; ``contenders`` are the designs that no other one beats."""
     counted_metrics = [decided] if decided else evidence.metrics
     conflicts = [*evidence.describe_advantages(contenders, contenders, counted_metrics)]
-    if len(conflicts) > 1:
-        return "trade-off", f"{'; '.join(conflicts)}."
     lead = "; ".join(evidence.describe_advantages(contenders, designs, counted_metrics))
-    if shortfall := evidence.describe_shortfall(counted_metrics):
+    if len(conflicts) < 2 and (shortfall := evidence.describe_shortfall(counted_metrics)):
         so_far = f" So far, {lead}." if lead else ""
         return "too few years", f"{shortfall}.{so_far}"
     first, *tied = contenders
     others = (design for design in designs if design != first)
     unbeaten = [design for design in others if not evidence.beats(first, design, counted_metrics)]
     if not unbeaten:
-        is_plain = not decided and not any(evidence.describe_minor_costs([first], designs))
-        worse = ", and no headline metric is significantly worse" * is_plain
-        return "take", f"it{lead.removeprefix(first)}{worse}."
+        return "take", f"it{lead.removeprefix(first)}."
     if not tied:
         # Significance is not transitive: `first` may not beat a design that a third one beats.
         return _choose_outcome(evidence, designs, [first, *unbeaten], decided)
+    beaten = [design for design in designs if design not in contenders]
+    defeats = "; ".join(evidence.describe_advantages(contenders, beaten, counted_metrics))
+    losers = f" Ruled out: {join_words(beaten)}, since {defeats}." if beaten else ""
+    if conflicts:
+        conflicts += evidence.describe_advantages(
+            contenders, contenders, counted_metrics, possible=True
+        )
+        return "trade-off", f"{'; '.join(conflicts)}.{losers}"
     subject = f"{decided.name} does not differ" if decided else "no headline metric differs"
     has_minor = not decided and any(evidence.describe_minor_costs(contenders, contenders))
-    degree = "enough to matter" if has_minor else "significantly"
-    beaten = [design for design in designs if design not in contenders]
-    losers = f" Significantly worse: {join_words(beaten)}." if beaten else ""
+    degree = "significantly" + " and by enough to matter" * has_minor
     reason = f"{subject} {degree} between {join_words(contenders)}.{losers}"
     return "no significant difference", reason
 
 
 class _Evidence:
-    """The pairwise differences between designs in each metric, and which are decisive."""
+    """The pairwise differences between designs in each metric, and which of them matter."""
 
     def __init__(
         self,
@@ -200,31 +223,35 @@ class _Evidence:
         self.differences, self.metrics = differences, metrics
         self._mean_of, self._decided = mean_of, decided
         self.better = {
-            pair: tuple(
-                metric
-                for metric, advantage in by_metric.items()
-                if advantage.is_significantly_positive
-            )
-            for pair, by_metric in differences.items()
+            pair: tuple(metric for metric, gain in gains.items() if gain.is_significantly_positive)
+            for pair, gains in differences.items()
         }
         self.decisive = {
-            pair: tuple(metric for metric in wins if self._is_decisive(pair, metric))
+            pair: tuple(m for m in wins if m == decided or self._matters(pair, m, wins))
             for pair, wins in self.better.items()
         }
+        self.possible = {
+            pair: tuple(
+                m for m in gains if m not in self.better[pair] and self._matters(pair, m, gains)
+            )
+            for pair, gains in differences.items()
+        }
 
-    def _is_decisive(self, pair: _Pair, metric: Metric) -> bool:
-        """Return whether the first design's significant advantage in a metric is decisive."""
-        advantage = self.differences[pair]
-        if metric == self._decided:
-            return True
-        if not is_material(metric, advantage[metric].estimate, self._mean_of(metric, pair[1])):
+    def _matters(self, pair: _Pair, metric: Metric, evidence: Collection[Metric]) -> bool:
+        """Return whether the first design's estimated advantage in a metric is large enough.
+
+        Of the harms that a split brain causes, only those in ``evidence`` count.
+        """
+        gains = self.differences[pair]
+        gain = max(0.0, gains[metric].estimate)
+        if not is_material(metric, gain, self._mean_of(metric, pair[1])):
             return False
         if metric != SPLIT_BRAIN:
             return True
-        harms = {WRITES_LOST, SPLIT_BRAIN_RISK}.intersection(self.better[pair])
-        extra_downtime_s = -60 * advantage[DOWNTIME].estimate if DOWNTIME in advantage else 0.0
-        is_long = advantage[metric].estimate > max(LONG_SPLIT_BRAIN_S, extra_downtime_s)
-        return is_long or any(self._is_decisive(pair, harm) for harm in harms)
+        harms = {WRITES_LOST, SPLIT_BRAIN_RISK}.intersection(evidence)
+        extra_downtime_s = -60 * gains[DOWNTIME].estimate if DOWNTIME in gains else 0.0
+        is_long = gain > max(LONG_SPLIT_BRAIN_S, extra_downtime_s)
+        return is_long or any(self._matters(pair, harm, evidence) for harm in harms)
 
     def describe_minor_costs(self, designs: Sequence[str], others: Sequence[str]) -> Iterator[str]:
         """Describe each disadvantage that is significant, but too small to matter."""
@@ -237,37 +264,61 @@ class _Evidence:
             }
             if excesses:
                 other = max(excesses, key=excesses.__getitem__)
-                formatter = format_percent if metric == SPLIT_BRAIN_RISK else metric.format
-                amount = formatter(excesses[other])
-                yield f"{design} has {amount} more {metric.name} a year than {other}"
+                yield f"{design} has {_describe_excess(metric, excesses[other])} than {other}"
+
+    def describe_bound(self, design: str, metric: Metric) -> str:
+        """State how much more of a metric a design may have than any other."""
+        highs = [
+            gains[metric].high
+            for (_, loser), gains in self.differences.items()
+            if loser == design and metric in gains
+        ]
+        if None in highs:
+            return f"more {metric.name}"
+        return f"up to {_describe_excess(metric, max(high or 0.0 for high in highs))}"
 
     def beats(self, design: str, other: str, counted_metrics: Sequence[Metric]) -> bool:
-        """Return whether a design is decisively better in a counted metric, and worse in none."""
-        wins, losses = self.decisive[design, other], self.decisive[other, design]
+        """Return whether a design dominates another in the counted metrics."""
+        wins = self.decisive[design, other]
+        losses = self.decisive[other, design] + self.possible[other, design]
         return bool({*wins} & {*counted_metrics}) and not {*losses} & {*counted_metrics}
 
     def describe_advantages(
-        self, designs: Sequence[str], others: Sequence[str], counted_metrics: Sequence[Metric]
+        self,
+        designs: Sequence[str],
+        others: Sequence[str],
+        counted_metrics: Sequence[Metric],
+        *,
+        possible: bool = False,
     ) -> Iterator[str]:
-        """Describe the advantages of each design that is decisively better than some others."""
+        """Describe each design's decisive, or else possible, advantages over some others."""
+        advantages = self.possible if possible else self.decisive
+        wording = "{} may have {} (not significant)" if possible else "{} has significantly {}"
         for design in designs:
             beaten: dict[str, list[str]] = {}
             for other in others:
-                metrics = self.decisive.get((design, other), ())
+                metrics = advantages.get((design, other), ())
                 wins = [metric.less for metric in metrics if metric in counted_metrics]
                 if wins:
                     beaten.setdefault(join_words(wins), []).append(other)
             if beaten:
                 clauses = (f"{wins} than {join_words(names)}" for wins, names in beaten.items())
-                yield f"{design} has significantly {', and '.join(clauses)}"
+                yield wording.format(design, ", and ".join(clauses))
 
     def undecided_metrics(self, designs: Sequence[str]) -> tuple[Metric, ...]:
-        """Return the metrics in which the designs differ, but not significantly."""
+        """Return the metrics whose differences are not significant, but may be large."""
         pairs = [*permutations(designs, 2)]
+
+        def is_open(metric: Metric, pair: _Pair) -> bool:
+            if (gain := self.differences[pair].get(metric)) is None:
+                return False
+            level = self._mean_of(metric, pair[1])
+            return gain.high is None or is_material(metric, gain.high, level)
+
         return tuple(
             metric
             for metric in self.metrics
-            if any(metric in self.differences[pair] for pair in pairs)
+            if any(is_open(metric, pair) for pair in pairs)
             and not any(metric in self.better[pair] for pair in pairs)
         )
 
@@ -283,6 +334,11 @@ class _Evidence:
             return ""
         needed, name, period = max(needs)
         return f"too few {period}s to compare the {name} (about {needed:,} needed)"
+
+
+def _describe_excess(metric: Metric, amount: float) -> str:
+    formatter = format_percent if metric == SPLIT_BRAIN_RISK else metric.format
+    return f"{formatter(amount)} more {metric.name}" + " a year" * bool(metric.column)
 
 
 def describe_leaders(
@@ -318,21 +374,42 @@ def _describe_lead(metric: Metric, low: float, high: float) -> str:
 
 
 def recommend_by_year(
-    years: Mapping[str, YearlyTotal], long_split_brain_s: float = LONG_SPLIT_BRAIN_S
+    years: Mapping[str, YearlyTotal],
+    long_split_brain_s: float = LONG_SPLIT_BRAIN_S,
+    metrics: Collection[Metric] = (*HARM_OF,),
 ) -> Recommendation:
     """Recommend a design from the annual estimates of several, by name."""
 
+    def bad_year(design: str) -> Interval:
+        years_ = years[design].distribution
+        assert years_
+        return years_.quantile(0.95).scaled(1 / 60)
+
     def excess(metric: Metric, design: str, other: str) -> Interval | None:
+        if metric not in metrics:
+            return None
+        if metric == WORST_YEAR:
+            return _subtract_bad_years(bad_year(design), bad_year(other))
         # The rule takes each metric in its own unit, which for downtime is minutes.
         more = years[design].excess(metric, years[other], long_split_brain_s)
-        return more and more.scaled(1 / metric.scale)
+        if more is None or max(-(more.low or 0.0), more.high or 0.0) < 1e-9:
+            return None
+        return more.scaled(1 / metric.scale)
 
     def mean_of(metric: Metric, design: str) -> float:
+        if metric == WORST_YEAR:
+            return bad_year(design).estimate if metric in metrics else 0.0
         if metric == SPLIT_BRAIN_RISK:
             return years[design].risk(long_split_brain_s).estimate
         return years[design].mean_of(HARM_OF[metric]) / metric.scale
 
     return recommend([*years], excess, mean_of=mean_of)
+
+
+def _subtract_bad_years(first: Interval, second: Interval) -> Interval | None:
+    if first.high is None or second.high is None or first.estimate == second.estimate:
+        return None
+    return difference_of_means(first, second)
 
 
 def recommend_by_years(
@@ -341,23 +418,17 @@ def recommend_by_years(
     decided: Metric | None = None,
     name: str = "{}",
 ) -> Recommendation:
-    """Recommend a design from the paired years of a study, using the reported intervals.
-
-    Args:
-        runs: the runs, with the columns of ``paired_comparison.NEEDED``; runs under other profiles
-            are ignored. Annual estimates have none.
-        summaries: the summaries of the designs under one profile.
-        decided: the metric of ``--decide``.
-        name: the format of a design's name.
-    """
+    """Recommend a design from the paired years of a study, using the reported intervals."""
     by_name = {name.format(summary.design): summary for summary in summaries}
     if runs is None:
         years = {name: s.year for name, s in by_name.items() if isinstance(s, AnnualSummary)}
-        return recommend_by_year(years, summaries[0].long_split_brain_s)
+        return recommend_by_year(years, summaries[0].long_split_brain_s, HEADLINE)
     runs = runs[runs["profile"] == summaries[0].profile]
 
     def excess(metric: Metric, design: str, other: str) -> Interval | None:
         first, second = by_name[design], by_name[other]
+        if metric == WORST_YEAR:
+            return _subtract_bad_years(first.numbers[metric.number], second.numbers[metric.number])
         if metric == SPLIT_BRAIN_RISK:
             more, less = first.numbers[metric.number], second.numbers[metric.number]
             # Newcombe's interval. It ignores the pairing, which errs towards "not significant".

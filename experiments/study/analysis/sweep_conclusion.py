@@ -222,8 +222,11 @@ def _significant_effect(
     before, after = display_value(start, metric), display_value(end, metric)
     if before is None or after is None:
         return None
-    effect, level = Effect(metric, before, after), max(before.estimate, after.estimate)
-    if not is_material(metric, after.estimate - before.estimate, level, _MIN_SHARE):
+    effect, means = (
+        Effect(metric, before, after),
+        [p.numbers[metric.number].estimate for p in points],
+    )
+    if not is_material(metric, means[1] - means[0], max(means), _MIN_SHARE):
         return None
     if runs is None and (
         paired := difference_between(None, points, metric, end.design, start.design)

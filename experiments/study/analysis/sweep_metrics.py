@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.results.metrics import (
     DETECTION_TIME,
-    DOWNTIME,
     ESTIMATED,
     SPLIT_BRAIN_RISK,
+    WORST_YEAR,
     Metric,
 )
 from sengu.experiments.results.wording import risk_label
@@ -38,9 +38,6 @@ PEAK_LOAD: Final = Metric(
 OVERLOAD: Final = Metric(
     *("", "overloaded, min/year", 1.0, "overload_minutes_per_year"),
     *("overload", "overload", " min"),
-)
-WORST_YEAR: Final = DOWNTIME._replace(
-    column="", number="unserved_minutes_p95", word="worst-year", name="the downtime of a bad year"
 )
 
 LOAD_METRICS: Final = (BUSIEST_SHARE, PEAK_LOAD, OVERLOAD)
