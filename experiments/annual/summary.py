@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from dataclasses import dataclass, field, replace
 from typing import Final
 
 import numpy as np
@@ -39,56 +37,20 @@ HARMS: Final = {
 _DETECTING: Final = [MEASURED.index(f"stage:{stage}") for stage in ("detect", "agree")]
 
 
-@dataclass(frozen=True)
 class AnnualSummary(DesignSummary):
     """The summary of an annual estimate; ``runs`` is the number of simulated incidents."""
-
-    year: YearlyTotal = field(kw_only=True)
 
     @property
     def observation(self) -> str:
         return INCIDENT
 
-    def mean_of(self, metric: Metric) -> Interval:
-        """Return the annual mean of a metric that has a column, in the metric's unit."""
-        mean = self.numbers.get(metric.number)
-        return mean or self.year.interval_of(HARMS[metric.column]).scaled(1 / metric.scale)
 
-    def minus(self, other: AnnualSummary, metric: Metric) -> Interval | None:
-        """Return the paired difference in a metric; None if the model does not pair it.
-
-        ``p_any_high`` is set if the designs respond alike to every incident.
-        """
-        if metric == SPLIT_BRAIN_RISK:
-            difference = other.year.risk_reduction(self.year, self.long_split_brain_s)
-        elif metric.column in HARMS:
-            difference = other.year.reduction(HARMS[metric.column], self.year)
-        else:
-            return None
-        is_zero = max(-(difference.low or 0.0), difference.high or 0.0) < 1e-9
-        return replace(difference.scaled(1 / metric.scale), p_any_high=1.0 if is_zero else None)
-
-    def describe_contradictions(self, years: DesignSummary) -> Iterator[str]:
-        """Yield a sentence for each harm whose interval in whole years excludes this one."""
-        for metric in HARM:
-            ours, theirs = self.numbers[metric.number], years.estimate(metric.number)
-            if theirs is None or theirs.low is None or theirs.high is None or theirs.needed:
-                continue
-            is_lower = theirs.high < (ours.low or 0.0)
-            if is_lower or theirs.low > (ours.high or 0.0) + 1 / metric.scale:
-                hint = "So few years can miss rare faults" if is_lower else "Check it with --years"
-                yield (
-                    f"The {years.runs:,} whole years of {self.design} contradict the estimate of "
-                    f"{metric.name}: {theirs.text(metric.format, brief=True)} against "
-                    f"{ours.text(metric.format, brief=True)}. {hint}."
-                )
-
-    def minutes_by_stage(self) -> dict[str, Interval]:
-        """Return the downtime in each stage; that during a split brain is ``split-brain``."""
-        harms = {name.removeprefix("stage:"): name for name in MEASURED if "stage:" in name}
-        harms["split-brain"] = "split_unserved_s"
-        means = {stage: self.year.interval_of(harm).scaled(1 / 60) for stage, harm in harms.items()}
-        return {stage: mean for stage, mean in means.items() if mean.estimate}
+def minutes_by_stage(year: YearlyTotal) -> dict[str, Interval]:
+    """Return the downtime in each stage; that during a split brain is ``split-brain``."""
+    harms = {name.removeprefix("stage:"): name for name in MEASURED if "stage:" in name}
+    harms["split-brain"] = "split_unserved_s"
+    means = {stage: year.interval_of(harm).scaled(1 / 60) for stage, harm in harms.items()}
+    return {stage: mean for stage, mean in means.items() if mean.estimate}
 
 
 def summarise_year(
@@ -119,7 +81,6 @@ def summarise_year(
         stores=stores,
         unserved_minutes_by_cause=_split_by_cause(year, DOWNTIME),
         long_split_brain_s=long_split_brain_s,
-        year=year,
     )
 
 

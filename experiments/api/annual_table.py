@@ -10,7 +10,6 @@ from sengu.experiments.api.display import Verbatim
 from sengu.experiments.results.formatting import (
     Formatter,
     format_odds,
-    format_percent,
     format_rate,
     format_seconds,
     short_number,
@@ -19,8 +18,8 @@ from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.wording import is_informative
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
-from sengu.experiments.spec.phrases import capitalise_first, join_words
-from sengu.experiments.study.analysis.first_year import differs_materially
+from sengu.experiments.spec.phrases import capitalise_first
+from sengu.experiments.study.analysis.first_year import describe_escalation, describe_first_year
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -35,9 +34,6 @@ HEADLINE: Final = {
 
 _MAX_ROWS: Final = 8
 """Heuristic: the table lists this many faults, and the others in one row."""
-
-_NOTABLE_SHARE: Final = 0.05
-"""Heuristic: a smaller share of the downtime is not worth a note."""
 
 _ROW_KEYS: Final = {
     "down_s": "class_down_s",
@@ -101,32 +97,6 @@ def describe_spread(year: YearlyTotal, longer_than_s: float = LONG_SPLIT_BRAIN_S
         length = f"over {longer_than_s:,.10g} s"
         clauses.insert(0, f"a split brain {length} occurs in {format_odds(risk, 'year')}")
     return f"{capitalise_first('; '.join(clauses))}."
-
-
-def describe_escalation(year: YearlyTotal) -> str:
-    """State the share of the downtime that rests on the assumed time to escalate, if notable."""
-    share = year.mean_of("escalated_s") / (year.mean_of("down_s") or 1.0)
-    if share < _NOTABLE_SHARE:
-        return ""
-    return (
-        f"{format_percent(round(share, 2))} of the downtime rests on an assumption: incidents that "
-        "no modelled procedure ends are escalated (people.escalation in the profile)."
-    )
-
-
-def describe_first_year(year: YearlyTotal) -> str:
-    """Describe the first year if it differs materially from the mean; otherwise return ""."""
-    first_s, mean_s = year.first_year_down_s, year.mean_of("down_s")
-    if first_s is None or not differs_materially(first_s, mean_s):
-        return ""
-    sentence = f"The first year has {format_seconds(first_s)} of downtime"
-    initial, *others = year.placements
-    likeliest = max(others, key=year.placements.__getitem__, default=initial)
-    moved = sorted({*likeliest} - {*initial})
-    if not moved or year.placements[initial] > 0.9:
-        return f"{sentence}. Later years start from the state that earlier faults left."
-    share = format_percent(round(year.placements[likeliest], 2))
-    return f"{sentence}. Failovers then leave {join_words(moved)} as master {share} of the time."
 
 
 def describe_year(year: YearlyTotal, profile_name: str) -> Iterator[str]:

@@ -16,7 +16,7 @@ _UNATTENDED_SHARE: Final = 0.1
 def describe_missing_operators(study: Study, result: StudyResult) -> Iterator[str]:
     """Yield a warning for each profile whose lack of `people` leaves the system unrepaired."""
     unattended = {point.profile_name for point in study.points if point.profile.people is None}
-    if not unattended or (result.estimates and not result.has_years):
+    if not unattended or not result.has_years:
         return
     failovers = ["failovers_true", "failovers_false"]
     runs = result.load_columns(

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextvars import ContextVar
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.experiments.api.argument_types import (
@@ -24,6 +24,7 @@ from sengu.experiments.api.arguments import (
     make_conflict_error,
     read_duration,
     read_integer,
+    read_long_split_brain,
 )
 from sengu.experiments.api.designs import Design, Profile, format_yaml_value
 from sengu.experiments.api.profile_targets import fit_profile
@@ -85,45 +86,69 @@ class FaultRefused(SpecError, ValueError):
     """Raised if the target of a fault in a profile is missing or does not support that fault."""
 
 
+@dataclass(frozen=True)
+class StudyRequest:
+    """What a caller asks of a study. The fields are the arguments of :func:`sengu.run`.
+
+    ``method`` is "annual" for the annual model, or "years" for whole years.
+    """
+
+    years: int | None = None
+    seed: int = 0
+    horizon: str = "1y"
+    settings: Sequence[str] = ()
+    fresh_start: bool = False
+    long_split_brain: str = "60s"
+    precision: float | None = None
+    metrics: Sequence[str] = ("downtime",)
+    decide: str | None = None
+    worth: float = DEFAULT_MARGIN
+    max_years: int | None = None
+    method: Literal["years", "annual"] = "years"
+
+    def choose_method(self) -> StudyRequest:
+        """Select the model if a public function got no option of whole years."""
+        options = ADVANCED_OPTIONS.get()
+        is_default = isinstance(self.years, DefaultYears | None) and isinstance(
+            self.horizon, DefaultHorizon
+        )
+        needs_years = self.fresh_start or self.precision or self.decide or options.only_years
+        is_annual = is_default and not needs_years and options.engine == "fast"
+        return replace(self, method="annual" if is_annual else "years")
+
+    @property
+    def long_split_brain_s(self) -> float:
+        """The threshold of the split-brain risk; raises ArgumentError if it is invalid."""
+        return read_long_split_brain(self.long_split_brain)
+
+
 def build_study(
     designs: DesignLike | Sequence[DesignLike],
     profiles: ProfileLike | Sequence[ProfileLike],
-    *,
-    years: int | None,
-    seed: int = 0,
-    horizon: str = "1y",
-    fresh_start: bool = False,
-    settings: Sequence[str] = (),
-    precision: float | None = None,
-    metrics: Sequence[str] = ("downtime",),
-    decide: str | None = None,
-    worth: float = DEFAULT_MARGIN,
-    max_years: int | None = None,
+    request: StudyRequest,
     note: Note = lambda text: None,
 ) -> Study:
-    """Build the study of every design under every profile.
-
-    ``settings`` are ``--set`` overrides for all designs and profiles, and ``note`` is called with
-    warnings. The other arguments are those of :func:`sengu.run` and :func:`sengu.compare`;
-    ``years`` and ``max_years`` take their defaults if None.
+    """Build the study of every design under every profile; ``note`` is called with warnings.
 
     Raises SpecError for a missing or invalid design or profile, and ArgumentError for other input.
     """
-    estimator = _choose_estimator(years, horizon, fresh_start or bool(precision or decide))
+    years, max_years, decide = request.years, request.max_years, request.decide
     if years is None:
         years = DEFAULT_YEARS if decide is None else MIN_YEARS
     if max_years is None:
         max_years = MAX_YEARS_FOR_PRECISION if decide is None else MAX_YEARS_TO_DECIDE
     replications, options = read_integer("years", years, 1, MAX_YEARS), ADVANCED_OPTIONS.get()
-    goal: Goal | None = None if precision is None else _read_precision(precision, metrics, years)
+    goal: Goal | None = None
+    if request.precision is not None:
+        goal = _read_precision(request.precision, request.metrics, years)
     if decide is not None:
-        if precision is not None:
+        if goal is not None:
             raise make_conflict_error("precision", "decide")
-        goal = _read_decision(decide, worth, years, len(as_list(designs)))
+        goal = _read_decision(decide, request.worth, years, len(as_list(designs)))
     if goal is not None:
         replications = read_integer("max_years", max_years, years, MAX_YEARS)
-    root_seed, horizon_ns = read_integer("seed", seed), read_duration("horizon", horizon)
-    for_design, for_profile = split_overrides(settings)
+    seed, horizon_ns = read_integer("seed", request.seed), read_duration("horizon", request.horizon)
+    for_design, for_profile = split_overrides(request.settings)
     loaded = [Design.of(design, for_design).require_service() for design in as_list(designs)]
     loaded_profiles = [_load_profile(profile, for_profile) for profile in as_list(profiles)]
     _require_unique_names("designs", [design.name for design in loaded])
@@ -140,56 +165,26 @@ def build_study(
         can_detect_quiescence = not any(design.spec.scripts for design in loaded)
         by_year = horizon_ns == YEAR_NS and options.engine == "fast"
         goal = replace(goal, incidents=can_detect_quiescence and by_year and not options.only_years)
-    life_runs = 1 if fresh_start or horizon_ns != YEAR_NS else SERVICE_LIFE_YEARS
+    life_runs = 1 if request.fresh_start or horizon_ns != YEAR_NS else SERVICE_LIFE_YEARS
     return Study(
-        points, replications, root_seed, horizon_ns, options.engine, goal, life_runs, estimator
+        points, replications, seed, horizon_ns, options.engine, goal, life_runs, request.method
     )
-
-
-def _choose_estimator(
-    years: int | None, horizon: str, needs_years: bool
-) -> Literal["years", "annual"]:
-    """Choose the annual model if a command has left every option of whole years at its default."""
-    options = ADVANCED_OPTIONS.get()
-    is_default = isinstance(years, DefaultYears | None) and isinstance(horizon, DefaultHorizon)
-    needs_years = needs_years or options.only_years or options.engine != "fast"
-    return "annual" if is_default and not needs_years else "years"
 
 
 def build_varied_study(
     design: DesignLike,
     profile: ProfileLike,
     points: Iterable[tuple[str, Sequence[str]]],
-    *,
-    years: int,
-    seed: int = 0,
-    horizon: str = "1y",
-    fresh_start: bool = False,
-    settings: Sequence[str] = (),
+    request: StudyRequest,
     note: Note = lambda text: None,
 ) -> Study:
-    """Build a study of one design, with one point for each ``(name, overrides)`` pair.
-
-    The other arguments and the errors are those of `build_study`.
-    """
-    studies = [
-        (
-            name,
-            build_study(
-                design,
-                profile,
-                years=years,
-                seed=seed,
-                horizon=horizon,
-                fresh_start=fresh_start,
-                settings=[*settings, *changes],
-                note=note,
-            ),
-        )
-        for name, changes in points
-    ]
-    named = tuple(replace(study.points[0], design_name=name) for name, study in studies)
-    return replace(studies[0][1], points=named)
+    """Like `build_study` for one design, with a point for each ``(name, overrides)`` pair."""
+    named = []
+    for name, changes in points:
+        changed = replace(request, settings=[*request.settings, *changes])
+        study = build_study(design, profile, changed, note)
+        named.append(replace(study.points[0], design_name=name))
+    return replace(study, points=tuple(named))
 
 
 def read_variations(vary: Varied, name: str = "vary") -> list[Variation]:

@@ -9,13 +9,13 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
-from typing import Any, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.answer import ExitStatus
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike
 from sengu.experiments.api.arguments import expose_to_python, read_duration, read_workers
 from sengu.experiments.api.missing_operators import describe_missing_operators
-from sengu.experiments.api.planning import ADVANCED_OPTIONS, build_study
+from sengu.experiments.api.planning import ADVANCED_OPTIONS, StudyRequest, build_study
 from sengu.experiments.api.progress import (
     Notes,
     is_command_line,
@@ -23,6 +23,7 @@ from sengu.experiments.api.progress import (
     show_annual_progress,
     show_progress,
 )
+from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.study.claiming import claim_directory, contains_unfinished
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.errors import StudyError
@@ -45,6 +46,9 @@ from sengu.experiments.study.worker_map import worker_map
 from sengu.models.base.spec.remarks import user_stacklevel, warn_once
 from sengu.sim.clock import to_seconds
 
+if TYPE_CHECKING:
+    from sengu.experiments.study.analysis.annual_figures import AnnualFigures
+
 _INTERRUPTED: Final[list[Scratch]] = []
 """The temporary directory of the last interrupted study that was run without ``out``."""
 
@@ -66,46 +70,49 @@ def build_execution(
 def simulate_designs(
     designs: DesignLike | Sequence[DesignLike],
     profile: ProfileLike | Sequence[ProfileLike],
+    request: StudyRequest,
     execution: Execution,
     out: Path | str | None = None,
     *,
     force: bool = False,
     before_start: Callable[[Study, Execution], object] = lambda study, execution: None,
-    **options: Any,
 ) -> tuple[StudyResult, list[str]]:
-    """Simulate designs under profiles; return the result and warnings about the input.
-
-    ``options`` are passed to `build_study`. ``before_start`` is called before the study runs.
-    """
-    notes = Notes()
-    study = build_study(designs, profile, note=notes.add, **options)
+    """Simulate designs under profiles; return the result and warnings about the input."""
+    notes, long_s = Notes(), request.long_split_brain_s
+    study = build_study(designs, profile, request, notes.add)
     before_start(study, execution)
-    result = simulate_study(study, execution, out, force=force)
-    unattended = describe_missing_operators(study, result)
-    return result, [*notes, *unattended]
+    result = simulate_study(study, execution, out, long_s, force=force)
+    return result, [*notes, *describe_missing_operators(study, result)]
 
 
 def simulate_study(
-    study: Study, execution: Execution, out: Path | str | None = None, *, force: bool = False
+    study: Study,
+    execution: Execution,
+    out: Path | str | None = None,
+    long_split_brain_s: float = LONG_SPLIT_BRAIN_S,
+    *,
+    force: bool = False,
 ) -> StudyResult:
     """Run a study and show its progress.
 
     An unsaved study that uses the annual model simulates its whole years only on demand.
     """
-    if out is None and study.estimator == "annual":
+    directory, is_annual = None if out is None else Path(out), study.estimator == "annual"
+    if out is None and is_annual:
         options = {name: value for name, value in vars(execution).items() if not callable(value)}
         result: StudyResult = DeferredResult(study, partial(_simulate_on_demand, study, **options))
     else:
-        result = _simulate_years(study, execution, None if out is None else Path(out), force)
-    if study.estimator == "annual":
-        add_estimates(result, execution, None if out is None else Path(out))
-    else:
-        result.estimates = ()
+        result = _simulate_years(study, execution, directory, force)
+    result.long_split_brain_s = long_split_brain_s
+    # The directory may hold the same years as a study of the annual model.
+    result.figures = load_figures(result, execution, directory) if is_annual else result.whole_years
     return result
 
 
-def add_estimates(result: StudyResult, execution: Execution, directory: Path | None) -> None:
-    """Load or simulate the annual estimates of a study that asks for them, showing progress."""
+def load_figures(
+    result: StudyResult, execution: Execution, directory: Path | None
+) -> AnnualFigures:
+    """Call `estimate_study` with workers, and show its progress."""
     from sengu.experiments.study.annual_study import Workers, estimate_study, group_points
 
     @contextmanager
@@ -116,7 +123,7 @@ def add_estimates(result: StudyResult, execution: Execution, directory: Path | N
         with show_annual_progress(tables) as progress, pool as map_over:
             yield Workers(progress, map_over) if by_table else Workers(progress, map, map_over)
 
-    result.estimates = estimate_study(result, directory, start_workers())
+    return estimate_study(result, directory, start_workers())
 
 
 @expose_to_python
@@ -229,7 +236,7 @@ def _finish_in_scratch(study: Study, execution: Execution, begun: StartCallback)
 
 def derive_exit_status(result: StudyResult) -> ExitStatus:
     """Return the exit status, which is 1 if a run failed or the stopping goal was not reached."""
-    if result.estimates and not result.has_years:
+    if not result.has_years:
         return ExitStatus()
     failed = result.first_failure() if result.failed else None
     if failed is None:

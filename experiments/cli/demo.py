@@ -1,27 +1,21 @@
 """``sengu demo``: a first result without any input, and the next commands to try.
 
 Two designs that differ in one setting are simulated with the same fault sequence (common random
-numbers). The conclusions are computed from the tables.
+numbers). The conclusion is that of ``sengu compare``.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from pathlib import Path
 from shlex import quote
-from typing import TYPE_CHECKING, Annotated, Any, Final
+from typing import Annotated, Final
 
 import typer
 
-from sengu.experiments.api.argument_types import HORIZON, YEARS
+from sengu.experiments.api.argument_types import YEARS
 from sengu.experiments.cli.options import Workers, is_given
 from sengu.experiments.cli.output import show
 from sengu.experiments.cli.reporting import print_note, stream_output
-
-if TYPE_CHECKING:
-    import pandas as pd
-
-    from sengu.experiments.results.summary import DesignSummary
 
 DESIGNS: Final = ("deck-redis", "deck-redis-never-moved")
 PROFILE: Final = "cloud-2015"
@@ -40,13 +34,9 @@ Hosts and programs crash, and the link between the sites fails occasionally.
       The Sentinels are never moved. Otherwise the designs and their faults are identical.
 
 Is that manual step worth it?
+
+First, whole years are simulated and saved, so that you can replay their incidents.
 """
-
-COMPARED_METRICS: Final = ("downtime", "failovers-false", "split-brain")
-
-_ANNUAL: Final = {"years": YEARS, "horizon": HORIZON}
-"""The options that select the annual model."""
-
 
 _Years = Annotated[
     int,
@@ -78,28 +68,24 @@ def demo(
 
     Example: `sengu demo`
     """
-    from sengu.experiments.api.planning import build_study
+    from sengu.experiments.api.planning import StudyRequest, build_study
     from sengu.experiments.api.studies import build_execution, derive_exit_status, simulate_designs
     from sengu.experiments.commands.inject.question import inject
     from sengu.experiments.commands.run.answer import Results
-    from sengu.experiments.study.analysis.recommendation import recommend_by_years
     from sengu.experiments.study.claiming import claim_directory
     from sengu.experiments.study.spec_json import SPEC
 
     # The demo has no --force: it replaces its own earlier results, and never another study.
     force = out == OUT or (out / "incident.png").exists() or not (out / SPEC).exists()
-    claim_directory(out, force=force, study=build_study(DESIGNS, PROFILE, years=years))
+    request = StudyRequest(years, method="years" if is_given(context, "years") else "annual")
+    claim_directory(out, force=force, study=build_study(DESIGNS, PROFILE, request))
     execution = build_execution(workers)
     with stream_output():
         show([_INTRODUCTION])
-        options: Any = {"years": years} if is_given(context, "years") else _ANNUAL
-        result, _ = simulate_designs(DESIGNS, PROFILE, execution, out, force=force, **options)
+        result, _ = simulate_designs(DESIGNS, PROFILE, request, execution, out, force=force)
     results = Results(result)
-    runs = None if result.estimates else result.tables.runs
-    summaries = result.headline_summaries()
-    is_comparable = all(summary.runs for summary in summaries)
-    advice = recommend_by_years(runs, summaries).text if is_comparable else ""
-    show([*results.parts(), "", *draw_conclusions(runs, summaries), "", advice, ""])
+    is_comparable = all(summary.runs for summary in result.figures.summaries)
+    show([*results.parts(), "", results.compare().conclusion if is_comparable else "", ""])
     downtime = results.figure("ccdf").save(out / "downtime.png")
     incident = inject(DESIGNS[0], FAULT, until="300s").figure().save(out / "incident.png")
     show(
@@ -124,17 +110,3 @@ def demo(
     for line in status.why:
         print_note(line)
     raise typer.Exit(status.exit_code)
-
-
-def draw_conclusions(
-    runs: pd.DataFrame | None, summaries: Sequence[DesignSummary] = ()
-) -> list[str]:
-    """Return a sentence for each of `COMPARED_METRICS` that says which design is better."""
-    from sengu.experiments.results.metrics import parse_metric
-    from sengu.experiments.study.analysis.paired_comparison import rank_by_metric
-    from sengu.experiments.study.analysis.verdict import verdicts
-
-    rankings = (rank_by_metric(runs, summaries, parse_metric(name)) for name in COMPARED_METRICS)
-    return [
-        f"{verdict.text()}." for ranking in rankings if ranking for verdict in verdicts(ranking)
-    ]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from types import MappingProxyType
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -11,35 +11,31 @@ from numpy.typing import NDArray
 
 from sengu.experiments.figures.labels import (
     add_legend_below,
-    describe_runs,
     ensure_height,
-    point_names,
     set_heading,
     set_log_ticks,
+    summary_names,
 )
 from sengu.experiments.figures.palette import MUTED
-from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em, is_narrow
 from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.results.formatting import format_minutes, format_percent
+from sengu.experiments.results.metrics import WORST_YEAR
 from sengu.experiments.results.statistics.quantiles import quantile
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
-    import pandas as pd
     from matplotlib.axes import Axes
 
-    from sengu.experiments.annual.distribution import HarmDistribution
     from sengu.experiments.results.statistics.interval import Interval
+    from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.study.analysis.annual_figures import AnnualFigures
 
 P_BAD_YEAR = 0.95
 """The percentile that defines a bad year."""
 
 _LOG_FROM_RUNS = 500
 """The minimum number of runs for a logarithmic y-axis."""
-
-_QUANTILES = 1000
-"""The number of points on the curve of an annual estimate."""
 
 MARKED_PERCENTILES = ((0.5, "o", "median"), (0.95, "s", "p95"), (0.99, "^", "p99"))
 NINES = ((1e-3, "99.9 %"), (1e-4, "99.99 %"), (1e-5, "99.999 %"), (1e-6, "99.9999 %"))
@@ -64,44 +60,27 @@ class DowntimeSample(NamedTuple):
     bad_years: Mapping[str, Interval] = MappingProxyType({})
 
 
-def sample_estimates(years: Mapping[str, HarmDistribution]) -> DowntimeSample:
-    """Return evenly spaced quantiles of the downtime in annual estimates, by name."""
-    levels = (np.arange(_QUANTILES) + 0.5) / _QUANTILES
-    minutes = {name: np.quantile(drawn.totals(), levels) / 60.0 for name, drawn in years.items()}
-    bad_years = {name: drawn.quantile(P_BAD_YEAR).scaled(1 / 60) for name, drawn in years.items()}
-    return DowntimeSample(minutes, "year", YEAR_S / 60.0, bad_years)
-
-
-def plot_downtime_distribution(
-    runs: pd.DataFrame, ax: Axes, *, seed: int | None = None, grow: bool = False
-) -> Axes:
-    """Draw P(yearly downtime > x) over a logarithmic x-axis.
-
-    Years without downtime cannot be shown on that axis, so the legend states their share. The
-    median, p95 and p99 are marked if they are positive and the sample is large enough to estimate
-    them. Failed runs are ignored. The y-axis is logarithmic if there are enough years to resolve
-    the tail.
-
-    Args:
-        runs: rows of `results.RUNS` with the columns design, profile, horizon_s, unserved_s and
-            optionally status.
-        ax: the axes to draw on, which are also returned.
-        seed: the seed of the study, for the subtitle.
-        grow: enlarge the figure if the legend needs it.
-
-    Raises:
-        NotDrawable: if no run finished.
-    """
-    finished = runs[runs["status"] == "ok"] if "status" in runs.columns else runs
-    if finished.empty:
-        raise NotDrawable("no finished run to draw")
-    return plot_exceedance(read_downtime_sample(finished), ax, describe_runs(finished, seed), grow)
+def collect_downtime(figures: AnnualFigures, summaries: Sequence[DesignSummary]) -> DowntimeSample:
+    """Return the downtime of some points, each of which has finished runs."""
+    named = dict(zip(summary_names(summaries), summaries, strict=True))
+    minutes = {name: figures.sample_downtime(summary.point) for name, summary in named.items()}
+    bad_years = {
+        name: s.numbers[WORST_YEAR.number] for name, s in named.items() if minutes[name].size >= 20
+    }
+    first = summaries[0]
+    years = 1.0 if first.period == "year" else first.years / first.runs
+    return DowntimeSample(minutes, first.period, years * YEAR_S / 60.0, bad_years)
 
 
 def plot_exceedance(
     downtime: DowntimeSample, ax: Axes, subtitle: str = "", grow: bool = False
 ) -> Axes:
-    """Draw a sample of the downtime; see `plot_downtime_distribution`."""
+    """Draw P(yearly downtime > x) over a logarithmic x-axis; ``grow`` makes room for the legend.
+
+    Years without downtime cannot be shown on that axis, so the legend states their share. The
+    median, p95 and p99 are marked if they are positive and the sample is large enough to estimate
+    them. The y-axis is logarithmic if there are enough years to resolve the tail.
+    """
     with figure_style(em(ax)):
         left, right = _limits(downtime.minutes)
         for number, name in enumerate(downtime.minutes):
@@ -111,21 +90,6 @@ def plot_exceedance(
         if grow:
             ensure_height(ax)
     return ax
-
-
-def read_downtime_sample(finished: pd.DataFrame) -> DowntimeSample:
-    """Return each run's downtime in minutes; one-year runs are scaled to exactly one year."""
-    lengths = finished["horizon_s"].to_numpy(dtype=np.float64)
-    is_year = bool((np.abs(lengths / YEAR_S - 1) < 0.01).all())
-    minutes = finished["unserved_s"].to_numpy(dtype=np.float64) / 60.0
-    minutes = minutes * YEAR_S / lengths if is_year else minutes
-    values = finished.assign(minutes=minutes, name=point_names(finished))
-    series = {
-        str(name): np.sort(rows["minutes"].to_numpy(dtype=np.float64))
-        for name, rows in values.groupby("name", sort=False)
-    }
-    period, length_s = ("year", YEAR_S) if is_year else ("run", float(lengths.max()))
-    return DowntimeSample(series, period, length_s / 60.0)
 
 
 def _draw_series(ax: Axes, downtime: DowntimeSample, name: str, number: int, left: float) -> None:

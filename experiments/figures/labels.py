@@ -212,16 +212,6 @@ def add_legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> N
     apply_layout(ax)
 
 
-def describe_runs(runs: pd.DataFrame, seed: int | None = None) -> str:
-    """Describe the sample size, profiles and seed of the finished rows of `results.RUNS`.
-
-    Requires the columns design, profile and horizon_s.
-    """
-    points = runs.groupby(["design", "profile"], sort=False)
-    counts = [len(rows) for _, rows in points]
-    return describe_sample(counts, infer_period_name(runs), list(runs["profile"]), seed)
-
-
 def describe_summaries(summaries: Sequence[DesignSummary], seed: int | None = None) -> str:
     """Describe the sample size, profiles and seed of a study's summaries."""
     counts, profiles = zip(*((point.runs, point.profile) for point in summaries), strict=True)

@@ -23,7 +23,6 @@ from sengu.experiments.figures.size import em, is_narrow
 from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, Metric
 from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.pareto import PARETO_METRICS
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -127,6 +126,7 @@ def is_numbered(designs: Sequence[DesignPoint], ax: Axes) -> bool:
     return len(designs) > MAX_NAMED and not is_narrow(ax)
 
 
+PARETO_METRICS: Final = (DOWNTIME, SPLIT_BRAIN)
 AXES: Final = ("downtime", "split_brain")
 
 

@@ -6,15 +6,14 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.figures.picture import NotDrawable
-from sengu.experiments.results.metrics import DOWNTIME, LONG_SPLIT_BRAIN_S
+from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sengu.experiments.figures.waterfall import By
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.result import StudyResult
     from sengu.experiments.study.stopping import Stopping
@@ -89,11 +88,7 @@ class StoredStudy:
 
     def whole_years(self) -> StoredStudy:
         """Return the same selection without the annual estimates."""
-        from sengu.experiments.study.result import StudyResult
-
-        years = StudyResult(self.directory, self.result.failed)
-        years.estimates, years.long_split_brain_s = (), self.result.long_split_brain_s
-        return StoredStudy(years, self.choice)
+        return StoredStudy(self.result.whole_years.result, self.choice)
 
     @property
     def seed(self) -> int:
@@ -125,23 +120,17 @@ class StoredStudy:
             raise NotDrawable(f"{self.directory}: no selected run finished")
         return finished
 
-    def paired_runs(self, *columns: str) -> pd.DataFrame | None:
-        """Return the `runs` for paired differences; annual estimates need none."""
-        return None if self.result.estimates else self.runs(*columns)
-
     @cached_property
     def sample(self) -> str:
         """A description of the sample, for subtitles."""
-        from sengu.experiments.figures.labels import describe_runs, describe_summaries
+        from sengu.experiments.figures.labels import describe_summaries
 
-        if self.result.estimates:
-            return describe_summaries(self.finished_summaries, self.seed)
-        return describe_runs(self.runs(), self.seed)
+        return describe_summaries(self.finished_summaries, self.seed)
 
     @cached_property
     def summaries(self) -> list[DesignSummary]:
         """The summaries of all points."""
-        return self.result.headline_summaries()
+        return self.result.figures.summaries
 
     @property
     def selected_summaries(self) -> list[DesignSummary]:
@@ -176,35 +165,6 @@ class StoredStudy:
         if len(names) > 1:
             raise NotDrawable(f"the study has several profiles; choose {' or '.join(names)}")
         return names[0]
-
-
-def read_downtime_parts(study: StoredStudy) -> tuple[By, pd.DataFrame]:
-    """Return the grouping (stage or cause) and the downtime table for `plot_waterfall`.
-
-    Raises NotDrawable if the study lacks the table.
-    """
-    by = cast("By", study.choice.by or "cause")
-    from sengu.experiments.results.downtime_breakdown import (
-        downtime_by_cause,
-        downtime_by_stage,
-        tabulate_parts,
-    )
-    from sengu.experiments.results.schema import ResultsError
-
-    if estimates := study.result.annual_summaries():
-        parts = {
-            (point.design, point.profile): (
-                point.minutes_by_stage() if by == "stage" else point.unserved_minutes_by_cause,
-                point.numbers[DOWNTIME.number],
-            )
-            for point in estimates
-        }
-        return by, study.select(tabulate_parts(parts, by))
-    measure = downtime_by_stage if by == "stage" else downtime_by_cause
-    try:
-        return by, study.select(measure(study.directory, study.summaries))
-    except ResultsError as error:
-        raise NotDrawable(str(error)) from None
 
 
 def describe_subject(document: Mapping[str, Any]) -> str:

@@ -24,6 +24,9 @@ from sengu.experiments.results.statistics.unknown_rates import RateUncertainty
 from sengu.experiments.results.wording import METRICS, risk_label
 from sengu.models.base.aliases import aliases
 
+Point = tuple[str, str]
+"""The names of a design and a profile."""
+
 
 @aliases(told="estimate")
 @dataclass(frozen=True)
@@ -86,6 +89,11 @@ class DesignSummary:
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "numbers", NamedValues(self.numbers))
+
+    @property
+    def point(self) -> Point:
+        """The names of the design and the profile."""
+        return self.design, self.profile
 
     @property
     def observation(self) -> str:

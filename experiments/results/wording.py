@@ -205,6 +205,8 @@ def format_probability(value: Interval | None, gap: str = " ") -> str:
         return "-"
     if not value.events:
         return f"none seen{gap}(at most {format_percent(value.high or 0.0)})"
+    if (value.low or 0.0) > 0.99:
+        return "over 99 %"
     return value.text(format_percent, brief=True).replace(" (", f"{gap}(")
 
 

@@ -36,7 +36,9 @@ from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.results.checksums import digest
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.study.analysis.whole_years import read_total
+from sengu.experiments.study.analysis.annual_figures import AnnualFigures
+from sengu.experiments.study.analysis.model_figures import ModelFigures
+from sengu.experiments.study.analysis.year_totals import read_total
 from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.frequent_faults import refuse_frequent_faults
 from sengu.experiments.study.pace import TaskProgress
@@ -123,8 +125,8 @@ def estimate_year(
     study = Study((point,), years, seed, life_runs=SERVICE_LIFE_YEARS, estimator="annual")
     result = DeferredResult(study, partial(_simulate_years, study, on_progress))
     workers = nullcontext(Workers(TaskProgress(1, on_progress), map_incidents=map_over))
-    estimates = estimate_study(result, None, workers, rough=rough, sources=[sources])
-    return estimates[0] if estimates else read_total(result, sources, result.fallback)
+    totals = estimate_study(result, None, workers, rough=rough, sources=[sources]).totals
+    return next(iter(totals.values()), None) or read_total(result.whole_years, sources)
 
 
 def _simulate_years(study: Study, on_progress: OnProgress) -> StudyResult:
@@ -147,22 +149,26 @@ def estimate_study(
     *,
     rough: bool = False,
     sources: Sequence[list[IncidentSource]] = (),
-) -> list[YearlyTotal]:
-    """Return the model's estimate of each point, or nothing if whole years take its place.
+) -> AnnualFigures:
+    """Return the figures of a study: the model's if it asks for them, else those of whole years.
 
-    This is the only fallback. Any other error of the model is raised, and StudyError if a file
-    cannot be written. Tables are read from and saved in ``directory``. ``sources`` are those of
-    each point, if they are known.
+    Where the model does not apply, whole years take its place; this is the only fallback. Any other
+    error of the model is raised, and StudyError if a file cannot be written. Tables are read from
+    and saved in ``directory``. ``sources`` are those of each point, if they are known.
     """
     if (study := result.study) is None or study.estimator == "years":
-        return []
+        return result.whole_years
     try:
         with workers or nullcontext(Workers(TaskProgress())) as started:
             tasks = _plan_tables(study, directory, sources, rough=rough)
-            return _estimate_points(study, directory, tasks, started)
+            totals = _estimate_points(study, directory, tasks, started)
     except NotIntegrable as error:
-        result.fallback = str(error)
-        return []
+        reason = str(error)
+    else:
+        names = ((point.design_name, point.profile_name) for point in study.points)
+        return ModelFigures(dict(zip(names, totals, strict=True)), result.long_split_brain_s)
+    result.whole_years.fallback = reason
+    return result.whole_years
 
 
 def _plan_tables(

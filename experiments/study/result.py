@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shutil
 import weakref
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
@@ -38,15 +38,12 @@ from sengu.experiments.study.version_check import verify_complete_study
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sengu.experiments.annual.estimate import YearlyTotal
-    from sengu.experiments.annual.summary import AnnualSummary
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.study.analysis.annual_figures import AnnualFigures
+    from sengu.experiments.study.analysis.whole_years import WholeYears
     from sengu.experiments.study.plan import Study, StudyPoint
     from sengu.experiments.study.stopping import Stopping
-
-PAIRED_BY: Final = ("design", "profile", "replication", "status", "horizon_s")
-"""The columns of ``runs`` that pair the years of two points."""
 
 _PROVENANCE: Final = ("version", "source", "seed", "years", "horizon_s", "engine")
 
@@ -67,18 +64,16 @@ class Scratch:
 
 
 class StudyResult:
-    """The tables of a complete study, the number of its failed runs, and its annual estimates.
+    """The tables of a complete study, the number of its failed runs, and its annual figures.
 
     Attributes:
         scratch: the temporary directory of an unsaved study, removed with this object.
-        long_split_brain_s: the threshold of the split-brain risk in the summaries; may be changed.
-        fallback: why `estimates` is empty although the study asks for them.
+        long_split_brain_s: the threshold of the split-brain risk in the figures; set it first.
         short_runs: a small study of the same points, which measures the load without whole years.
         effects: the table of a sensitivity analysis that was just run.
     """
 
     long_split_brain_s = LONG_SPLIT_BRAIN_S
-    fallback = ""
     short_runs: StudyResult | None = None
     effects: pd.DataFrame | None = None
 
@@ -116,45 +111,32 @@ class StudyResult:
         return () if self.study is None else self.study.points
 
     @cached_property
-    def estimates(self) -> Sequence[YearlyTotal]:
-        """The annual estimate of each point; empty for a study of whole years. It may be set."""
+    def figures(self) -> AnnualFigures:
+        """The figures to print, by the study's method. It may be set."""
         from sengu.experiments.study.annual_study import estimate_study
 
         return estimate_study(self, self.directory)
 
-    def annual_summaries(self) -> list[AnnualSummary]:
-        """Return the summary of each annual estimate."""
-        threshold_s = self.long_split_brain_s
-        if self.estimates and threshold_s not in self._annual_summaries:
-            from sengu.experiments.annual.summary import summarise_year
-
-            self._annual_summaries[threshold_s] = [
-                summarise_year(point.design_name, point.profile_name, year, threshold_s)
-                for point, year in zip(self.points, self.estimates, strict=True)
-            ]
-        return self._annual_summaries.get(threshold_s, [])
-
     @cached_property
-    def _annual_summaries(self) -> dict[float, list[AnnualSummary]]:
-        return {}
+    def whole_years(self) -> WholeYears:
+        """The figures of the tables, whatever the method."""
+        from sengu.experiments.study.analysis.whole_years import WholeYears
 
-    def headline_summaries(self) -> list[DesignSummary]:
-        """Return the summaries of the annual estimates, or else those of the whole years."""
-        return [*self.annual_summaries()] or self.summaries()
+        # A copy, since a reference cycle through this object would delay the removal of `scratch`.
+        tables = StudyResult(self.directory, self.failed)
+        tables.long_split_brain_s = self.long_split_brain_s
+        tables.figures = tables.whole_years = WholeYears(tables)
+        return tables.whole_years
 
-    def paired_runs(self, columns: Iterable[str]) -> pd.DataFrame | None:
-        """Return the columns of ``runs`` for paired differences; annual estimates need none."""
-        return None if self.estimates else self.load_columns("runs", [*PAIRED_BY, *columns]).runs
+    def describe_methods(self) -> list[str]:
+        """Say why whole years replace the annual model, or where they contradict it."""
+        return [*self.figures.describe_method(self)]
 
-    def describe_methods(self) -> Iterator[str]:
-        """Say why whole years replace the annual estimates, or where they contradict them."""
-        if not self.estimates and self.fallback:
-            yield f"These figures come from whole years, because {self.fallback}."
-        if self.estimates and self.has_years:
-            simulated = {(summary.design, summary.profile): summary for summary in self.summaries()}
-            for summary in self.annual_summaries():
-                if years := simulated.get((summary.design, summary.profile)):
-                    yield from summary.describe_contradictions(years)
+    def annual_json(self, **more: object) -> dict[str, object]:
+        """Return the key ``annual`` of a JSON document; nothing for a study of whole years."""
+        if not (summaries := self.figures.to_json()):
+            return {}
+        return {"annual": {"summaries": summaries, "notes": self.describe_methods(), **more}}
 
     @cached_property
     def stopping(self) -> Stopping | None:

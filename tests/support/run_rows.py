@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.tables import Tables, table_from_rows
+from sengu.experiments.study.analysis.whole_years import WholeYears
+from tests.support.given_years import given_years
 
 YEAR_S = 31_557_600.0
 
@@ -49,3 +51,7 @@ def run_row(design: str, profile: str, replication: int, down_s: float) -> dict[
 def tables(*rows: dict[str, object]) -> Tables:
     empty_tables = (table_from_rows(name, []) for name in list(TABLES)[1:])
     return Tables(table_from_rows("runs", rows), *empty_tables)
+
+
+def figures_of(*rows: dict[str, object]) -> WholeYears:
+    return given_years(table_from_rows("runs", rows))

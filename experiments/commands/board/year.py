@@ -86,6 +86,12 @@ def describe_yearly_change(current: YearlyTotal, before: YearlyTotal) -> str:
         differences.append(f"{formatter(abs(saved))} {less if saved > 0 else more}")
     if not differences:
         return "No meaningful annual difference."
+    differences += (
+        f"perhaps {m.less}" for m in advice.possible["Better", "Worse"] if not advice.design
+    )
+    differences += (
+        f"perhaps more {m.name}" for m in advice.possible["Worse", "Better"] if not advice.design
+    )
     return f"{advice.design or 'Trade-off'}: {', '.join(differences)} a year."
 
 

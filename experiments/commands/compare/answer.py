@@ -4,10 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict
-from functools import cached_property
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.experiments.api.annual_notes import estimates_to_json
 from sengu.experiments.api.annual_results import AnnualResults
 from sengu.experiments.api.display import format_notes, format_paragraph
 from sengu.experiments.api.progress import emit
@@ -23,15 +21,14 @@ from sengu.experiments.study.analysis.assumed_rates import describe_study_rates
 from sengu.experiments.study.analysis.comparison_table import (
     confidence_levels,
     describe_decisions,
-    describe_downtime_gaps,
     describe_flips,
-    describe_typical_years,
+    describe_gaps,
     rankings_to_json,
     render_comparison,
     render_rankings,
 )
-from sengu.experiments.study.analysis.paired_comparison import NEEDED, Ranking, rankings
-from sengu.experiments.study.analysis.recommendation import Recommendation, recommend_by_years
+from sengu.experiments.study.analysis.paired_comparison import Ranking, rankings
+from sengu.experiments.study.analysis.recommendation import Recommendation, recommend
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.plan import Study
 from sengu.experiments.study.result import StudyResult, read_provenance
@@ -42,7 +39,6 @@ if TYPE_CHECKING:
     from rich.table import Table
 
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.results.tables import Tables
 
 
 _STANDARD_COLUMNS: Final = {
@@ -120,39 +116,7 @@ class Comparison(AnnualResults):
         cls, stored: StudyResult, notes: Sequence[str] = (), faults: Sequence[str] = ()
     ) -> Comparison:
         """Compare all designs of a study; raise ValueError if it has only one design."""
-        if stored.estimates:
-            return EstimatedComparison(stored, notes, faults)
-        return cls._of_whole_years(stored, notes, faults)
-
-    @staticmethod
-    def _of_whole_years(
-        stored: StudyResult, notes: Sequence[str], faults: Sequence[str]
-    ) -> Comparison:
-        result = Comparison([], notes=notes, faults=faults)
-        result._rank(stored, stored.load_columns("runs", NEEDED), stored.summaries())
-        result.rankings, result.summaries = result._shown, result._shown_summaries
-        result.ranges = tuple(
-            summary.range_told for summary in result.summaries if summary.range_told
-        )
-        return result
-
-    def _rank(
-        self, stored: StudyResult, tables: Tables | None, summaries: list[DesignSummary]
-    ) -> None:
-        """Set what is shown; annual estimates have no ``tables``."""
-        self._stored, self._shown_summaries = stored, summaries
-        self._shown = rankings(tables, summaries, confidence_levels(stored.stopping))
-        if any(len(ranking.standings) < 2 for ranking in self._shown):
-            raise ValueError("a comparison needs two designs")
-        stopping, runs = stored.stopping, None if tables is None else tables.runs
-        self.decisions = tuple(describe_decisions(self._shown, stopping) if stopping else ())
-        self.hosts, self.rates = count_hosts(stored.document), tuple(describe_study_rates(stored))
-        self.ending = derive_exit_status(stored)
-        decided = stopping.decision_metric if stopping else None
-        self.recommendations = {
-            profile: recommend_by_years(runs, self._select_summaries(profile), decided)
-            for profile in dict.fromkeys(summary.profile for summary in summaries)
-        }
+        return _StudyComparison(stored, notes, faults)
 
     def _select_summaries(self, profile: str) -> list[DesignSummary]:
         return [summary for summary in self._shown_summaries if summary.profile == profile]
@@ -210,10 +174,10 @@ class Comparison(AnnualResults):
     def frame(self) -> pd.DataFrame:
         """A row for each design, metric and profile; `by_design` has a row for each design.
 
-        The columns are profile, metric (with its unit), rank, design, estimate, difference (the
-        paired difference from the best design), difference_low and difference_high (its 95 % CI),
-        and significant. The best design has no difference. The columns more_than_best, low, high
-        and sure are the old names of the last four.
+        The columns are profile, metric (with its unit), rank, design, estimate and difference (the
+        paired difference from the best design, which has none), each with ``_low`` and ``_high``
+        (its 95 % CI), and significant. The columns more_than_best, low, high and sure are the old
+        names of the difference, its bounds and significant.
         """
         import pandas as pd
 
@@ -228,11 +192,13 @@ class Comparison(AnnualResults):
                 "low": standing.difference.low if standing.difference else None,
                 "high": standing.difference.high if standing.difference else None,
                 "sure": standing.sure,
+                "estimate_low": standing.value.low,
+                "estimate_high": standing.value.high,
             }
             for ranking in self._shown
             for standing in ranking.standings
         ]
-        numbers = ("estimate", "more_than_best", "low", "high")
+        numbers = ("estimate", "more_than_best", "low", "high", "estimate_low", "estimate_high")
         frame = pd.DataFrame(rows).astype(dict.fromkeys(numbers, "float64"))
         return frame.assign(**{name: frame[old] for name, old in _STANDARD_COLUMNS.items()})
 
@@ -255,15 +221,13 @@ class Comparison(AnnualResults):
             summaries, advice = self._select_summaries(profile), self.recommendations.get(profile)
             if advice is not None:
                 prefix = f"Under {profile}. " * (len(self.recommendations) > 1)
-                describe = describe_typical_years if self._shown[0].runs else describe_downtime_gaps
-                typical = describe(self._shown, profile)
-                yield from format_paragraph(
-                    [prefix + advice.text + self._host_count_note, *typical]
-                )
+                gaps = describe_gaps(self._shown, profile)
+                yield from format_paragraph([prefix + advice.text + self._host_count_note, *gaps])
             if complete or advice is None:
                 yield render_rankings(self._shown, profile, summaries)
             else:
-                yield render_comparison(self._shown, summaries, advice.design)
+                first = next(ranking for ranking in self._shown if ranking.profile == profile)
+                yield render_comparison(first, summaries, advice)
         if flips := describe_flips(self._shown):
             yield flips
         yield from self.rates
@@ -284,30 +248,40 @@ class Comparison(AnnualResults):
         return f"<comparison of {', '.join(designs)}>"
 
 
-class EstimatedComparison(Comparison):
-    """A comparison of annual estimates.
+class _StudyComparison(Comparison):
+    """The comparison of a study's figures.
 
-    ``rankings``, ``summaries``, ``ranges`` and their JSON keys describe whole years, which
-    are simulated on first use.
+    ``rankings``, ``summaries``, ``ranges`` and their JSON keys describe whole years, which may have
+    to be simulated on first use.
     """
 
     _stored: StudyResult
 
     def __init__(self, stored: StudyResult, notes: Sequence[str], faults: Sequence[str]) -> None:
+        figures, stopping = stored.figures, stored.stopping
         self.notes, self.faults = tuple(notes), tuple(faults)
-        self._rank(stored, None, stored.headline_summaries())
-
-    @cached_property
-    def _whole_years(self) -> Comparison:
-        return self._of_whole_years(self._stored, self.notes, self.faults)
+        self._stored, self._shown_summaries = stored, figures.summaries
+        self._shown = rankings(figures, confidence_levels(stopping))
+        if any(len(ranking.standings) < 2 for ranking in self._shown):
+            raise ValueError("a comparison needs two designs")
+        self.decisions = tuple(describe_decisions(self._shown, stopping) if stopping else ())
+        self.hosts, self.rates = count_hosts(stored.document), tuple(describe_study_rates(stored))
+        self.ending = derive_exit_status(stored)
+        decided = stopping.decision_metric if stopping else None
+        self.recommendations = {
+            profile: recommend(figures, [s.point for s in self._select_summaries(profile)], decided)
+            for profile in dict.fromkeys(ranking.profile for ranking in self._shown)
+        }
 
     def __getattr__(self, name: str) -> Any:
         if name in ("rankings", "summaries", "ranges"):
-            return getattr(self._whole_years, name)
+            years = self._stored.whole_years
+            self.rankings = rankings(years, confidence_levels(self._stored.stopping))
+            self.summaries = years.summaries
+            self.ranges = tuple(filter(None, (summary.range_told for summary in years.summaries)))
         return object.__getattribute__(self, name)
 
     def json(self) -> dict[str, object]:
-        advice = {name: advice.to_json() for name, advice in self.recommendations.items()}
-        ranked = rankings_to_json(self._shown, self.hosts)["rankings"]
-        document = self._whole_years.json() | {"recommendations": advice}
-        return document | estimates_to_json(self._stored, rankings=ranked, recommendations=advice)
+        document, ranked = super().json(), rankings_to_json(self._shown, self.hosts)["rankings"]
+        advice = document["recommendations"]
+        return document | self._stored.annual_json(rankings=ranked, recommendations=advice)

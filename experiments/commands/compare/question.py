@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import HORIZON, YEARS, Share
 from sengu.experiments.api.question import ViewOption, question
@@ -53,8 +54,9 @@ def compare(
         designs: two or more designs: YAML files, or names from ``sengu list``.
         profile: one or more profiles; by default the one that matches the designs' sites.
     """
-    from sengu.experiments.api.arguments import ArgumentError, as_list, read_long_split_brain
+    from sengu.experiments.api.arguments import ArgumentError, as_list
     from sengu.experiments.api.design_input import choose_profile_name
+    from sengu.experiments.api.planning import StudyRequest
     from sengu.experiments.api.studies import build_execution, simulate_designs
     from sengu.experiments.commands.compare.answer import Comparison, print_fault_contrast
 
@@ -63,14 +65,13 @@ def compare(
     if profile is None:
         profile = choose_profile_name(designs, settings)
     sentences: list[str] = []
-    long_split_brain_s = read_long_split_brain(long_split_brain)
-    execution = build_execution(workers, dask, max_time)
-    options: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
-    options["fresh_start"] = fresh_start
-    options |= {"decide": decide, "worth": worth, "max_years": max_years}
-    print_single_faults = partial(print_fault_contrast, sentences)
-    result, notes = simulate_designs(
-        designs, profile, execution, out, force=force, before_start=print_single_faults, **options
+    execution, contrast = (
+        build_execution(workers, dask, max_time),
+        partial(print_fault_contrast, sentences),
     )
-    result.long_split_brain_s = long_split_brain_s
+    request = StudyRequest(years, seed, horizon, settings, fresh_start, long_split_brain)
+    request = replace(request, decide=decide, worth=worth, max_years=max_years).choose_method()
+    result, notes = simulate_designs(
+        designs, profile, request, execution, out, force=force, before_start=contrast
+    )
     return Comparison.of(result, notes, sentences)

@@ -17,7 +17,7 @@ from sengu.experiments.api.arguments import read_duration, read_integer, read_wo
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.display import Verbatim, format_paragraph
-from sengu.experiments.api.planning import build_study
+from sengu.experiments.api.planning import StudyRequest, build_study
 from sengu.experiments.api.progress import emit, print_status, show_annual_progress, show_progress
 from sengu.experiments.fmea.changes import OUTAGE, Change, change_headline, find_changes
 from sengu.experiments.fmea.clauses import affected_hosts, hosts_of_masters
@@ -220,7 +220,9 @@ def estimate_yearly_faults(
     design, rates = Design.of(of, for_design), Profile.of(profile, for_profile)
     design.require_service()
     first, processes = read_integer("seed", seed), read_workers(workers)
-    (point,) = build_study(design, rates, years=1).points  # reports faults that do not fit
+    (point,) = build_study(
+        design, rates, StudyRequest(years=1)
+    ).points  # reports faults that do not fit
     for warning in describe_frequent_faults(point):
         print_status(f"note: {warning}")
     with show_annual_progress() as progress, worker_map(processes if dask else 1, dask) as map_over:

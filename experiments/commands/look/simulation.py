@@ -58,10 +58,10 @@ class FirstLook:
 
     def run(self, everything: bool) -> None:
         """Print each part as soon as it is simulated; with ``everything``, include the tables."""
-        from sengu.experiments.api.planning import build_study
+        from sengu.experiments.api.planning import StudyRequest, build_study
         from sengu.experiments.study.frequent_faults import describe_frequent_faults
 
-        (point,) = build_study(self._design, self._profile, years=1).points
+        (point,) = build_study(self._design, self._profile, StudyRequest(years=1)).points
         emit(*format_notes([*describe_frequent_faults(point)]), "")
         faults = analyse_design(self._design, workers=self._workers, called=self._called)
         self._print_findings(faults, everything)
@@ -123,10 +123,10 @@ class FirstLook:
 
     def _describe_year(self, year: YearlyTotal, everything: bool) -> Iterator[Table | str]:
         from sengu.experiments.api.annual_table import describe_year, yearly_table
-        from sengu.experiments.api.planning import build_study
+        from sengu.experiments.api.planning import StudyRequest, build_study
 
         notes: list[str] = []
-        build_study(self._design, self._profile, years=1, note=notes.append)
+        build_study(self._design, self._profile, StudyRequest(years=1), notes.append)
         if everything:
             yield yearly_table(year, "Annual cost of each fault")
         yield from describe_year(year, self._profile.name)

@@ -9,8 +9,6 @@ from typing import TYPE_CHECKING, NamedTuple
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.api.annual_table import (
     HEADLINE,
-    describe_escalation,
-    describe_first_year,
     describe_method,
     format_mean,
     format_rate_range,
@@ -23,6 +21,7 @@ from sengu.experiments.results.formatting import format_percent, format_seconds
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.spec.phrases import join_words, pluralise
+from sengu.experiments.study.analysis.first_year import describe_escalation, describe_first_year
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:

@@ -90,7 +90,7 @@ def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
             subject = f"In “{review.subject}”: " * (len(review.designs) > 1)
             yield "Main cause", capitalise_first(subject + cause)
     yield from _list_load_caveats(review)
-    if not review.stored.estimates and any(round(s.years) < FEW_YEARS for s in review.summaries):
+    if any(0 < summary.years < FEW_YEARS - 0.5 for summary in review.summaries):
         yield "Small sample", "The appendix and any SLO are based on few simulated years."
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.study.analysis.recommendation import recommend_by_year
+from sengu.experiments.study.analysis.recommendation import HEADLINE, recommend_by_year
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
@@ -48,5 +48,6 @@ def find_deciding_fix(review: Review) -> BestFix | None:
     if outcomes != ["trade-off"] or review.results.decisions or not fix:
         return None
     years = {name: year for (name, _), year in review.annual.items()}
-    winner = recommend_by_year(years | {fix.name: fix.effect.after}).design
+    candidates = years | {fix.name: fix.effect.after}
+    winner = recommend_by_year(candidates, review.plan.long_split_brain_s, HEADLINE).design
     return fix if winner == fix.name and fix.name not in years else None

@@ -4,26 +4,20 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.argument_types import (
-    HORIZON,
-    DefaultYears,
-    DesignLike,
-    ProfileLike,
-    Varied,
-)
-from sengu.experiments.api.arguments import (
-    ArgumentError,
-    as_list,
-    read_integer,
-    read_long_split_brain,
-)
+from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
+from sengu.experiments.api.arguments import ArgumentError, as_list, read_integer
 from sengu.experiments.api.designs import Design
-from sengu.experiments.api.planning import MAX_YEARS_TO_DECIDE, build_study, read_variations
+from sengu.experiments.api.planning import (
+    MAX_YEARS_TO_DECIDE,
+    StudyRequest,
+    build_study,
+    read_variations,
+)
 from sengu.experiments.api.prices import NO_PRICES, Prices
 from sengu.experiments.api.progress import Notes
 from sengu.experiments.commands.run.promises import SloRequest
@@ -69,19 +63,12 @@ class PagePlan:
 def plan_page(
     designs: DesignLike | Sequence[DesignLike],
     profiles: ProfileLike | Sequence[ProfileLike],
+    request: StudyRequest,
     *,
-    years: int | None = None,
-    seed: int = 0,
-    horizon: str = HORIZON,
-    settings: Sequence[str] = (),
     varied: Varied = (),
     incidents: int = 2,
-    decide: str | None = None,
-    worth: float = DEFAULT_MARGIN,
-    max_years: int | None = MAX_YEARS_TO_DECIDE,
     slo: SloRequest | None = None,
     prices: Prices = NO_PRICES,
-    long_split_brain: str = "60s",
 ) -> PagePlan:
     """Plan the page. Raises the errors of `build_study` before anything is simulated.
 
@@ -89,24 +76,26 @@ def plan_page(
     """
     sources, profile_sources = as_list(designs), as_list(profiles)
     read_integer("incidents", incidents, 0, 20)
-    long_s = read_long_split_brain(long_split_brain)
-    years = _choose_years(len(sources) * len(profile_sources)) if years is None else years
-    common = partial(build_study, profiles=profile_sources, years=years, seed=seed, horizon=horizon)
-    make_study = partial(common, sources, note=Notes().add)
-    study = make_study(settings=settings, decide=decide, worth=worth, max_years=max_years)
+    long_s, settings = request.long_split_brain_s, request.settings
+    years = min(200, max(30, _DEFAULT_RUNS // max(1, len(sources) * len(profile_sources))))
+    main = replace(request, years=years) if request.years is None else request
+    make_study = partial(build_study, sources, profile_sources, note=Notes().add)
+    study, plain = make_study(main), replace(main, decide=None, max_years=None)
     ranges = _read_ranges(varied)
     values = [f"{path}={value}" for path, ends in ranges.items() for value in ends]
 
     words = ["sengu", "review", *map(_name_source, sources)]
     words += [word for source in profile_sources for word in ("--profile", _name_source(source))]
-    words += [] if isinstance(years, DefaultYears) else ["--years", str(years)]
-    words += ["--seed", str(seed)]
-    words += ["--horizon", horizon] if horizon != "1y" else []
-    words += ["--long-split-brain", long_split_brain] if long_s != LONG_SPLIT_BRAIN_S else []
+    words += [] if request.years is None else ["--years", str(request.years)]
+    words += ["--seed", str(request.seed)]
+    words += ["--horizon", request.horizon] if request.horizon != "1y" else []
+    words += ["--long-split-brain", request.long_split_brain] * (long_s != LONG_SPLIT_BRAIN_S)
     words += [word for setting in settings for word in ("--set", setting)]
     for path, (low, high) in ranges.items():
         words += ["--sensitivity", f"{path}={low},{high}"]
-    words += _format_slo_options(slo) + _format_decision_options(decide, worth, max_years)
+    words += _format_slo_options(slo) + _format_decision_options(
+        request.decide, request.worth, request.max_years
+    )
     words += _format_cost_options(prices)
 
     # The first points are every design under the first profile.
@@ -118,18 +107,15 @@ def plan_page(
         design_arguments={
             name: design_arguments(_name_source(by_name[name]), for_design) for name in by_name
         },
-        variations={value: make_study(settings=[*settings, value]) for value in values},
+        variations={
+            value: make_study(replace(plain, settings=[*settings, value])) for value in values
+        },
         command=shlex.join(words) + format_script_options(point.design for point in study.points),
         incidents=incidents,
         slo=slo,
         prices=prices,
         long_split_brain_s=long_s,
     )
-
-
-def _choose_years(points: int) -> DefaultYears:
-    """Return the number of whole years for each point, should anything need them."""
-    return DefaultYears(min(200, max(30, _DEFAULT_RUNS // max(1, points))))
 
 
 def _format_cost_options(prices: Prices) -> list[str]:

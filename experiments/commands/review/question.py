@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from functools import wraps
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, ParamSpec
+from typing import TYPE_CHECKING, Final, ParamSpec
 
 from sengu.experiments.api.argument_types import HORIZON, DefaultIncidents, Output, Price, Share
 from sengu.experiments.api.question import question
@@ -91,6 +92,7 @@ def review(
         minute_costs: the cost of a minute of downtime.
     """
     from sengu.experiments.api.design_input import choose_profile_name
+    from sengu.experiments.api.planning import StudyRequest
     from sengu.experiments.api.prices import read_prices
     from sengu.experiments.api.studies import build_execution
     from sengu.experiments.commands.review.answer import write_page
@@ -102,10 +104,18 @@ def review(
     if profile is None:
         profile = choose_profile_name(designs, settings)
     target, execution = read_slo(slo, at_most), build_execution(workers, dask, max_time)
-    options: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
-    options |= {"decide": decide, "worth": worth, "max_years": max_years, "slo": target}
-    options |= {"long_split_brain": long_split_brain, "incidents": incidents, "varied": sensitivity}
-    plan = plan_page(designs, profile, prices=read_prices(host_costs, minute_costs), **options)
+    request = StudyRequest(years, seed, horizon, settings, long_split_brain=long_split_brain)
+    request = replace(request, decide=decide, worth=worth, max_years=max_years).choose_method()
+    prices = read_prices(host_costs, minute_costs)
+    plan = plan_page(
+        designs,
+        profile,
+        request,
+        varied=sensitivity,
+        incidents=incidents,
+        slo=target,
+        prices=prices,
+    )
     return write_page(run_review(plan, execution, study, force=force), Path(out))
 
 

@@ -22,11 +22,10 @@ from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
 from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
-from sengu.experiments.study.analysis.paired_comparison import NEEDED
+from sengu.experiments.study.analysis.model_figures import ModelFigures
 from sengu.experiments.study.analysis.recommendation import (
     Recommendation,
-    recommend_by_year,
-    recommend_by_years,
+    recommend,
 )
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.claiming import claim_directory
@@ -104,7 +103,7 @@ class Review:
     @property
     def summaries(self) -> list[DesignSummary]:
         """The summary of each design under each profile, for the appendix."""
-        return self.stored.headline_summaries()
+        return self.stored.figures.summaries
 
     def get_title(self, name: str) -> str:
         """Return a design's title, or "" if it only repeats the name."""
@@ -126,14 +125,13 @@ def run_review(
     designs, evaluators = dict[str, DesignReview](), dict[str, FixEvaluator]()
     for name in plan.designs:
         designs[name], evaluators[name] = _review_design(plan, name, execution)
-    stored = simulate_study(plan.study, execution, directory, force=force)
-    stored.long_split_brain_s = plan.long_split_brain_s
+    stored = simulate_study(plan.study, execution, directory, plan.long_split_brain_s, force=force)
     years = stored.stopping.looks[-1].years if stored.stopping else plan.study.replications
     with worker_map(execution.workers, execution.dask) as map_over:
-        points = ((point.design_name, point.profile_name) for point in plan.study.points)
         specs = {name: reviewed.spec for name, reviewed in designs.items()}
-        annual = dict(zip(points, stored.estimates, strict=False))
-        annual = annual or _estimate_years(specs, _collect_profiles(plan), plan, map_over)
+        annual = stored.figures.totals or _estimate_years(
+            specs, _collect_profiles(plan), plan, map_over
+        )
         recommendations = _recommend(stored, annual)
         subject = _choose_subject(annual, recommendations)
         design, evaluator = plan.designs[subject], evaluators[subject]
@@ -216,20 +214,14 @@ def _recommend(
     With ``--decide``, it is based on the whole years of the sequential test instead.
     """
     decided = stored.stopping.decision_metric if stored.stopping else None
-    summaries, recommendations = stored.headline_summaries(), {}
-    for profile in dict.fromkeys(profile for _, profile in annual):
-        years = {
-            QUOTED.format(name): year
-            for (name, year_profile), year in annual.items()
-            if year_profile == profile
-        }
-        finished = [summary for summary in summaries if summary.profile == profile and summary.runs]
-        if decided and len(finished) > 1:
-            runs = stored.load_columns("runs", NEEDED).runs
-            recommendations[profile] = recommend_by_years(runs, finished, decided, QUOTED)
-        elif len(years) > 1:
-            recommendations[profile] = recommend_by_year(years)
-    return recommendations
+    figures = stored.figures if decided else ModelFigures(annual, stored.long_split_brain_s)
+    points = [summary.point for summary in stored.figures.summaries if summary.runs or not decided]
+    groups = {profile: [point for point in points if point[1] == profile] for _, profile in points}
+    return {
+        profile: recommend(figures, group, decided, name=QUOTED)
+        for profile, group in groups.items()
+        if len(group) > 1
+    }
 
 
 def _choose_subject(

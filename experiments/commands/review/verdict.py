@@ -31,7 +31,6 @@ from sengu.experiments.study.analysis.promise import error_budget_s, format_exac
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
     from sengu.experiments.study.analysis.promise import Promise
-    from sengu.experiments.study.analysis.recommendation import Recommendation
 
 _NOTABLE_RISK: Final = 0.01
 """Heuristic: the title omits a smaller split-brain risk."""
@@ -156,7 +155,7 @@ def _list_beaten(review: Review) -> list[str]:
     return [
         name
         for name in map(QUOTED.format, review.designs)
-        if all(_list_winners(name, advice) for advice in review.recommendations.values())
+        if all(advice.list_dominating(name) for advice in review.recommendations.values())
     ]
 
 
@@ -221,10 +220,13 @@ def _describe_choices(review: Review, leads: dict[str, list[Metric]]) -> Iterato
 def _describe_defeat(review: Review, name: str) -> str:
     """Say which design beats another, and by how much."""
     (advice,) = review.recommendations.values()
-    winner = _list_winners(name, advice)[0]
+    winner = advice.list_dominating(name)[0]
     metrics = [metric for metric in HARM if metric in advice.decisive[winner, name]]
     figures = _contrast_means(review, name, [winner], metrics)
-    text = f"{name} is worse than {winner}." + f" Per year: {figures}." * bool(figures)
+    leads = join_words([metric.less for metric in advice.decisive[winner, name]])
+    text = f"{name} is worse than {winner}" + (
+        f". Per year: {figures}." if figures else f", which has {leads}."
+    )
     findings = {QUOTED.format(key): design.findings for key, design in review.designs.items()}
     shared = {finding.title for finding in findings[winner]}
     own = [
@@ -267,12 +269,3 @@ def _describe_lead(review: Review, name: str) -> str:
         others = format_range(min(means_s), max(means_s), format_seconds)
         return f": {format_mean(own, 'down_s')} of downtime a year, against {others}"
     return ""
-
-
-def _list_winners(name: str, advice: Recommendation) -> list[str]:
-    """Return the designs that are decisively better in some metric, and worse in none."""
-    return [
-        other
-        for (other, loser), wins in advice.decisive.items()
-        if loser == name and wins and not advice.decisive[name, other]
-    ]

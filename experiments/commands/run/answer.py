@@ -10,7 +10,6 @@ from pathlib import Path
 from shlex import quote
 from typing import TYPE_CHECKING, Any, Final, NoReturn, Union
 
-from sengu.experiments.api.annual_notes import describe_estimates, estimates_to_json
 from sengu.experiments.api.annual_results import AnnualResults
 from sengu.experiments.api.answer import ExitStatus
 from sengu.experiments.api.argument_types import Script
@@ -24,7 +23,7 @@ from sengu.experiments.api.arguments import (
 )
 from sengu.experiments.api.designs import load_scripts
 from sengu.experiments.api.display import Renderable, Verbatim, format_notes, format_paragraph
-from sengu.experiments.api.studies import add_estimates, continue_study, derive_exit_status
+from sengu.experiments.api.studies import continue_study, derive_exit_status, load_figures
 from sengu.experiments.commands.compare.answer import Comparison
 from sengu.experiments.commands.run.callable_risk import RiskAttribute
 from sengu.experiments.commands.run.data_frames import (
@@ -45,9 +44,7 @@ from sengu.experiments.results.statistics.interval import INCIDENT
 from sengu.experiments.results.summary import DesignSummary, summarise_stored
 from sengu.experiments.results.summary_table import render_summary, to_json
 from sengu.experiments.results.tables import Tables
-from sengu.experiments.study.analysis.annual_slo import estimate_slo
 from sengu.experiments.study.analysis.assumed_rates import describe_study_rates
-from sengu.experiments.study.analysis.first_year import describe_first_years
 from sengu.experiments.study.analysis.loads import read_balances, render_balances
 from sengu.experiments.study.analysis.periods import (
     CHANCE_COLUMNS,
@@ -57,11 +54,11 @@ from sengu.experiments.study.analysis.periods import (
     exceedance_probabilities,
     split_by_period,
 )
-from sengu.experiments.study.analysis.promise import AT_MOST, Promise, check_slo
+from sengu.experiments.study.analysis.promise import AT_MOST, Promise
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
 from sengu.experiments.study.analysis.sweep import render_sweep, swept_values
-from sengu.experiments.study.analysis.sweep_conclusion import CONCLUSION_METRICS, conclude
-from sengu.experiments.study.analysis.sweep_metrics import add_sweep_metrics, read_sweep_points
+from sengu.experiments.study.analysis.sweep_conclusion import conclude
+from sengu.experiments.study.analysis.sweep_metrics import read_sweep_points
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.execution import Execution, end_study
 from sengu.experiments.study.result import StudyResult, read_provenance
@@ -143,7 +140,7 @@ class Results(AnnualResults):
             raise AttributeError(f"results have no '{name}'{hint}", name=name, obj=self)
 
     def _list_points(self) -> list[DesignSummary]:
-        return self._points if self._is_sweep else self._stored.headline_summaries()
+        return self._points if self._is_sweep else self._stored.figures.summaries
 
     @property
     def frame(self) -> pd.DataFrame:
@@ -227,10 +224,7 @@ class Results(AnnualResults):
         Raises ValueError if a share is not between 0 and 1, or if no run lasts a month.
         """
         require_shares(share, at_most)
-        estimated = (
-            estimate_slo(point, share, at_most) for point in self._stored.annual_summaries()
-        )
-        return Promises([*estimated] or check_slo(self._stored, share, at_most))
+        return Promises(self._stored.figures.check_slo(share, at_most))
 
     @cached_property
     def slo_results(self) -> Sequence[Promise]:
@@ -433,7 +427,7 @@ class Results(AnnualResults):
 
     @property
     def _is_sweep(self) -> bool:
-        points = self._stored.headline_summaries()
+        points = self._stored.figures.summaries
         keys, *others = {(point.profile, *swept_values(point.design)) for point in points}
         return len(points) > 1 and len(keys) > 1 and not others
 
@@ -444,14 +438,13 @@ class Results(AnnualResults):
     @cached_property
     def conclusion(self) -> str:
         """One sentence on the significant effects in a sweep; empty if there are none."""
-        columns = [metric.column for metric in CONCLUSION_METRICS if metric.column]
-        return conclude(self._stored.paired_runs(columns), self._points) if self._is_sweep else ""
+        return conclude(self._stored.figures, self._points) if self._is_sweep else ""
 
     def __repr__(self) -> str:
-        summaries = self._stored.headline_summaries()
+        summaries = self._stored.figures.summaries
         names = ", ".join(dict.fromkeys(summary.design for summary in summaries))
         runs = sum(summary.runs for summary in summaries)
-        if self._stored.estimates:
+        if self._stored.figures.totals:
             return f"<results of {names}: annual estimates>"
         failed = f", {self.failed} failed" if self.failed else ""
         return f"<results of {names}: {runs} runs{failed}>"
@@ -465,16 +458,21 @@ class Results(AnnualResults):
 
     def parts(self) -> Iterable[Table | str]:
         """Return the main metrics; `summary` has the rest."""
-        stored = self._stored
-        summaries, estimated = stored.headline_summaries(), stored.annual_summaries()
-        balances = read_balances(stored.directory, stored.summaries()) if stored.has_years else []
+        stored, figures = self._stored, self._stored.figures
+        balances = (
+            read_balances(stored.directory, stored.whole_years.summaries)
+            if stored.has_years
+            else []
+        )
         return [
             *format_paragraph(
                 [*(verdict.text for verdict in self.slo_results), *self._site_losses]
             ),
             *format_paragraph(self.decisions),
-            *headline(summaries, describe_study_rates(self._stored), self._stores),
-            *(describe_estimates(estimated) if estimated else describe_first_years(stored)),
+            *headline(
+                figures.summaries, describe_study_rates(stored), self._stores, figures.advice
+            ),
+            *figures.describe_years(),
             *describe_stuck_clients(stored),
             *render_balances(balances, stored.points),
             *stored.describe_methods(),
@@ -493,8 +491,8 @@ class Results(AnnualResults):
             [*(verdict.text for verdict in self.slo_results), *self._site_losses]
         )
         yield from format_paragraph(self.decisions)
-        if estimated := self._stored.annual_summaries():
-            yield from headline(estimated, (), self._stores)
+        if self._stored.figures.totals:
+            yield from headline(self._stored.figures.summaries, (), self._stores)
             yield "\nFrom whole years, which have more metrics but wider intervals:"
         yield from self.summary().parts()
         yield from self._stored.describe_methods()
@@ -510,10 +508,8 @@ class Results(AnnualResults):
             document["decisions"] = [*self.decisions]
         if self._slo is not None:
             document["promise"] = [slo.to_json() for slo in self.slo_results]
-        document["summaries"] = to_json(self._stored.summaries())
-        return document | estimates_to_json(
-            self._stored, slo=[s.to_json() for s in self.slo_results]
-        )
+        document["summaries"] = to_json(self._stored.whole_years.summaries)
+        return document | self._stored.annual_json(slo=[s.to_json() for s in self.slo_results])
 
 
 @expose_to_python
@@ -551,7 +547,7 @@ def resume_results(
         ignored = ", so --max-time has no effect" if more_time and not ran_out else ""
         stored = StudyResult(directory, failed)
         stored.long_split_brain_s = long_split_brain_s
-        add_estimates(stored, execution, directory)
+        stored.figures = load_figures(stored, execution, directory)
         results = Results(stored, asked=slo)
         # The stopping outcome was reported when the study finished.
         message = f"{directory}: the study is already complete{ignored}"
@@ -559,7 +555,7 @@ def resume_results(
         return results
     stored = end_study(directory) if as_is else continue_study(directory, execution)
     stored.long_split_brain_s = long_split_brain_s
-    add_estimates(stored, execution, directory)
+    stored.figures = load_figures(stored, execution, directory)
     return Results(stored, asked=slo)
 
 
@@ -634,6 +630,6 @@ class _StudyOverview(Overview):
 
     @cached_property
     def designs(self) -> list[DesignSummary]:  # type: ignore[override]
-        years = add_sweep_metrics(self._stored.directory, self._stored.summaries())
-        rows = {(row.design, row.profile): row.numbers for row in self._list_rows()}
-        return [replace(p, numbers=rows.get((p.design, p.profile), {}) | p.numbers) for p in years]
+        years = read_sweep_points(self._stored.whole_years.result)
+        rows = {row.point: row.numbers for row in self._list_rows()}
+        return [replace(row, numbers=rows[row.point] | row.numbers) for row in years]

@@ -9,7 +9,6 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
-from sengu.experiments.annual.summary import AnnualSummary
 from sengu.experiments.api.arguments import read_choice
 from sengu.experiments.commands.incidents.figure import plot_incident_timeline, plot_names_timeline
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget, find_added_panels
@@ -25,6 +24,7 @@ from sengu.experiments.results.metrics import (
     Metric,
     canonical_spelling,
 )
+from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.sweep_metrics import LOAD_METRICS, SWEPT
 from sengu.experiments.study.decision import Decision
@@ -34,6 +34,7 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.figure import Figure
 
+    from sengu.experiments.study.analysis.recommendation import Recommendation
     from sengu.experiments.study.result import StudyResult
 
 METRICS: Final[Mapping[str, Mapping[str, str]]] = {
@@ -105,18 +106,31 @@ def _resolve_metric(study: StoredStudy, kind: str) -> str:
     return known[read_choice("metric", name, [*known])]
 
 
-def _describe_leaders(study: StoredStudy, metrics: Sequence[Metric]) -> str:
+def _recommend(study: StoredStudy) -> dict[str, Recommendation]:
+    """Return the recommendation of `sengu compare` under each profile with several designs."""
+    from sengu.experiments.study.analysis.recommendation import recommend
+
+    points = [summary.point for summary in study.finished_summaries]
+    groups = {profile: [point for point in points if point[1] == profile] for _, profile in points}
+    return {
+        name: recommend(study.result.figures, group) for name, group in groups.items() if group[1:]
+    }
+
+
+def _describe_leaders(
+    study: StoredStudy, recommendations: Mapping[str, Recommendation], metrics: Sequence[Metric]
+) -> str:
     """Describe the best designs of a paired comparison; "" for one design or several profiles."""
-    from sengu.experiments.study.analysis.recommendation import describe_leaders, recommend_by_years
+    from sengu.experiments.study.analysis.recommendation import describe_leaders
 
     summaries = study.finished_summaries
     if len(summaries) < 2 or len({summary.profile for summary in summaries}) > 1:
         return ""
-    advice = recommend_by_years(study.paired_runs(*(metric.column for metric in HARM)), summaries)
+    (advice,) = recommendations.values()
     title = describe_leaders(advice, summaries, metrics)
     for (other, leader), wins in advice.decisive.items():
         is_pair = title.startswith(f"{leader} has ") and title.endswith(f" than {other}")
-        costs = [f"more {metric.name}" for metric in metrics if metric in wins]
+        costs = [f"more {metric.name}" for metric in wins]
         if is_pair and costs and ";" not in title:
             return f"{title}, but {join_words(costs)}"
     return title
@@ -125,42 +139,28 @@ def _describe_leaders(study: StoredStudy, metrics: Sequence[Metric]) -> str:
 def _draw_nines(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.nines import plot_nines
 
-    summaries, title = study.finished_summaries, _describe_leaders(study, HARM)
+    summaries, title = study.finished_summaries, _describe_leaders(study, _recommend(study), HARM)
     return plot_nines(
         summaries, target.axes(), title=title, seed=study.seed, grow=target.is_resizable
     )
 
 
 def _draw_ccdf(study: StoredStudy, target: PlotTarget) -> Axes:
-    from sengu.experiments.figures.ccdf import (
-        plot_downtime_distribution,
-        plot_exceedance,
-        sample_estimates,
-    )
-    from sengu.experiments.figures.labels import summary_names
+    from sengu.experiments.figures.ccdf import collect_downtime, plot_exceedance
 
-    summaries = study.finished_summaries if study.result.estimates else []
-    if years := {
-        name: summary.year.distribution
-        for name, summary in zip(summary_names(summaries), summaries, strict=True)
-        if isinstance(summary, AnnualSummary) and summary.year.distribution
-    }:
-        subtitle = f"years drawn from {study.sample}"
-        return plot_exceedance(
-            sample_estimates(years), target.axes(), subtitle, target.is_resizable
-        )
-    return plot_downtime_distribution(
-        study.runs("unserved_s"), target.axes(), seed=study.seed, grow=target.is_resizable
-    )
+    downtime = collect_downtime(study.result.figures, study.finished_summaries)
+    subtitle = "years drawn from " * bool(study.result.figures.totals) + study.sample
+    return plot_exceedance(downtime, target.axes(), subtitle, target.is_resizable)
 
 
 def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
-    from sengu.experiments.figures.stored_study import read_downtime_parts
-    from sengu.experiments.figures.waterfall import plot_waterfall
+    from sengu.experiments.figures.waterfall import By, plot_waterfall
 
-    if study.choice.by is not None:
-        read_choice("by", study.choice.by, ("stage", "cause"))
-    by, parts = read_downtime_parts(study)
+    by = cast("By", read_choice("by", study.choice.by or "cause", ("stage", "cause")))
+    try:
+        parts = study.select(study.result.figures.split_downtime(by))
+    except ResultsError as error:
+        raise NotDrawable(str(error)) from None
     return plot_waterfall(
         parts, target.axes(), by=by, sample=study.sample, grow=target.is_resizable
     )
@@ -179,6 +179,8 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     )
     if not study.result.load_runs and {*metric_names} & {metric.word for metric in LOAD_METRICS}:
         study.whole_years()
+    if {*metric_names} & ({*NUMBERS} - {*study.summaries[0].numbers}):
+        study = study.whole_years()
     selected = {(point.design, point.profile) for point in study.selected_summaries}
     summaries = [p for p in read_sweep_points(study.result) if (p.design, p.profile) in selected]
     varied = {tuple(swept_values(point.design)) for point in summaries}
@@ -188,14 +190,11 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
         raise NotDrawable("a curve needs a sweep: sengu sweep DESIGN --vary PATH=V1,V2 --out DIR")
     x_parameter = read_choice("by", study.choice.by or names[0], names)
     numbers = {name for point in summaries for name in point.numbers}
-    if study.result.estimates and {*metric_names} & ({*NUMBERS} - numbers):
-        return _draw_curve(study.whole_years(), target)
     if len(metric_names) > 2:
         raise NotDrawable("a curve has one metric, or two for a trade-off")
     metrics = [_find_swept_metric(metric_name, numbers) for metric_name in metric_names]
-    runs = study.paired_runs(*(metric.column for metric in metrics if metric.column))
-    words = name_swept(study.document, names)
-    title = reword_title(format_conclusion_title(runs, summaries, metrics, [x_parameter]), words)
+    figures, words = study.result.figures, name_swept(study.document, names)
+    title = reword_title(format_conclusion_title(figures, summaries, metrics, [x_parameter]), words)
     current = swept_values(study.choice.current)
     subject = ". ".join(filter(None, (describe_subject(study.document), study.choice.note)))
     text = CurveText(title, subject, words, current)
@@ -219,26 +218,31 @@ def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
 
     summaries, number = study.finished_summaries, _resolve_metric(study, "heat")
     metric = _find_swept_metric(number, [number])
-    runs = study.paired_runs(*filter(None, [metric.column]))
-    names = name_swept(study.document, swept_values(summaries[0].design))
-    title = reword_title(format_conclusion_title(runs, summaries, [metric]), names)
+    figures, names = (
+        study.result.figures,
+        name_swept(study.document, swept_values(summaries[0].design)),
+    )
+    title = reword_title(format_conclusion_title(figures, summaries, [metric]), names)
     return plot_heat(
         summaries, target.axes(), title=title, metric=number, names=names, seed=study.seed
     )
 
 
 def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
-    from sengu.experiments.figures.pareto import plot_pareto
+    from sengu.experiments.figures.pareto import PARETO_METRICS, plot_pareto
     from sengu.experiments.figures.stored_study import count_hosts
-    from sengu.experiments.study.analysis.pareto import PARETO_METRICS, dominated_designs
 
-    hosts = count_hosts(study.document)
-    runs = study.paired_runs(*(metric.column for metric in PARETO_METRICS))
-    summaries = study.finished_summaries
-    dominated, title = (
-        dominated_designs(runs, summaries, hosts),
-        _describe_leaders(study, PARETO_METRICS),
+    hosts, summaries, advice = (
+        count_hosts(study.document),
+        study.finished_summaries,
+        _recommend(study),
     )
+    dominated = {
+        (design, profile)
+        for design, profile in (summary.point for summary in summaries if summary.profile in advice)
+        if any(hosts[other] <= hosts[design] for other in advice[profile].list_dominating(design))
+    }
+    title = _describe_leaders(study, advice, PARETO_METRICS)
     if len({summary.profile for summary in summaries}) > 1:
         title = "Downtime and split brain by design and profile"
     return plot_pareto(summaries, hosts, target.axes(), dominated, title=title, seed=study.seed)
@@ -247,7 +251,6 @@ def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
 def _draw_paired(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.paired import plot_paired
     from sengu.experiments.study.analysis.comparison_table import confidence_levels
-    from sengu.experiments.study.analysis.paired_comparison import rank_by_metric
     from sengu.experiments.study.analysis.verdict import verdicts
 
     metric = next(harm for harm in HARM if harm.column == _resolve_metric(study, "paired"))
@@ -257,7 +260,8 @@ def _draw_paired(study: StoredStudy, target: PlotTarget) -> Axes:
     if len(names) != 2:
         raise NotDrawable(f"paired needs two designs, got {', '.join(names)}; use --design")
     confidence = confidence_levels(study.stopping).get(metric, 0.95)
-    ranking = rank_by_metric(runs, study.selected_summaries, metric, confidence)
+    points = [summary.point for summary in study.finished_summaries]
+    ranking = study.result.figures.rank(points, metric, confidence)
     if ranking is None:
         raise NotDrawable(f"{' and '.join(names)} have no completed year in common")
     (verdict,) = verdicts(ranking)
@@ -322,7 +326,6 @@ def _draw_load(study: StoredStudy, target: PlotTarget) -> Axes:
 
 def _draw_tornado(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.tornado import plot_tornado
-    from sengu.experiments.results.schema import ResultsError
     from sengu.experiments.study.analysis.one_at_a_time import effects_to_frame, load_effects
 
     try:

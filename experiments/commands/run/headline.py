@@ -7,8 +7,13 @@ from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.display import format_paragraph
-from sengu.experiments.results.formatting import format_odds
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WORST_YEAR,
+    WRITES_LOST,
+)
 from sengu.experiments.results.number_table import ROUGH_NOTE, number_cell, stacked_cell
 from sengu.experiments.results.statistics.interval import INCIDENT
 from sengu.experiments.results.summary_table import (
@@ -41,24 +46,21 @@ _MISTAKES_HINT: Final = (
     f"\nOperator mistakes are not included; to add them: --profile {MISTAKES_PROFILE}."
 )
 
-_RARE_FAULTS_HINT: Final = (
-    "Without --years, sengu estimates the mean without waiting for rare faults."
-)
-
 
 def headline(
     summaries: Sequence[DesignSummary],
     rates: Sequence[str] = (),
     stores: Sequence[str] | None = None,
+    advice: str = "",
 ) -> Iterator[Table | str]:
-    """Yield any warning about too few years, a table for each profile, and the legend.
+    """Yield any warning about too few years with ``advice``, a table per profile, and the legend.
 
     ``rates`` are sentences about the assumed failure rates. ``stores`` are the data stores of the
     designs, or None if unknown. The impact on each store is reported separately, except in studies
     from earlier versions. Designs without a data store get no rows for split brain or lost writes.
     """
     if warnings := dict.fromkeys(f"{summary.too_few}." for summary in summaries if summary.too_few):
-        yield from format_paragraph([*warnings, _RARE_FAULTS_HINT])
+        yield from format_paragraph([*warnings, *filter(None, [advice])])
     yield from format_paragraph(rates)
     for profile in dict.fromkeys(summary.profile for summary in summaries):
         yield _build_profile_table(
@@ -104,7 +106,8 @@ def _build_profile_table(
     if _has_several_causes(summaries):
         causes = (_format_worst_cause(summary, format_cell) for summary in summaries)
         table.add_row("  main cause", *causes)
-    if summaries[0].observation == INCIDENT:
+    bad_years = (summary.estimate(WORST_YEAR.number) for summary in summaries)
+    if all(year and year.high is not None and year.period != "run" for year in bad_years):
         for label, name in _PERCENTILE_ROWS.items():
             years = (summary.estimate(name) for summary in summaries)
             table.add_row(label, *(format_cell(year, number=DOWNTIME.format) for year in years))
@@ -121,12 +124,6 @@ def _build_profile_table(
             table.add_row(f"  of {store}", *map(cell, values))
         if name == SPLIT_BRAIN.number:
             table.add_row(*build_risk_row(summaries))
-            if summaries[0].observation == INCIDENT:
-                risks = [summary.numbers[SPLIT_BRAIN_RISK.number].estimate for summary in summaries]
-                if any(risks):
-                    table.add_row(
-                        "  that is", *(format_odds(p, "year") if p else "-" for p in risks)
-                    )
     return table
 
 

@@ -60,9 +60,11 @@ def derive_slo_exit_code(verdicts: Sequence[Promise]) -> int:
 
 
 def add_site_losses(
-    sentences: list[str], slo: SloRequest, study: Study, execution: Execution
+    sentences: list[str], slo: SloRequest | None, study: Study, execution: Execution
 ) -> None:
     """Append a warning for each site loss that causes a lasting outage, however rare it is."""
+    if slo is None:
+        return
     allowed = format_elapsed(error_budget_s("month", slo.share))
     designs = {point.design_name: point.design for point in study.points}
     for name, design in designs.items():

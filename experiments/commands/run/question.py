@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import HORIZON, YEARS, Share
 from sengu.experiments.api.question import ViewOption, question
@@ -69,21 +69,19 @@ def run(
 
     Raises SpecError for an invalid file, ValueError for another invalid argument, or StudyError.
     """
-    from sengu.experiments.api.arguments import read_long_split_brain
+    from sengu.experiments.api.planning import StudyRequest
     from sengu.experiments.api.studies import build_execution, simulate_designs
     from sengu.experiments.commands.run.answer import Results
     from sengu.experiments.commands.run.promises import add_site_losses, read_slo
 
     target, execution = read_slo(slo, at_most), build_execution(workers, dask, max_time)
-    long_split_brain_s = read_long_split_brain(long_split_brain)
-    options: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
-    options |= {"precision": precision, "metrics": metrics, "decide": decide, "worth": worth}
-    options |= {"fresh_start": fresh_start, "max_years": max_years, "force": force}
+    options = precision, metrics, decide, worth, max_years
+    request = StudyRequest(years, seed, horizon, settings, fresh_start, long_split_brain, *options)
     site_losses: list[str] = []
-    if target is not None:
-        options["before_start"] = partial(add_site_losses, site_losses, target)
-    result, notes = simulate_designs(designs, profile, execution, out, **options)
-    result.long_split_brain_s = long_split_brain_s
+    warn = partial(add_site_losses, site_losses, target)
+    result, notes = simulate_designs(
+        designs, profile, request.choose_method(), execution, out, force=force, before_start=warn
+    )
     return Results(result, notes, target, site_losses)
 
 

@@ -20,7 +20,7 @@ from sengu.experiments.api.arguments import (
     read_workers,
 )
 from sengu.experiments.api.display import format_notes
-from sengu.experiments.api.planning import MAX_YEARS, build_study
+from sengu.experiments.api.planning import MAX_YEARS, StudyRequest, build_study
 from sengu.experiments.api.progress import Notes, show_annual_progress, show_progress
 from sengu.experiments.api.studies import build_execution, simulate_study
 from sengu.experiments.results.metrics import Metric, parse_metric
@@ -159,7 +159,7 @@ def incident_mode(
         ValueError: if an argument is invalid, or no fault affects a design.
     """
     notes = Notes()
-    study = build_study(designs, profile, years=1, seed=seed, settings=settings, note=notes.add)
+    study = build_study(designs, profile, StudyRequest(1, seed, settings=settings), notes.add)
     size = read_integer("incidents", incidents, 1, _MAX_INCIDENTS)
     estimated, execution = _read_metric(metric), build_execution(workers, dask)
     configs = [
@@ -240,8 +240,7 @@ def splitting(
         ValueError: if an argument is invalid.
     """
     notes = Notes()
-    options: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
-    study = build_study(designs, profile, note=notes.add, **options)
+    study = build_study(designs, profile, StudyRequest(years, seed, horizon, settings), notes.add)
     estimated, processes, by_level = (
         _read_metric(metric),
         read_workers(workers),

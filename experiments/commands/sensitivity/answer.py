@@ -5,7 +5,9 @@ from __future__ import annotations
 import json
 from collections.abc import Iterable, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, cast
+from typing import TYPE_CHECKING, Final, cast
+
+import numpy as np
 
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
@@ -16,7 +18,7 @@ from sengu.experiments.api.arguments import (
     read_integer,
 )
 from sengu.experiments.api.display import format_notes
-from sengu.experiments.api.planning import build_varied_study, read_variations
+from sengu.experiments.api.planning import StudyRequest, build_varied_study, read_variations
 from sengu.experiments.api.progress import Notes
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.run.answer import Results
@@ -34,7 +36,6 @@ from sengu.experiments.study.analysis.global_sensitivity import (
     Method,
     NotInstalled,
     analyse,
-    point_means,
     sample,
 )
 from sengu.experiments.study.analysis.one_at_a_time import (
@@ -82,7 +83,7 @@ class Sensitivity(Answer):
     def parts(self) -> Iterable[Table | str]:
         # Rare causes are reported only for downtime.
         stored = self.results._stored
-        designs = stored.headline_summaries() if self.title.startswith("downtime") else []
+        designs = stored.figures.summaries if self.title.startswith("downtime") else []
         warnings = dict.fromkeys(f"{design.too_few}.\n" for design in designs if design.too_few)
         return [
             *warnings,
@@ -110,15 +111,14 @@ def analyse_sensitivity(
     base: DesignLike,
     profile: ProfileLike,
     vary: Varied,
+    request: StudyRequest,
     execution: Execution,
     out: Path | str | None,
-    *,
-    force: bool,
     metric: str,
     method: str,
     samples: int,
-    seed: int,
-    **study_options: Any,
+    *,
+    force: bool,
 ) -> Sensitivity:
     """Simulate the ends of each range, or a joint sample; see also `build_varied_study`."""
     metric = read_choice("metric", canonical_spelling(metric, MEASURES), tuple(MEASURES))
@@ -129,14 +129,12 @@ def analyse_sensitivity(
         raise
     except ValueError as error:
         raise ArgumentError("vary", str(error)) from None
-    cube, notes = None, Notes()
+    cube, notes, seed = None, Notes(), request.seed
     if method != ONE_AT_A_TIME:
         cube = _sample_cube(cast("Method", method), ranges, samples, seed)
     points = _list_points(ranges, method, cube)
     with attribute_errors_to("--vary", [span.path for span in ranges]):
-        study = build_varied_study(
-            base, profile, points, seed=seed, note=notes.add, **study_options
-        )
+        study = build_varied_study(base, profile, points, request, notes.add)
     stored = simulate_study(study, execution, out, force=force)
     results = Results(stored, notes)
     if cube is None:
@@ -147,7 +145,10 @@ def analyse_sensitivity(
             save_effects(frame, stored.directory)
         table = build_effects_table(estimates, metric)
         return Sensitivity(frame, table, results)
-    values, errors = point_means(stored, metric, len(cube))
+    figures, measure = stored.figures, MEASURES[metric]
+    values, errors = np.array(
+        [figures.mean_with_error(s.point, measure) for s in figures.summaries]
+    ).T
     try:
         indices = analyse(cast("Method", method), ranges, cube, values, errors, seed)
     except ValueError as error:

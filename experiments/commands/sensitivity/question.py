@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.argument_types import HORIZON, DefaultYears
 from sengu.experiments.api.question import question
@@ -64,12 +64,12 @@ def sensitivity(
         samples: the number of samples for morris and sobol; a power of two for sobol.
         years: see :func:`run` for this and the remaining arguments, and for the errors.
     """
+    from sengu.experiments.api.planning import StudyRequest
     from sengu.experiments.api.studies import build_execution
     from sengu.experiments.commands.sensitivity.answer import analyse_sensitivity
 
-    options: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
-    options["fresh_start"] = fresh_start
-    options |= {"metric": metric, "method": method, "samples": samples}
+    request = StudyRequest(years, seed, horizon, settings, fresh_start).choose_method()
+    execution = build_execution(workers, dask)
     return analyse_sensitivity(
-        design, profile, vary, build_execution(workers, dask), out, force=force, **options
+        design, profile, vary, request, execution, out, metric, method, samples, force=force
     )

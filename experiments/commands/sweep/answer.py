@@ -5,19 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
-from sengu.experiments.api.annual_notes import summary_to_json
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
 from sengu.experiments.api.arguments import ArgumentError, attribute_errors_to
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.display import format_notes
 from sengu.experiments.api.missing_operators import describe_missing_operators
-from sengu.experiments.api.planning import build_varied_study, read_variations
+from sengu.experiments.api.planning import StudyRequest, build_varied_study, read_variations
 from sengu.experiments.api.progress import Notes
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.run.answer import Results
-from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.summary_table import to_json
 from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.analysis.loads import (
@@ -41,18 +39,16 @@ def run_sweep(
     base: DesignLike,
     profile: ProfileLike,
     vary: Varied,
+    request: StudyRequest,
     execution: Execution,
     out: Path | str | None,
     *,
     force: bool,
-    settings: Sequence[str],
-    long_split_brain_s: float,
-    **options: Any,
 ) -> Sweep:
-    """Run every combination; ``options`` are further arguments of `build_varied_study`."""
+    """Run every combination of the varied values."""
     design, variations, notes = Design.of(base), read_variations(vary), Notes()
     paths = [variation.path for variation in variations]
-    for path in (setting.partition("=")[0].strip() for setting in settings):
+    for path in (setting.partition("=")[0].strip() for setting in request.settings):
         if path in paths:
             raise ArgumentError(
                 "settings", f"{path[:200]} is also given with --vary; remove one of the two"
@@ -62,11 +58,8 @@ def run_sweep(
     except ValueError as error:
         raise ArgumentError("vary", str(error)) from None
     with attribute_errors_to("--vary", paths):
-        study = build_varied_study(
-            design, profile, points, settings=settings, note=notes.add, **options
-        )
-    result = simulate_study(study, execution, out, force=force)
-    result.long_split_brain_s = long_split_brain_s
+        study = build_varied_study(design, profile, points, request, notes.add)
+    result = simulate_study(study, execution, out, request.long_split_brain_s, force=force)
     if not result.has_years and has_uneven_loads(study.points, study.seed):
         month = replace(study, horizon_ns=YEAR_NS // 12, life_runs=1, estimator="years")
         result.short_runs = simulate_study(month, execution)
@@ -74,7 +67,7 @@ def run_sweep(
         notes.add(warning)
     sweep = Sweep(result, notes)
     sweep.base, sweep.paths = design.name, paths
-    if not settings and not any(path.startswith("profile.") for path in paths):
+    if not request.settings and not any(path.startswith("profile.") for path in paths):
         unchanged = (point.design_name for point in study.points if point.design == design.spec)
         sweep._current = next(unchanged, "")
     return sweep
@@ -105,30 +98,35 @@ class Sweep(Results):
 
     def _build_parts(self, *, complete: bool) -> Iterable[Table | str]:
         stored, summaries, points = self._stored, self._points, self._stored.points
-        runs = max(summary.runs + summary.failed for summary in summaries)
-        sample = "up to " * bool(stored.estimates) + pluralise(runs, summaries[0].observation)
+        figures, runs = stored.figures, max(summary.runs + summary.failed for summary in summaries)
+        sample = "up to " * bool(figures.totals) + pluralise(runs, summaries[0].observation)
         title = f"{self.base} under {summaries[0].profile}, {sample} for each row"
         yield render_sweep(summaries, title, complete=complete)
         loads = stored.load_runs
-        balances = [] if loads is None else read_balances(loads.directory, loads.summaries())
-        ineffective = describe_ineffective(summaries, self.paths, points[0]) if points else []
+        balances = (
+            [] if loads is None else read_balances(loads.directory, loads.whole_years.summaries)
+        )
+        ineffective = (
+            describe_ineffective(figures, summaries, self.paths, points[0]) if points else []
+        )
         if is_load_notable(balances):
             yield from render_balances(balances, points)
-        if self.conclusion and len(ineffective) < len(self.paths):
-            yield f"Conclusion: {self.conclusion}"
-        elif len(ineffective) < len(self.paths) and stored.estimates:
-            yield "Conclusion: no significant difference."
-        elif len(ineffective) < len(self.paths) and runs < FEW_YEARS:
-            yield "Conclusion: none, as the sample is too small; increase --years."
-        elif len(ineffective) < len(self.paths):
-            yield "Conclusion: no significant difference; increase --years to detect smaller ones."
+        if len(ineffective) < len(self.paths):
+            yield f"Conclusion: {self.conclusion or self._describe_no_effect()}"
         yield from ineffective
         yield from describe_stuck_clients(stored)
         yield from stored.describe_methods()
 
+    def _describe_no_effect(self) -> str:
+        if (figures := self._stored.figures).has_few_years:
+            return "none, as the sample is too small; increase --years."
+        advice = "" if figures.totals else "; increase --years to detect smaller ones"
+        return f"no significant difference{advice}."
+
     def json(self) -> object:
         """Return each point's metrics from whole years; its annual estimate is under ``annual``."""
-        points = to_json(add_sweep_metrics(self.directory, self._stored.summaries()))
-        for point, estimated in zip(points, self._stored.annual_summaries(), strict=False):
-            point["annual"] = summary_to_json(estimated)
+        years = self._stored.whole_years
+        points = to_json(add_sweep_metrics(years, years.summaries))
+        for point, estimated in zip(points, self._stored.figures.to_json(), strict=False):
+            point["annual"] = estimated
         return points

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import HORIZON, YEARS
 from sengu.experiments.api.question import ViewOption, question
@@ -51,13 +51,10 @@ def sweep(
             profile, add a prefix: ``profile.people.crew=1,2``.
         years: see :func:`run` for this and the remaining arguments, and for the errors.
     """
-    from sengu.experiments.api.arguments import read_long_split_brain
+    from sengu.experiments.api.planning import StudyRequest
     from sengu.experiments.api.studies import build_execution
     from sengu.experiments.commands.sweep.answer import run_sweep
 
-    options: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
-    options["fresh_start"] = fresh_start
-    options["long_split_brain_s"] = read_long_split_brain(long_split_brain)
-    return run_sweep(
-        design, profile, vary, build_execution(workers, dask), out, force=force, **options
-    )
+    request = StudyRequest(years, seed, horizon, settings, fresh_start, long_split_brain)
+    execution = build_execution(workers, dask)
+    return run_sweep(design, profile, vary, request.choose_method(), execution, out, force=force)

@@ -1,6 +1,8 @@
 """Analyses of a finished study: comparisons, sweeps, sensitivity and SLOs.
 
-whole_years.py         the annual harm of each fault in whole years
+annual_figures.py      the interface to means, risks, percentiles, differences and SLOs
+model_figures.py       its implementation by the annual model; whole_years.py: by whole years
+year_totals.py         the annual harm of each fault in whole years
 paired_comparison.py   designs ranked by their paired differences
 comparison_table.py    rankings for the terminal and as JSON
 metric_table.py        the compact table of `compare` and `sweep`

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from sengu.experiments.annual.distribution import DrawnYears
-from sengu.experiments.annual.summary import AnnualSummary
+from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.results.formatting import format_elapsed, format_odds
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.unknown_rates import (
     add_rate_uncertainty,
     most_uncertain_cause,
 )
+from sengu.experiments.results.summary import Point
 from sengu.experiments.results.wording import CAUSES
 from sengu.experiments.study.analysis.promise import (
     MONTHS,
@@ -67,22 +68,22 @@ class EstimatedSlo(Promise):
         return {**super().to_json(), "drawn": True}
 
 
-def estimate_slo(summary: AnnualSummary, share: float, at_most: float) -> EstimatedSlo:
+def estimate_slo(point: Point, year: YearlyTotal, share: float, at_most: float) -> EstimatedSlo:
     """Return the verdict on a monthly SLO; it allows for uncertain failure rates."""
-    assert isinstance(summary.year.distribution, DrawnYears)
-    drawn = summary.year.distribution.without_excluded_work()
+    assert isinstance(year.distribution, DrawnYears)
+    drawn = year.distribution.without_excluded_work()
     budget_s = error_budget_s("month", share)
     planned = {source.cause: source.planned for source in drawn.model.sources if source.planned}
     missed, causes = drawn.exceedance(budget_s, MONTHS), drawn.main_causes(budget_s, MONTHS)
     answer, to_count = _decide(missed, at_most), ""
-    if (unknown := summary.year.rate_uncertainty(causes)) is not None:
+    if (unknown := year.rate_uncertainty(causes)) is not None:
         total = sum(causes.values())
         parts = {cause: missed.scaled(times / total) for cause, times in causes.items()}
         if _decide(add_rate_uncertainty(missed, parts, unknown), at_most) != answer:
             answer, to_count = "not sure yet", most_uncertain_cause(parts, unknown)
     years = drawn.lives.years
     return EstimatedSlo(
-        *(summary.design, summary.profile, share, _count(missed, MONTHS * years)),
+        *(*point, share, _count(missed, MONTHS * years)),
         *(_count(drawn.exceedance(error_budget_s("year", share)), years), causes, "", at_most),
         answer=answer,
         to_count=to_count,

@@ -155,7 +155,7 @@ def describe_study_rates(stored: StudyResult) -> list[str]:
     if not (points := stored.points):
         return []
     minutes: dict[str, dict[str, Counter[str]]] = {}
-    for summary in stored.headline_summaries():
+    for summary in stored.figures.summaries:
         by_cause = summary.unserved_minutes_by_cause.items()
         minutes.setdefault(summary.profile, {})[summary.design] = Counter(
             {cause: value.estimate for cause, value in by_cause if value.estimate}
@@ -172,23 +172,13 @@ def describe_study_rates(stored: StudyResult) -> list[str]:
     return sentences
 
 
-def _find_shipped_origin(name: str, profile: ProfileSpec) -> str:
-    """Return the shipped profile that this one is, copies or extends; empty if there is none.
-
-    A renamed or changed copy is recognised by its title.
-    """
-    if name in (names := shipped("profile")):
-        return name
-    line = f"title: {profile.title}"  # Parsing every shipped profile would slow each answer.
-    copied = (other for other in names if line in find("profile", other).text.splitlines())
-    return next(copied, profile.extends if profile.extends in names else None) or ""
-
-
 def profile_site_kind(name: str, profile: ProfileSpec) -> Sites | None:
-    """Return the kind of sites that a profile is for, judging by its origin or its base."""
+    """Return the kind of sites that a profile is for, judging by its name, title or base."""
     by_profile = {sites.profile: sites for sites in KINDS.values()}
-    origin = _find_shipped_origin(name, profile)
-    return by_profile.get(origin) or by_profile.get(profile.extends or "")
+    # A changed or renamed copy keeps its title. Parsing these profiles would slow each answer.
+    line = f"title: {profile.title}"
+    copied = (other for other in by_profile if line in find("profile", other).text.splitlines())
+    return by_profile.get(name) or by_profile.get(next(copied, profile.extends or ""))
 
 
 def describe_assumed_sites(design: DesignSpec, name: str, profile: ProfileSpec) -> str:
@@ -265,7 +255,8 @@ def _describe_main_cause(cause: str, name: str, profile: ProfileSpec) -> str:
 
 def _is_shipped_rate(cause: str, name: str, profile: ProfileSpec) -> bool:
     """Return whether a cause's rate comes from a shipped profile rather than from the user."""
-    if not (base := _find_shipped_origin(name, profile)):
+    base = name if name in shipped("profile") else profile.extends
+    if base is None or base not in shipped("profile"):
         return False
     faults = load_profile(base)[1].faults
     return cause in faults and faults[cause].every == profile.faults[cause].every

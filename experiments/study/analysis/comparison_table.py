@@ -32,7 +32,7 @@ from sengu.experiments.study.analysis.paired_comparison import (
     describe_ranking_changes,
 )
 from sengu.experiments.study.analysis.pareto import pareto_front
-from sengu.experiments.study.analysis.recommendation import HEADLINE
+from sengu.experiments.study.analysis.recommendation import HEADLINE, Recommendation
 from sengu.experiments.study.analysis.verdict import Verdict, find_inconclusive, verdicts
 from sengu.experiments.study.decision import Decision
 
@@ -49,29 +49,15 @@ _MAX_GAPS: Final = 3
 """Heuristic: the most designs whose difference from the best is stated in sentences."""
 
 
-def describe_typical_years(rankings: Sequence[Ranking], profile: str) -> list[str]:
-    """Where the means are inconclusive, describe which design is better in most years."""
-    inconclusive = [
-        verdict
-        for verdict in find_inconclusive(
-            ranking for ranking in rankings if ranking.profile == profile and ranking.metric in HARM
-        )
-        if verdict.more.p_any_high is None
-    ]
-    typical = [f"{verdict.text()}." for verdict in inconclusive if not verdict.is_inconclusive]
+def describe_gaps(rankings: Sequence[Ranking], profile: str) -> list[str]:
+    """State the gaps in downtime, and where means are inconclusive, who is better in most years."""
+    harms = [r for r in rankings if r.profile == profile and r.metric in HARM]
+    gaps = [v for r in harms if r.metric == DOWNTIME for v in verdicts(r)[:_MAX_GAPS]]
+    undecided = [verdict for verdict in find_inconclusive(harms) if verdict.more.p_any_high is None]
     return [
-        *typical,
-        *(verdict.upper_bound_text for verdict in inconclusive if verdict.upper_bound_text),
-    ]
-
-
-def describe_downtime_gaps(rankings: Sequence[Ranking], profile: str) -> list[str]:
-    """State the paired difference in downtime between the best design and each other one."""
-    ranking = next(r for r in rankings if r.profile == profile and r.metric == DOWNTIME)
-    return [
-        f"{verdict.text()}." if verdict.more.is_significantly_positive else verdict.upper_bound_text
-        for verdict in verdicts(ranking)[:_MAX_GAPS]
-        if verdict.more.is_significantly_positive or verdict.upper_bound_text
+        *(f"{verdict.text()}." for verdict in gaps if verdict.more.is_significantly_positive),
+        *(f"{verdict.text()}." for verdict in undecided if not verdict.is_inconclusive),
+        *filter(None, (verdict.upper_bound_text for verdict in gaps)),
     ]
 
 
@@ -155,28 +141,19 @@ def _describe_undecided(verdict: Verdict, profile: str) -> str:
 
 
 def render_comparison(
-    rankings: Sequence[Ranking], summaries: Sequence[DesignSummary], best: str = ""
+    ranking: Ranking, summaries: Sequence[DesignSummary], advice: Recommendation
 ) -> Table:
-    """Return the headline metrics under one profile, with the recommended design ``best`` first."""
-    profile = summaries[0].profile
-    profile_rankings = [ranking for ranking in rankings if ranking.profile == profile]
-    worse = {
-        (row.design, ranking.metric)
-        for ranking in profile_rankings
-        for row in ranking.standings
-        if row.sure
-    }
+    """Return the headline metrics in the order of a ranking, with the recommended design first."""
+    worse = {(other, m.word) for (_, other), metrics in advice.better.items() for m in metrics}
     by_design = {summary.design: summary for summary in summaries}
-    designs = sorted(
-        (row.design for row in profile_rankings[0].standings), key=lambda design: design != best
-    )
+    designs = sorted((row.design for row in ranking.standings), key=advice.design.__ne__)
     return render_metrics(
         [by_design[design] for design in designs],
         HEADLINE,
-        _format_title(profile_rankings[0]),
+        _format_title(ranking),
         ["", *designs],
-        note="(!) Significantly above the lowest, by the paired difference." * bool(worse),
-        mark=lambda summary, metric: " (!)" * ((summary.design, metric) in worse),
+        note="(!) Significantly above another design." * bool(worse),
+        mark=lambda summary, metric: " (!)" * ((summary.design, metric.word) in worse),
     )
 
 

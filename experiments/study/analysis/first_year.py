@@ -1,4 +1,4 @@
-"""Report a first year whose downtime differs from that of the later years of a service life."""
+"""What a mean downtime hides: a first year that differs from later ones, and escalations."""
 
 from __future__ import annotations
 
@@ -6,16 +6,21 @@ from collections.abc import Iterator
 from math import sqrt
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.results.formatting import format_percent, format_seconds
+from sengu.experiments.spec.phrases import join_words
 
 if TYPE_CHECKING:
     import pandas as pd
 
+    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.study.result import StudyResult
 
 _MIN_RATIO: Final = 1.25
 _MIN_DIFFERENCE_S: Final = 30.0
 """Heuristic: a first year that differs by a smaller factor, or by less time, is not mentioned."""
+
+_NOTABLE_SHARE: Final = 0.05
+"""Heuristic: a smaller share of the downtime is not worth a note."""
 
 _NORMAL_995: Final = 2.576
 
@@ -26,6 +31,32 @@ def differs_materially(first_s: float, mean_s: float) -> bool:
     """Return whether the downtime of the first year is far enough from the mean to mention."""
     low_s, high_s = sorted((first_s, mean_s))
     return high_s - low_s >= _MIN_DIFFERENCE_S and high_s >= _MIN_RATIO * low_s
+
+
+def describe_escalation(year: YearlyTotal) -> str:
+    """State the share of the downtime that rests on the assumed time to escalate, if notable."""
+    share = year.mean_of("escalated_s") / (year.mean_of("down_s") or 1.0)
+    if share < _NOTABLE_SHARE:
+        return ""
+    return (
+        f"{format_percent(round(share, 2))} of the downtime rests on an assumption: incidents that "
+        "no modelled procedure ends are escalated (people.escalation in the profile)."
+    )
+
+
+def describe_first_year(year: YearlyTotal) -> str:
+    """Describe the first year if it differs materially from the mean; otherwise return ""."""
+    first_s, mean_s = year.first_year_down_s, year.mean_of("down_s")
+    if first_s is None or not differs_materially(first_s, mean_s):
+        return ""
+    sentence = f"The first year has {format_seconds(first_s)} of downtime"
+    initial, *others = year.placements
+    likeliest = max(others, key=year.placements.__getitem__, default=initial)
+    moved = sorted({*likeliest} - {*initial})
+    if not moved or year.placements[initial] > 0.9:
+        return f"{sentence}. Later years start from the state that earlier faults left."
+    share = format_percent(round(year.placements[likeliest], 2))
+    return f"{sentence}. Failovers then leave {join_words(moved)} as master {share} of the time."
 
 
 def describe_first_years(result: StudyResult) -> Iterator[str]:

@@ -19,14 +19,11 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 import numpy as np
 from numpy.typing import NDArray
 
-from sengu.experiments.annual.summary import HARMS
-from sengu.experiments.study.analysis.one_at_a_time import MEASURES, yearly_values
 from sengu.experiments.study.analysis.ranges import Range
 
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sengu.experiments.study.result import StudyResult
 
 Floats = NDArray[np.float64]
 Method = Literal["morris", "sobol"]
@@ -87,27 +84,6 @@ def sample(method: Method, ranges: Sequence[Range], blocks: int, seed: int) -> F
 def block_size(method: Method, paths: int) -> int:
     """Return the number of points in a block."""
     return paths + (1 if method == "morris" else 2)
-
-
-def point_means(result: StudyResult, metric: str, points: int) -> tuple[Floats, Floats]:
-    """Return each point's annual mean and standard error, each of shape (points,).
-
-    The mean is NaN if no run succeeded. The standard error of a single run is reported as 0.
-    """
-    if estimates := result.estimates:
-        measure = MEASURES[metric]
-        figures = [year.figure_of(HARMS[measure.column]) for year in estimates]
-        pairs = [(figure.value, np.sqrt(np.mean(figure.errors**2))) for figure in figures]
-        estimated = np.array(pairs) / measure.scale
-        return estimated[:, 0], estimated[:, 1]
-    runs = result.tables.runs
-    order = list(dict.fromkeys(runs["design"]))
-    if len(order) != points:
-        raise ValueError(f"{len(order)} points in the study, {points} expected")
-    grouped = yearly_values(runs, metric).groupby("design")["value"]
-    means = grouped.mean().reindex(order).to_numpy(dtype=np.float64)
-    errors = grouped.sem().reindex(order).fillna(0.0).to_numpy(dtype=np.float64)
-    return np.asarray(means, np.float64), np.asarray(errors, np.float64)
 
 
 def analyse(

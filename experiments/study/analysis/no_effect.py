@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from sengu.experiments.annual.summary import AnnualSummary
 from sengu.experiments.results.metrics import ESTIMATED
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
@@ -17,11 +16,15 @@ from sengu.models.assembly.design.design import DesignSpec
 
 if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.study.analysis.annual_figures import AnnualFigures
     from sengu.experiments.study.plan import StudyPoint
 
 
 def describe_ineffective(
-    summaries: Sequence[DesignSummary], paths: Sequence[str], point: StudyPoint
+    figures: AnnualFigures,
+    summaries: Sequence[DesignSummary],
+    paths: Sequence[str],
+    point: StudyPoint,
 ) -> list[str]:
     """Return a note for each parameter whose values all give identical results.
 
@@ -29,28 +32,27 @@ def describe_ineffective(
     is any of the points.
     """
     evidence = "every run is identical for all values"
-    if isinstance(summaries[0], AnnualSummary):
+    if figures.totals:
         evidence = f"no fault of {point.profile_name} exercises it"
     return [
         f"{name} has no effect here: {evidence}. "
         f"{_describe_reason(path, summaries, point)}".rstrip()
         for name, path in zip(swept_values(summaries[0].design), paths, strict=False)
         if all(
-            len(line) > 1 and _have_equal_results(line)
+            len(line) > 1 and _have_equal_results(figures, line)
             for line in group_into_lines(summaries, name)
         )
     ]
 
 
-def _have_equal_results(summaries: Sequence[DesignSummary]) -> bool:
-    if points := [summary for summary in summaries if isinstance(summary, AnnualSummary)]:
-        gaps = (point.minus(points[0], metric) for point in points[1:] for metric in ESTIMATED)
-        loads = {repr(point.estimate(BUSIEST_SHARE.number)) for point in points}
-        return len(loads) == 1 and all(gap and gap.p_any_high for gap in gaps)
-    first, *others = (
-        {**summary.numbers, **summary.unserved_minutes_by_cause} for summary in summaries
-    )
-    return bool(first) and all(numbers == first for numbers in others)
+def _have_equal_results(figures: AnnualFigures, line: Sequence[DesignSummary]) -> bool:
+    first, *others = line
+    if not figures.totals:
+        numbers = [{**summary.numbers, **summary.unserved_minutes_by_cause} for summary in line]
+        return bool(first.numbers) and all(other == numbers[0] for other in numbers)
+    gaps = (figures.difference(m, other.point, first.point) for other in others for m in ESTIMATED)
+    loads = {repr(summary.estimate(BUSIEST_SHARE.number)) for summary in line}
+    return len(loads) == 1 and all(gap and gap.p_any_high for gap in gaps)
 
 
 def _describe_reason(path: str, summaries: Sequence[DesignSummary], point: StudyPoint) -> str:

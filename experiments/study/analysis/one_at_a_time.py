@@ -24,14 +24,11 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.study.analysis.paired_comparison import difference_between
 from sengu.experiments.study.analysis.ranges import Range
-from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.result import StudyResult
 
 BASELINE: Final = "as it is"
@@ -67,14 +64,6 @@ def build_tornado_points(ranges: Sequence[Range]) -> list[tuple[str, str | None]
     return [(BASELINE, None), *ends]
 
 
-def yearly_values(runs: pd.DataFrame, metric: str) -> pd.DataFrame:
-    """Return the successful runs, with the annual metric in the column ``value``."""
-    finished, measure = runs[runs["status"] == "ok"], MEASURES[metric]
-    years = finished["horizon_s"].astype(float) / YEAR_S
-    values = finished[measure.column].astype(float) / measure.scale / years
-    return finished.assign(value=values)
-
-
 class End(NamedTuple):
     """One end of a range: its value, and the annual mean there.
 
@@ -107,28 +96,17 @@ class Effect(NamedTuple):
 
 def effects(result: StudyResult, ranges: Sequence[Range], metric: str) -> list[Effect]:
     """Return the effect of each range, largest first; ranges without a run are omitted."""
-    runs = result.paired_runs([MEASURES[metric].column])
-    return effects_from_runs(runs, result.headline_summaries(), ranges, metric)
-
-
-def effects_from_runs(
-    runs: pd.DataFrame | None,
-    summaries: Sequence[DesignSummary],
-    ranges: Sequence[Range],
-    metric: str,
-) -> list[Effect]:
-    """Like `effects`, for results whose designs are named as in `build_tornado_points`."""
-    measure = MEASURES[metric]
-    numbers = {summary.design: summary.numbers.get(measure.number) for summary in summaries}
-    base = numbers[BASELINE]
-    if base is None:
+    figures, measure = result.figures, MEASURES[metric]
+    points = {summary.design: summary.point for summary in figures.summaries}
+    if (base := figures.estimate(points[BASELINE], measure)) is None:
         return []
 
     def build_end(path: str, value: str) -> End | None:
-        name = f"{path}={value}"
-        mean = numbers.get(name)
-        difference = difference_between(runs, summaries, measure, name, BASELINE)
-        return None if mean is None or difference is None else End(value, mean, difference)
+        if (point := points.get(f"{path}={value}")) is None:
+            return None
+        mean = figures.estimate(point, measure)
+        more = figures.difference(measure, point, points[BASELINE])
+        return End(value, mean, more) if mean and more else None
 
     results = []
     for span in ranges:

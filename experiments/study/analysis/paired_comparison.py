@@ -10,7 +10,7 @@ rates.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import combinations
 from types import MappingProxyType
@@ -19,7 +19,6 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 from numpy.typing import NDArray
 
-from sengu.experiments.annual.summary import AnnualSummary
 from sengu.experiments.results.metrics import CLASS_DOWN, COMPARED, DOWNTIME, Metric
 from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
 from sengu.experiments.results.statistics.differences import (
@@ -36,18 +35,12 @@ if TYPE_CHECKING:
     import pandas as pd
 
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.results.tables import Tables
+    from sengu.experiments.study.analysis.annual_figures import AnnualFigures
 
 Floats = NDArray[np.float64]
 
 RANKED: Final = (*COMPARED, CLASS_DOWN)
 """The metrics of `rankings`. The last one appears only in JSON and data frames."""
-
-NEEDED: Final = (
-    *("design", "profile", "replication", "status", "horizon_s"),
-    *(metric.column for metric in RANKED),
-)
-"""The columns of ``runs`` that rankings require."""
 
 
 @dataclass(frozen=True)
@@ -98,61 +91,21 @@ class Ranking:
 
 
 def rankings(
-    tables: Tables | None,
-    summaries: Sequence[DesignSummary] = (),
-    confidences: Mapping[Metric, float] = MappingProxyType({}),
+    figures: AnnualFigures, confidences: Mapping[Metric, float] = MappingProxyType({})
 ) -> list[Ranking]:
-    """Rank all designs for each profile and metric; annual estimates have no ``tables``.
+    """Rank all designs for each profile and metric.
 
-    A replication counts only if every design finished it. If ``summaries`` are given, each design's
-    value and interval come from them, but the paired years determine the order. ``confidences``
-    overrides the 0.95 level of the differences. Raises ValueError if no replication was finished by
-    all designs.
+    ``confidences`` overrides the 0.95 level of the differences. Raises ValueError if no replication
+    was finished by all designs.
     """
     results = []
-    groups: Iterable[tuple[object, pd.DataFrame | None]] = (
-        dict.fromkeys(summary.profile for summary in summaries).items()
-        if tables is None
-        else tables.runs.groupby("profile", sort=False)
-    )
-    for profile, runs in groups:
-        profile_summaries = [summary for summary in summaries if summary.profile == profile]
+    for profile in dict.fromkeys(summary.profile for summary in figures.summaries):
+        points = [summary.point for summary in figures.summaries if summary.profile == profile]
         for metric in RANKED:
-            ranking = rank_by_metric(runs, profile_summaries, metric, confidences.get(metric, 0.95))
-            if ranking is None:
+            if (ranking := figures.rank(points, metric, confidences.get(metric, 0.95))) is None:
                 raise ValueError(f"no replication under {profile} completed for every design")
             results.append(ranking)
     return results
-
-
-def rank_by_metric(
-    runs: pd.DataFrame | None,
-    summaries: Sequence[DesignSummary],
-    metric: Metric,
-    confidence: float = 0.95,
-) -> Ranking | None:
-    """Rank the designs by one metric, given the runs and summaries of one profile.
-
-    Annual estimates have no runs. Returns None if no replication was finished by all designs.
-    """
-    if runs is None:
-        return _rank_estimates([s for s in summaries if isinstance(s, AnnualSummary)], metric)
-    values = paired_years(runs, metric)
-    if values is None:
-        return None
-    standings = _standings(values, summaries, metric, confidence)
-    years = next(iter(values.values())).size
-    return Ranking(str(runs["profile"].iloc[0]), metric, years, standings)
-
-
-def _rank_estimates(summaries: Sequence[AnnualSummary], metric: Metric) -> Ranking:
-    best, *others = sorted(summaries, key=lambda point: point.mean_of(metric).estimate)
-    standings = [Standing(best.design, 1, best.mean_of(metric), None, None)]
-    standings += (
-        Standing(point.design, rank, point.mean_of(metric), point.minus(best, metric), None)
-        for rank, point in enumerate(others, start=2)
-    )
-    return Ranking(best.profile, metric, 0, tuple(standings))
 
 
 def paired_years(runs: pd.DataFrame, metric: Metric) -> dict[str, Floats] | None:
@@ -179,73 +132,46 @@ def collect_means(
     ``values``, from `paired_years`, are the fallback for metrics that the ``summaries`` lack.
     """
     summary_means = {summary.design: summary.numbers.get(metric.number) for summary in summaries}
-    return {
-        design: summary_means.get(design) or rare_event_mean(years)
-        for design, years in values.items()
-    }
+    return {name: mean or rare_event_mean(values[name]) for name, mean in summary_means.items()}
 
 
-def difference_between(
-    runs: pd.DataFrame | None,
-    summaries: Sequence[DesignSummary],
-    metric: Metric,
-    first: str,
-    second: str,
-    confidence: float = 0.95,
-) -> Interval | None:
-    """Return the annual difference ``first`` minus ``second``, as a ranking reports it.
-
-    ``runs`` and ``summaries`` must belong to one profile. Returns None if the two designs have no
-    finished year in common. Annual estimates have no runs, and a confidence of 95 %.
-    """
-    if runs is None:
-        points = {s.design: s for s in summaries if isinstance(s, AnnualSummary)}
-        return points[first].minus(points[second], metric)
-    values = paired_years(runs[runs["design"].isin([first, second])], metric)
-    if values is None or len(values) < 2:
-        return None
-    means = collect_means(values, summaries, metric)
-    return _difference(values, means, summaries, metric, (first, second), confidence)
-
-
-def _difference(
+def subtract_years(
     values: Mapping[str, Floats],
-    means: Mapping[str, Interval],
-    summaries: Sequence[DesignSummary],
+    pair: tuple[DesignSummary, DesignSummary],
     metric: Metric,
-    pair: tuple[str, str],
     confidence: float,
 ) -> Interval:
-    """Return the difference between a pair of designs, first minus second."""
+    """Return the difference between two designs, first minus second, from `paired_years`."""
     first, second = pair
-    mean_pair = means[first], means[second]
-    difference = difference_of_designs(values[first], values[second], mean_pair, confidence)
-    by_design = {summary.design: summary for summary in summaries}
-    first_summary, second_summary = by_design.get(first), by_design.get(second)
-    paired = first_summary.paired_excess.get((metric.number, second)) if first_summary else None
-    if paired is not None:
+    means = collect_means(values, pair, metric)
+    mean_pair = means[first.design], means[second.design]
+    difference = difference_of_designs(
+        values[first.design], values[second.design], mean_pair, confidence
+    )
+    if paired := first.paired_excess.get((metric.number, second.design)):
         difference = change_confidence(paired, confidence)
-    if first_summary is None or second_summary is None or difference.p_any_high is not None:
+    if difference.p_any_high is not None:
         return difference
-    parts = first_summary.by_cause(metric.number), second_summary.by_cause(metric.number)
-    if first_summary.unknown is None or second_summary.unknown is None or not any(parts):
+    parts = first.by_cause(metric.number), second.by_cause(metric.number)
+    if first.unknown is None or second.unknown is None or not any(parts):
         return difference
     # Only the downtime interval allows for undersampled causes.
     first_unknown, second_unknown = (
         unknown if metric in (DOWNTIME, CLASS_DOWN) else replace(unknown, unmet=())
-        for unknown in (first_summary.unknown, second_summary.unknown)
+        for unknown in (first.unknown, second.unknown)
     )
     return add_rate_uncertainty_to_difference(difference, parts, (first_unknown, second_unknown))
 
 
-def _standings(
+def rank_years(
     values: Mapping[str, Floats],
     summaries: Sequence[DesignSummary],
     metric: Metric,
     confidence: float,
-) -> tuple[Standing, ...]:
+) -> Ranking:
+    """Rank designs by `paired_years`; their values and intervals come from the summaries."""
     means = collect_means(values, summaries, metric)
-    reported = {summary.design: summary.estimate(metric.number) for summary in summaries}
+    by_design = {summary.design: summary for summary in summaries}
     by_incidents = any(mean.period == INCIDENT for mean in means.values())
 
     def mean_of(design: str) -> float:
@@ -253,17 +179,18 @@ def _standings(
 
     first, *others = sorted(values, key=lambda design: (mean_of(design), design))
     best = values[first]
-    standings = [Standing(first, 1, reported.get(first) or means[first], None, None)]
+    standings = [Standing(first, 1, means[first], None, None)]
     for rank, design in enumerate(others, start=2):
-        difference = _difference(values, means, summaries, metric, (design, first), confidence)
+        difference = subtract_years(
+            values, (by_design[design], by_design[first]), metric, confidence
+        )
         differences = subtract_paired(values[design], best)
         better, worse = (
             proportion(int(wins.sum()), len(best)) for wins in (differences > 0, differences < 0)
         )
         factor = None if by_incidents else _pairing_factor(values[design], best)
-        value = reported.get(design) or means[design]
-        standings.append(Standing(design, rank, value, difference, better, factor, worse))
-    return tuple(standings)
+        standings.append(Standing(design, rank, means[design], difference, better, factor, worse))
+    return Ranking(summaries[0].profile, metric, best.size, tuple(standings))
 
 
 def _pairing_factor(values: Floats, best: Floats) -> float | None:

@@ -31,6 +31,7 @@ from sengu.experiments.results.statistics.unknown_rates import (
     add_rate_uncertainty,
     most_uncertain_cause,
 )
+from sengu.experiments.results.summary import DesignSummary, Point
 from sengu.experiments.results.wording import CAUSES
 from sengu.experiments.spec.phrases import capitalise_first
 from sengu.experiments.study.analysis.periods import (
@@ -47,7 +48,6 @@ from sengu.experiments.study.spec_json import study_from_document
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.spec.profile import PlannedSpec, ProfileSpec
     from sengu.experiments.study.result import StudyResult
 
@@ -62,9 +62,6 @@ VERDICT_CONFIDENCE: Final = 0.99
 MONTHS: Final = 12
 
 Answer = Literal["yes", "no", "not sure yet"]
-
-Point = tuple[str, str]
-"""A design and a profile."""
 
 _NEEDED: Final = {
     "runs": ("design", "profile", "replication", "status", "horizon_s"),
@@ -238,7 +235,9 @@ def _format_years(number: float) -> str:
     return f"{short_number(size)} {unit}{'s' * (size >= 1.05)}"
 
 
-def check_slo(result: StudyResult, share: float, at_most: float = AT_MOST) -> list[Promise]:
+def check_slo(
+    result: StudyResult, summaries: Sequence[DesignSummary], share: float, at_most: float
+) -> list[Promise]:
     """Return the verdicts on an SLO for a finished study; see `evaluate_slo`."""
     runs = result.load_columns("runs", _NEEDED["runs"]).runs
     incidents = result.load_columns("incidents", _NEEDED["incidents"]).incidents
@@ -248,7 +247,7 @@ def check_slo(result: StudyResult, share: float, at_most: float = AT_MOST) -> li
         excluded = [cause for cause, work in profile.planned.items() if not work.counts]
         is_excluded = (incidents["profile"] == name) & incidents["cause"].isin(excluded)
         incidents = incidents[~is_excluded]
-    verdicts = evaluate_slo(runs, incidents, result.summaries(), share, at_most)
+    verdicts = evaluate_slo(runs, incidents, summaries, share, at_most)
     return [_apply_profile(profiles[verdict.profile], verdict) for verdict in verdicts]
 
 

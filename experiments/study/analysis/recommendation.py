@@ -18,12 +18,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import cache
 from itertools import permutations, product
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.annual.estimate import HARM_OF, YearlyTotal
 from sengu.experiments.annual.harm import NEGLIGIBLE
-from sengu.experiments.annual.summary import AnnualSummary
 from sengu.experiments.results.formatting import format_percent, short_number
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -35,21 +35,16 @@ from sengu.experiments.results.metrics import (
     Metric,
 )
 from sengu.experiments.results.statistics.decision import CONFIDENCE
-from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.paired_comparison import difference_between
+from sengu.experiments.study.analysis.model_figures import ModelFigures
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.results.summary import DesignSummary, Point
+    from sengu.experiments.study.analysis.annual_figures import AnnualFigures
 
 HEADLINE: Final = (DOWNTIME, WORST_YEAR, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
 """The metrics of the default table."""
-
-Excess = Callable[[Metric, str, str], "Interval | None"]
-"""``excess(metric, design, other)``: the design's value minus the other's, or None if equal."""
 
 MeanOf = Callable[[Metric, str], float]
 """``mean_of(metric, design)``: the design's yearly mean, in the unit of the metric."""
@@ -88,6 +83,8 @@ class Recommendation:
 
     def list_dominating(self, design: str) -> list[str]:
         """Return the designs that dominate this one; only those rule it out."""
+        if self.outcome == "too few years":
+            return []
         return [
             other
             for (other, loser), wins in self.decisive.items()
@@ -129,25 +126,33 @@ def is_material(metric: Metric, difference: float, level: float, share: float = 
 
 
 def recommend(
-    designs: Sequence[str],
-    excess: Excess,
+    figures: AnnualFigures,
+    points: Sequence[Point],
     decided: Metric | None = None,
-    mean_of: MeanOf = lambda metric, design: 0.0,
+    *,
+    name: str = "{}",
+    headline: Sequence[Metric] = HEADLINE,
 ) -> Recommendation:
-    """Recommend one of two or more designs, or explain the trade-off.
+    """Recommend one of two or more points of one profile, or explain the trade-off.
 
     ``decided`` is the metric of ``--decide``, in which every significant difference counts.
-    Without ``mean_of``, differences are judged by their absolute size only.
+    ``name`` is the format of a design's name.
     """
-    metrics = [
-        decided if decided and decided.word == metric.word else metric for metric in HEADLINE
-    ]
+    by_name = {name.format(point[0]): point for point in points}
+    designs = [*by_name]
+    metrics = [decided if decided and decided.word == m.word else m for m in headline]
+
+    def gain(metric: Metric, design: str, other: str) -> Interval | None:
+        confidence = CONFIDENCE if metric == decided else 0.95
+        gap = figures.difference(metric, by_name[other], by_name[design], confidence)
+        return gap if gap and (gap.p_any_high is None or gap.needed) else None
+
+    @cache
+    def mean_of(metric: Metric, design: str) -> float:
+        return float(figures.estimate(by_name[design], metric) or 0.0)
+
     differences = {
-        (design, other): {
-            metric: difference
-            for metric in metrics
-            if (difference := excess(metric, other, design))
-        }
+        (design, other): {m: gap for m in metrics if (gap := gain(m, design, other))}
         for design, other in permutations(designs, 2)
     }
     evidence = _Evidence(differences, metrics, mean_of, decided)
@@ -376,68 +381,8 @@ def _describe_lead(metric: Metric, low: float, high: float) -> str:
 def recommend_by_year(
     years: Mapping[str, YearlyTotal],
     long_split_brain_s: float = LONG_SPLIT_BRAIN_S,
-    metrics: Collection[Metric] = (*HARM_OF,),
+    headline: Sequence[Metric] = (DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST),
 ) -> Recommendation:
-    """Recommend a design from the annual estimates of several, by name."""
-
-    def bad_year(design: str) -> Interval:
-        years_ = years[design].distribution
-        assert years_
-        return years_.quantile(0.95).scaled(1 / 60)
-
-    def excess(metric: Metric, design: str, other: str) -> Interval | None:
-        if metric not in metrics:
-            return None
-        if metric == WORST_YEAR:
-            return _subtract_bad_years(bad_year(design), bad_year(other))
-        # The rule takes each metric in its own unit, which for downtime is minutes.
-        more = years[design].excess(metric, years[other], long_split_brain_s)
-        if more is None or max(-(more.low or 0.0), more.high or 0.0) < 1e-9:
-            return None
-        return more.scaled(1 / metric.scale)
-
-    def mean_of(metric: Metric, design: str) -> float:
-        if metric == WORST_YEAR:
-            return bad_year(design).estimate if metric in metrics else 0.0
-        if metric == SPLIT_BRAIN_RISK:
-            return years[design].risk(long_split_brain_s).estimate
-        return years[design].mean_of(HARM_OF[metric]) / metric.scale
-
-    return recommend([*years], excess, mean_of=mean_of)
-
-
-def _subtract_bad_years(first: Interval, second: Interval) -> Interval | None:
-    if first.high is None or second.high is None or first.estimate == second.estimate:
-        return None
-    return difference_of_means(first, second)
-
-
-def recommend_by_years(
-    runs: pd.DataFrame | None,
-    summaries: Sequence[DesignSummary],
-    decided: Metric | None = None,
-    name: str = "{}",
-) -> Recommendation:
-    """Recommend a design from the paired years of a study, using the reported intervals."""
-    by_name = {name.format(summary.design): summary for summary in summaries}
-    if runs is None:
-        years = {name: s.year for name, s in by_name.items() if isinstance(s, AnnualSummary)}
-        return recommend_by_year(years, summaries[0].long_split_brain_s, HEADLINE)
-    runs = runs[runs["profile"] == summaries[0].profile]
-
-    def excess(metric: Metric, design: str, other: str) -> Interval | None:
-        first, second = by_name[design], by_name[other]
-        if metric == WORST_YEAR:
-            return _subtract_bad_years(first.numbers[metric.number], second.numbers[metric.number])
-        if metric == SPLIT_BRAIN_RISK:
-            more, less = first.numbers[metric.number], second.numbers[metric.number]
-            # Newcombe's interval. It ignores the pairing, which errs towards "not significant".
-            return difference_of_means(more, less) if more.events != less.events else None
-        confidence = CONFIDENCE if metric == decided else 0.95
-        gap = difference_between(runs, summaries, metric, first.design, second.design, confidence)
-        return gap if gap and (gap.p_any_high is None or gap.needed) else None
-
-    def mean_of(metric: Metric, design: str) -> float:
-        return by_name[design].numbers[metric.number].estimate
-
-    return recommend([*by_name], excess, decided, mean_of)
+    """Call `recommend` for annual estimates by name; by default without the bad year."""
+    totals = {(name, ""): year for name, year in years.items()}
+    return recommend(ModelFigures(totals, long_split_brain_s), [*totals], headline=headline)

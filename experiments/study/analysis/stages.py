@@ -12,6 +12,7 @@ from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.parquet import iter_batches
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.results.statistics.means import mean
+from sengu.experiments.results.summary import DesignSummary, Point
 from sengu.experiments.results.wording import STAGES
 from sengu.sim.clock import format_duration
 
@@ -19,9 +20,6 @@ if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.study.result import StudyResult
     from sengu.models.assembly.design.design import DesignSpec
-
-Point = tuple[str, str]
-"""A design and a profile."""
 
 _INCIDENT: Final = ("design", "profile", "replication", "incident")
 
@@ -64,27 +62,21 @@ def _stage_rows(
         return
 
 
-def _measure_stuck_shares(result: StudyResult) -> dict[Point, float]:
-    """Return the share of each point's downtime in which clients are stuck."""
-    if result.estimates:
-        return {
-            (point.design_name, point.profile_name): stuck_s / year.mean_of("down_s")
-            for point, year in zip(result.points, result.estimates, strict=True)
-            if (stuck_s := year.mean_of("stage:stuck")) and year.mean_of("down_s")
-        }
+def measure_stuck_shares(directory: Path, summaries: Sequence[DesignSummary]) -> dict[Point, float]:
+    """Return the share of each point's downtime in which clients are stuck, in whole years."""
     totals_s = defaultdict[Point, float](float)
-    for key, _, seconds in _stage_rows(result.directory, ("stuck",)):
-        totals_s[key] += seconds
+    for point, _, seconds in _stage_rows(directory, ("stuck",)):
+        totals_s[point] += seconds
     return {
-        key: totals_s[key] / 60.0 / summary.years / summary.numbers[DOWNTIME.number].estimate
-        for summary in (result.summaries() if totals_s else ())
-        if (key := (summary.design, summary.profile)) in totals_s
+        summary.point: stuck_s / 60.0 / summary.years / summary.numbers[DOWNTIME.number].estimate
+        for summary in summaries
+        if (stuck_s := totals_s.get(summary.point))
     }
 
 
 def describe_stuck_clients(result: StudyResult) -> list[str]:
     """Return a note on the design most affected by stuck clients, if they cause much downtime."""
-    shares = _measure_stuck_shares(result)
+    shares = result.figures.measure_stuck_shares()
     affected = [
         point
         for point in result.points

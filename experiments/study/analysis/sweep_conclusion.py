@@ -5,7 +5,7 @@ series of points that differ in only one parameter. These are the ends of the li
 minimum and maximum if that pair shows more effects. The extremes are selected from the data, so
 their confidence level has a Bonferroni correction for all pairs that could have been selected.
 
-An effect is judged by its paired difference. Annual estimates, which have no ``runs``, also bound a
+An effect is judged by its paired difference. Annual estimates of the model also bound a
 change in downtime that is too small to name. With whole years, the interval of the mean difference
 allows for a long outage that was not observed, and can contain zero although every single year
 moves in the same direction. So there an effect also counts if the sign test is significant; the
@@ -16,10 +16,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from math import ceil, comb
-from statistics import NormalDist
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import (
     DETECTION_TIME,
@@ -34,7 +32,6 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.statistics.differences import subtract_paired
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.spec.phrases import capitalise_first, join_words
-from sengu.experiments.study.analysis.paired_comparison import difference_between, paired_years
 from sengu.experiments.study.analysis.recommendation import is_material
 from sengu.experiments.study.analysis.sweep import group_into_lines, swept_values
 from sengu.experiments.study.analysis.sweep_metrics import (
@@ -47,9 +44,8 @@ from sengu.experiments.study.analysis.sweep_metrics import (
 from sengu.experiments.study.analysis.verdict import SignTestCounts
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.study.analysis.annual_figures import AnnualFigures
 
 CONCLUSION_METRICS: Final = (
     *(DOWNTIME, DETECTION_TIME, FAILOVERS_FALSE, SPLIT_BRAIN, WRITES_LOST, FAILOVERS_TRUE),
@@ -103,60 +99,57 @@ class Step(NamedTuple):
 
 
 def conclude(
-    runs: pd.DataFrame | None,
+    figures: AnnualFigures,
     summaries: Sequence[DesignSummary],
     metrics: Sequence[Metric] = CONCLUSION_METRICS,
     names: Sequence[str] = (),
 ) -> str:
     """Return the conclusion for the first parameter that has a significant effect, or "".
 
-    ``runs`` has the columns of the ``metrics``. ``names`` are the parameters to try (by default,
-    all of them).
+    ``names`` are the parameters to try; by default all.
     """
-    if runs is None:
+    if figures.totals:
         metrics = sorted(metrics, key=lambda metric: metric not in _FIRST_IN_ESTIMATES)
-    step = _main_step(runs, summaries, metrics, names)
+    step = _main_step(figures, summaries, metrics, names)
     if step is None:
         varied = join_words([*(names or swept_values(summaries[0].design))])
-        bound = _bound_change(runs, summaries, DOWNTIME)
+        bound = _bound_change(figures, summaries, DOWNTIME)
         return bound and f"Over all values of {varied}, downtime changes by {bound}."
     first, last, others = _step_values(step)
     changes = _join_effects(step, _describe_change)
     sentence = capitalise_first(f"from {step.name}={first} to {last}{others}, {changes}.")
     is_named = any(effect.metric == DOWNTIME for effect in step.effects)
-    bound = "" if is_named else _bound_change(runs, [step.start, step.end], DOWNTIME)
+    bound = "" if is_named else _bound_change(figures, [step.start, step.end], DOWNTIME)
     return f"{sentence} Downtime changes by {bound}." if bound else sentence
 
 
-def _bound_change(
-    runs: pd.DataFrame | None, points: Sequence[DesignSummary], metric: Metric
-) -> str:
+def _bound_change(figures: AnnualFigures, points: Sequence[DesignSummary], metric: Metric) -> str:
     """Bound the relative change of an annual estimate from the first point: ``under 2 %``."""
     first, *others = points
     level = first.estimate(metric.number)
-    if runs is not None or level is None or not level.estimate:
+    if not figures.totals or level is None or not level.estimate:
         return ""
     reach = 0.0
     for point in others:
-        if (change := difference_between(None, points, metric, point.design, first.design)) is None:
+        if (change := figures.difference(metric, point.point, first.point)) is None:
             return ""
         reach = max(reach, -(change.low or 0.0), change.high or 0.0)
     return f"under {max(1, ceil(100 * reach / level.estimate))} %"
 
 
 def format_conclusion_title(
-    runs: pd.DataFrame | None,
+    figures: AnnualFigures,
     summaries: Sequence[DesignSummary],
     metrics: Sequence[Metric],
     names: Sequence[str] = (),
 ) -> str:
     """Format the conclusion as a figure title that starts with the effect; see `conclude`."""
-    step = _main_step(runs, summaries, metrics, names)
+    step = _main_step(figures, summaries, metrics, names)
     if step is None:
-        is_small = runs is not None and min(summary.runs for summary in summaries) < FEW_YEARS
+        is_small = figures.has_few_years
         verdict = "Too few years to show an effect" if is_small else "No significant effect"
         varied = join_words([*(names or swept_values(summaries[0].design))], "or")
-        if bound := _bound_change(runs, summaries, metrics[0]):
+        if bound := _bound_change(figures, summaries, metrics[0]):
             return capitalise_first(f"{metrics[0].name} changes by {bound} with {varied}")
         return f"{verdict} of {varied} on {join_words([metric.name for metric in metrics], 'or')}"
     first, last, others = _step_values(step)
@@ -165,14 +158,14 @@ def format_conclusion_title(
 
 
 def _main_step(
-    runs: pd.DataFrame | None,
+    figures: AnnualFigures,
     summaries: Sequence[DesignSummary],
     metrics: Sequence[Metric],
     names: Sequence[str],
 ) -> Step | None:
     finished = [summary for summary in summaries if summary.runs]
     for name in names or swept_values(summaries[0].design):
-        steps = _candidate_steps(runs, name, group_into_lines(finished, name), metrics)
+        steps = _candidate_steps(figures, name, group_into_lines(finished, name), metrics)
         step = max(steps, key=lambda step: len(step.effects), default=None)
         if step is not None and step.effects:
             return step
@@ -180,7 +173,7 @@ def _main_step(
 
 
 def _candidate_steps(
-    runs: pd.DataFrame | None,
+    figures: AnnualFigures,
     name: str,
     lines: Sequence[Sequence[DesignSummary]],
     metrics: Sequence[Metric],
@@ -191,7 +184,8 @@ def _candidate_steps(
             tests = len(lines) * (1 if pair == ends else comb(len(line), 2))
             points = line[pair[0]], line[pair[1]]
             effects = (
-                _significant_effect(runs, points, metric, _ERROR_RATE / tests) for metric in metrics
+                _significant_effect(figures, points, metric, _ERROR_RATE / tests)
+                for metric in metrics
             )
             yield Step(name, *points, [effect for effect in effects if effect is not None])
 
@@ -212,7 +206,7 @@ def _find_extremes(
 
 
 def _significant_effect(
-    runs: pd.DataFrame | None,
+    figures: AnnualFigures,
     points: tuple[DesignSummary, DesignSummary],
     metric: Metric,
     error_rate: float,
@@ -228,21 +222,13 @@ def _significant_effect(
     )
     if not is_material(metric, means[1] - means[0], max(means), _MIN_SHARE):
         return None
-    if runs is None and (
-        paired := difference_between(None, points, metric, end.design, start.design)
-    ):
-        normal = NormalDist()
-        widening = normal.inv_cdf(error_rate / 2) / normal.inv_cdf(_ERROR_RATE / 2)
-        reach = widening * ((paired.high or 0.0) - paired.estimate)
-        return effect if abs(paired.estimate) > reach else None
-    if runs is None or not metric.column:
+    change = figures.difference(metric, end.point, start.point, 1 - error_rate)
+    if change is None and not metric.column:
         is_disjoint = _is_entirely_below(before, after) or _is_entirely_below(after, before)
         return effect if is_disjoint and effect.has_reliable_means else None
-    change = difference_between(runs, points, metric, end.design, start.design, 1 - error_rate)
     if change is not None and change.is_significant and effect.has_reliable_means:
         return effect
-    values = paired_years(runs[runs["design"].isin([start.design, end.design])], metric)
-    if values is None or len(values) < 2:
+    if (values := figures.paired_years((start.point, end.point), metric)) is None:
         return None
     changes = subtract_paired(values[end.design], values[start.design])
     years = SignTestCounts(int((changes < 0).sum()), int((changes > 0).sum()), changes.size)

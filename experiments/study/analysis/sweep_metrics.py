@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.results.metrics import (
@@ -21,6 +20,7 @@ from sengu.experiments.study.analysis.stages import detection_times
 if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.study.analysis.whole_years import WholeYears
     from sengu.experiments.study.result import StudyResult
 
 FALSE_REMOVALS: Final = Metric(
@@ -56,16 +56,17 @@ SWEPT: Final = (
 """The metrics that ``--metric`` accepts by name."""
 
 
-def add_sweep_metrics(directory: Path, summaries: Sequence[DesignSummary]) -> list[DesignSummary]:
-    """Return the summaries with detection time and load metrics added, where they exist.
+def add_sweep_metrics(years: WholeYears, summaries: Sequence[DesignSummary]) -> list[DesignSummary]:
+    """Return the summaries with the detection time and load of some whole runs, if they lack them.
 
     If several applications are called by others, each load metric takes the highest value among
     them.
     """
+    directory = years.result.directory
     added: dict[tuple[str, str], dict[str, Interval]] = {
         point: {DETECTION_TIME.number: time} for point, time in detection_times(directory).items()
     }
-    for balance in read_balances(directory, summaries):
+    for balance in read_balances(directory, years.summaries):
         numbers = added.setdefault((balance.design, balance.profile), {})
         for metric, value in (
             (BUSIEST_SHARE, balance.busiest_percent),
@@ -74,10 +75,7 @@ def add_sweep_metrics(directory: Path, summaries: Sequence[DesignSummary]) -> li
         ):
             if value is not None and value.estimate >= numbers.get(metric.number, value).estimate:
                 numbers[metric.number] = value
-    return [
-        replace(summary, numbers=summary.numbers | added.get((summary.design, summary.profile), {}))
-        for summary in summaries
-    ]
+    return [replace(s, numbers=s.numbers | added.get(s.point, {}) | s.numbers) for s in summaries]
 
 
 def display_value(summary: DesignSummary, metric: Metric) -> Interval | None:
@@ -107,17 +105,5 @@ def read_sweep_points(result: StudyResult) -> list[DesignSummary]:
 
     Only whole runs measure the load, so an annual estimate has it only if there are some.
     """
-    if (runs := result.load_runs) is None:
-        return result.headline_summaries()
-    simulated = add_sweep_metrics(runs.directory, runs.summaries())
-    if not (estimated := result.annual_summaries()):
-        return simulated
-    names = [metric.number for metric in LOAD_METRICS]
-    loads = {
-        (point.design, point.profile): {n: point.numbers[n] for n in names if n in point.numbers}
-        for point in simulated
-    }
-    return [
-        replace(point, numbers=point.numbers | loads.get((point.design, point.profile), {}))
-        for point in estimated
-    ]
+    summaries, runs = result.figures.summaries, result.load_runs
+    return summaries if runs is None else add_sweep_metrics(runs.whole_years, summaries)

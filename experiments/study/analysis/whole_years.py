@@ -1,165 +1,124 @@
-"""The annual harm of each fault in whole years, for the commands that take a `YearlyTotal`."""
+"""The annual figures of whole years, which come from the tables of a study."""
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
-from collections.abc import Iterator
-from dataclasses import replace
+from collections.abc import Iterable, Sequence
+from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
-from sengu.experiments.annual.distribution import HarmDistribution, Measure, downtime_of
-from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal, rank_by_harm
-from sengu.experiments.annual.harm import (
-    COUNTS,
-    LONG,
+from sengu.experiments.results.downtime_breakdown import downtime_by_cause, downtime_by_stage
+from sengu.experiments.results.estimates import FEW_YEARS
+from sengu.experiments.results.metrics import DOWNTIME, ESTIMATED, SPLIT_BRAIN_RISK, Metric
+from sengu.experiments.results.statistics.differences import difference_of_means
+from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.results.summary import DesignSummary, Point
+from sengu.experiments.study.analysis.annual_figures import AnnualFigures
+from sengu.experiments.study.analysis.first_year import describe_first_years
+from sengu.experiments.study.analysis.paired_comparison import (
+    RANKED,
     Floats,
-    count_long_split_brains,
-    harm_names,
-    to_vector,
+    Ranking,
+    paired_years,
+    rank_years,
+    subtract_years,
 )
-from sengu.experiments.annual.lives import Lives
-from sengu.experiments.annual.model import random_signs
-from sengu.experiments.annual.sources import IncidentSource
-from sengu.experiments.annual.summary import HARMS
-from sengu.experiments.results.metrics import (
-    CLASS_DOWN,
-    ESTIMATED,
-    LONG_SPLIT_BRAIN_S,
-    SPLIT_BRAIN_RISK,
-)
-from sengu.experiments.results.parquet import iter_batches
-from sengu.experiments.results.schema import TABLES
-from sengu.experiments.results.statistics.clustering import design_effect, widen_for_clustering
-from sengu.experiments.results.statistics.quantiles import quantile
-from sengu.experiments.results.statistics.shares import share_of_periods
-from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
-from sengu.experiments.simulation.recording.rest_state import read_masters
-from sengu.experiments.simulation.recording.rows import Row
-from sengu.experiments.simulation.world.building import build_world
-from sengu.sim.clock import YEAR_S
-from sengu.sim.engine import Kernel
+from sengu.experiments.study.analysis.promise import Promise, check_slo
+from sengu.experiments.study.analysis.stages import measure_stuck_shares
+from sengu.experiments.study.result import StudyResult
 
 if TYPE_CHECKING:
-    from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.result import StudyResult
+    import pandas as pd
 
-_COLUMNS: Final = {"down_s": "unserved_s"} | {
-    name: name for name in ("split_brain_s", "writes_lost", "escalated_s", *COUNTS[:2])
-}
-"""The column of ``incidents`` for each harm that has one."""
+PAIRED_BY: Final = ("design", "profile", "replication", "status", "horizon_s")
+"""The columns of ``runs`` that pair the years of two points."""
 
 
-class SimulatedYears(HarmDistribution):
-    """Whole years, with the intervals of their summary; each incident is its own row."""
+class WholeYears(AnnualFigures):
+    """The figures of the tables in ``result``; ``fallback`` says why they replace the model."""
 
-    def __init__(self, summary: DesignSummary, incidents: list[Row], harms: Floats) -> None:
-        self._summary, self.harms = summary, harms
-        self.causes = [row["cause"] for row in incidents]
-        times = np.array([row["replication"] + row["start_s"] / YEAR_S for row in incidents])
-        self._lives = Lives(summary.runs, times, np.arange(times.size), np.zeros(0))
-        self.means, self.rate_ranges = (
-            {
-                HARMS[metric.column]: value.scaled(metric.scale)
-                for metric in (*ESTIMATED, CLASS_DOWN)
-                if (value := read(metric.number))
-            }
-            for read in (summary.estimate, summary.rate_range)
-        )
+    def __init__(self, result: StudyResult) -> None:
+        self.result, self.fallback = result, ""
+
+    @cached_property
+    def summaries(self) -> list[DesignSummary]:
+        return self.result.summaries()
+
+    @cached_property
+    def runs(self) -> pd.DataFrame:
+        """The columns of ``runs`` that comparisons need."""
+        columns = dict.fromkeys(metric.column for metric in (*RANKED, *ESTIMATED))
+        return self.result.load_columns("runs", [*PAIRED_BY, *columns, "false_removals"]).runs
+
+    @cached_property
+    def _by_point(self) -> dict[Point, DesignSummary]:
+        return {summary.point: summary for summary in self.summaries}
 
     @property
-    def lives(self) -> Lives:
-        return self._lives
+    def advice(self) -> str:
+        if self.fallback:
+            return "To simulate more years, use --years."
+        return "Without --years, sengu estimates the mean without waiting for rare faults."
 
-    def exceedance(
-        self, amount: float, per_year: int = 1, measure: Measure = downtime_of
-    ) -> Interval:
-        counts = (self.totals(per_year, measure) > amount).reshape(-1, per_year).sum(axis=1)
-        share = replace(share_of_periods(counts, per_year), period="year")
-        return widen_for_clustering(share, counts / per_year, SERVICE_LIFE_YEARS, (0.0, 1.0))
+    @property
+    def has_few_years(self) -> bool:
+        return any(summary.runs < FEW_YEARS for summary in self.summaries)
 
-    def quantile(self, p: float) -> Interval:
-        return quantile(self.totals(), p)
+    def estimate(self, point: Point, metric: Metric) -> Interval | None:
+        return self._by_point[point].estimate(metric.number)
 
-    def risk(self, longer_than_s: float = LONG_SPLIT_BRAIN_S) -> Interval:
-        if longer_than_s == self._summary.long_split_brain_s:
-            return self._summary.numbers[SPLIT_BRAIN_RISK.number]
-        return super().risk(longer_than_s)
+    def paired_years(self, points: Sequence[Point], metric: Metric) -> dict[str, Floats] | None:
+        runs, (designs, (profile, *_)) = self.runs, zip(*points, strict=True)
+        selected = runs[runs["design"].isin(designs) & (runs["profile"] == profile)]
+        values = paired_years(selected, metric) if metric.column else None
+        return values if values and len(values) == len(points) else None
 
+    def _subtract(
+        self, metric: Metric, first: Point, second: Point, confidence: float
+    ) -> Interval | None:
+        pair = self._by_point[first], self._by_point[second]
+        if metric == SPLIT_BRAIN_RISK:
+            more, less = (summary.numbers[metric.number] for summary in pair)
+            # Newcombe's interval. It ignores the pairing, which errs towards "not significant".
+            difference = difference_of_means(more, less, confidence=confidence)
+            return difference if more.events != less.events else None
+        values = self.paired_years((first, second), metric)
+        return subtract_years(values, pair, metric, confidence) if values else None
 
-def read_total(result: StudyResult, sources: list[IncidentSource], reason: str) -> YearlyTotal:
-    """Return the annual harm in a study of one point, none of whose runs failed."""
-    (point,), (summary,) = result.points, result.summaries()
-    runs, incidents, by_store = (
-        _read_rows(result, name) for name in ("runs", "incidents", "stores")
-    )
-    stores, years = tuple(point.design.stores), len(runs)
-    parts = defaultdict[tuple[int, str], list[Row]](list)
-    for part in by_store:
-        parts[part["replication"], part["cause"]].append(part)
-    vectors = [
-        _read_harm(row, runs[row["replication"]], parts[row["replication"], row["cause"]], stores)
-        for row in incidents
-    ]
-    harms = np.array(vectors).reshape(-1, len(harm_names(stores)))
-    initial = build_world(point.design, point.profile, Kernel(), traced=False)
-    placements = Counter({read_masters(initial): 0})
-    placements.update(tuple(run["masters"].split()) for run in runs)
-    return YearlyTotal(
-        rank_by_harm(_summarise(sources, incidents, harms, years, stores)),
-        sample_size=years,
-        fallback=reason,
-        placements={masters: count / years for masters, count in placements.items()},
-        distribution=SimulatedYears(summary, incidents, harms),
-    )
+    def rank(
+        self, points: Sequence[Point], metric: Metric, confidence: float = 0.95
+    ) -> Ranking | None:
+        values, summaries = self.paired_years(points, metric), [self._by_point[p] for p in points]
+        return rank_years(values, summaries, metric, confidence) if values else None
 
+    def check_slo(self, share: float, at_most: float) -> list[Promise]:
+        return check_slo(self.result, self.summaries, share, at_most)
 
-def _read_rows(result: StudyResult, table: str) -> list[Row]:
-    batches = iter_batches(result.directory, table, [column.name for column in TABLES[table]])
-    return [row for batch in batches for row in batch.to_pylist()]
+    def sample_downtime(self, point: Point) -> Floats:
+        summary = self._by_point[point]
+        years = 1.0 if summary.period == "year" else summary.years / summary.runs
+        return np.sort(years * self._read_values(point, DOWNTIME))
 
+    def mean_with_error(self, point: Point, metric: Metric) -> tuple[float, float]:
+        values = self._read_values(point, metric)
+        error = values.std(ddof=1) / values.size**0.5 if values.size > 1 else 0.0
+        return values.mean() if values.size else np.nan, error
 
-def _read_harm(row: Row, run: Row, by_store: list[Row], stores: tuple[str, ...]) -> Floats:
-    """Return the harm vector of an incident. Harms known only for the year are shared pro rata."""
-    harms = {name: max(0.0, row[column]) for name, column in _COLUMNS.items()}
-    harms["split_unserved_s"] = row["unserved_s"] - row["downtime_s"]
-    split_share = row["split_brain_s"] / (run["split_brain_s"] or 1.0)
-    harms["split_written_s"] = split_share * run["split_brain_written_s"]
-    own, total = (part["failovers_true"] + part["failovers_false"] for part in (row, run))
-    harms["needless_failovers"] = own / (total or 1) * run["failovers_needless"]
-    for name in ("writes_lost", "split_brain_s"):
-        total = sum(part[name] for part in by_store) or 1.0
-        harms |= {f"{name}:{part['store']}": harms[name] * part[name] / total for part in by_store}
-    vector = to_vector(harms, stores)
-    vector[LONG] = count_long_split_brains(vector)
-    return vector
+    def _read_values(self, point: Point, metric: Metric) -> Floats:
+        return (self.paired_years([point], metric) or {}).get(point[0], np.zeros(0))
 
+    def split_downtime(self, by: str) -> pd.DataFrame:
+        measure = downtime_by_stage if by == "stage" else downtime_by_cause
+        return measure(self.result.directory, self.summaries)
 
-def _summarise(
-    sources: list[IncidentSource],
-    incidents: list[Row],
-    harms: Floats,
-    years: int,
-    stores: tuple[str, ...],
-) -> Iterator[YearlyFault]:
-    """Yield the annual harm of each source; its errors allow for the correlation of the years."""
-    by_origin = {
-        (source.cause, target): source for source in sources for target in source.target.split(", ")
-    }
-    origins = [(row["cause"], row["target"]) for row in incidents]
-    for origin, count in Counter(origins).items():
-        # Planned work and late after-effects have no source.
-        by_origin.setdefault(origin, IncidentSource(*origin, count / years))
-    shape = years, harms.shape[1]
-    samples = defaultdict(lambda: np.zeros(shape), {source: np.zeros(shape) for source in sources})
-    for origin, row, harm in zip(origins, incidents, harms, strict=True):
-        samples[by_origin[origin]][row["replication"]] += harm
-    totals = sum(samples.values(), np.zeros(shape))
-    widening = np.sqrt([design_effect(column, SERVICE_LIFE_YEARS) for column in totals.T])
-    signs = random_signs(years, "years") / years
-    for source, sample in samples.items():
-        mean = sample.mean(axis=0)
-        errors = signs @ (sample - mean) * widening
-        yield YearlyFault(source, stores, mean, errors, sample.max(axis=0) / years)
+    def measure_stuck_shares(self) -> dict[Point, float]:
+        return measure_stuck_shares(self.result.directory, self.summaries)
+
+    def describe_years(self) -> Iterable[str]:
+        return describe_first_years(self.result)
+
+    def describe_method(self, result: StudyResult) -> Iterable[str]:
+        return [f"These figures come from whole years, because {self.fallback}."] * bool(
+            self.fallback
+        )

@@ -11,9 +11,10 @@ from sengu import SpecError
 from sengu.experiments.annual.batches import forget_outcomes
 from sengu.experiments.annual.incidents import History, Incident, Setup, simulate
 from sengu.experiments.annual.sampling import Injection, PointSequence
-from sengu.experiments.api.annual_table import describe_first_year, describe_method, format_estimate
+from sengu.experiments.api.annual_table import describe_method, format_estimate
 from sengu.experiments.results.statistics.markov_chain import occupancy, occupancy_gradient
 from sengu.experiments.simulation.recording import driven_world
+from sengu.experiments.study.analysis.first_year import describe_first_year
 from sengu.models.mysql.spec import THREAD_LAG
 from sengu.sim.checkpoint import SnapshotError
 from sengu.sim.clock import YEAR_S

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import sengu
-from sengu.experiments.api.planning import build_study
+from sengu.experiments.api.planning import StudyRequest, build_study
 
 
 def design(name: str, third_site: str) -> sengu.Design:
@@ -29,10 +29,10 @@ def test_a_site_of_one_design_is_skipped_in_the_other() -> None:
     unnoticed.
     """
     designs = [design("two", "west"), design("three", "north")]
-    study = build_study(designs, profile("east", "north"), years=1)
+    study = build_study(designs, profile("east", "north"), StudyRequest(years=1))
     assert [point.profile.faults["site-loss"].on for point in study.points] == [
         ("east",),
         ("east", "north"),
     ]
     with pytest.raises(sengu.SpecError, match="nroth"):
-        build_study(designs, profile("east", "nroth"), years=1)
+        build_study(designs, profile("east", "nroth"), StudyRequest(years=1))

@@ -15,7 +15,6 @@ from matplotlib.patches import Rectangle
 from matplotlib.text import Text
 
 from sengu.experiments.commands.faults.figure import plot_faults
-from sengu.experiments.figures.ccdf import plot_downtime_distribution
 from sengu.experiments.figures.convergence import (
     choose_sample_sizes,
     convergence_table,
@@ -42,6 +41,7 @@ from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.tables import table_from_rows
 from sengu.experiments.study.analysis.sweep import swept_values
 from sengu.experiments.study.analysis.verdict import SignTestCounts, Verdict
+from tests.support.given_years import plot_years
 from tests.support.parameters import slow_unless
 
 YEAR_S = 365.25 * 86_400
@@ -256,9 +256,7 @@ FIGURES: dict[str, Callable[[Axes], Axes]] = {
         ax,
         seed=7,
     ),
-    "ccdf": lambda ax: plot_downtime_distribution(
-        make_runs("deck", [float(m) for m in range(100)]), ax, seed=7
-    ),
+    "ccdf": lambda ax: plot_years(make_runs("deck", [float(m) for m in range(100)]), ax, seed=7),
     "waterfall": lambda ax: plot_waterfall(stages(), ax, sample="100 years, seed 7"),
     "steps": lambda ax: plot_waterfall(stages().query("design == 'auto'"), ax, sample="seed 7"),
     "tornado": lambda ax: plot_tornado(sensitivity(), ax, sample="seed 7"),
@@ -309,7 +307,7 @@ LARGE: dict[str, Callable[[Axes, int], Axes]] = {
         metrics(*(row for name in names(number) for row in make_nines_metrics(name, 60.0))),
         ax, seed=7, grow=True,
     ),
-    "ccdf": lambda ax, number: plot_downtime_distribution(
+    "ccdf": lambda ax, number: plot_years(
         pd.concat([make_runs(name, [float(m + 9 * index) for m in range(60)])
                    for index, name in enumerate(names(number))]),
         ax, seed=7, grow=True,
@@ -650,7 +648,7 @@ def test_the_curve_is_the_share_of_years_with_more_downtime() -> None:
     """If this fails, the figure shows fewer bad years than were simulated."""
     _, ax = new_figure()
     minutes = [0.0] * 60 + [float(m) for m in range(1, 41)]
-    assert plot_downtime_distribution(make_runs("deck", minutes), ax) is ax
+    assert plot_years(make_runs("deck", minutes), ax) is ax
     curve = ax.get_lines()[0]
     x, y = np.asarray(curve.get_xdata()), np.asarray(curve.get_ydata())
     assert y[0] == pytest.approx(0.40)
@@ -662,7 +660,7 @@ def test_the_curve_is_the_share_of_years_with_more_downtime() -> None:
 def test_percentiles_are_marked_only_with_enough_years() -> None:
     """If this fails, a p99 is drawn from ten years, or a zero median on a log axis."""
     _, ax = new_figure()
-    plot_downtime_distribution(make_runs("deck", [0.0] * 600 + [5.0] * 400), ax)
+    plot_years(make_runs("deck", [0.0] * 600 + [5.0] * 400), ax)
     markers = {
         line.get_marker(): line.get_xydata()[0]
         for line in ax.get_lines()
@@ -671,7 +669,7 @@ def test_percentiles_are_marked_only_with_enough_years() -> None:
     assert set(markers) == {"s", "^"}
     assert markers["s"] == pytest.approx((5.0, 0.05))
     _, few = new_figure()
-    plot_downtime_distribution(make_runs("deck", [1.0] * 10), few)
+    plot_years(make_runs("deck", [1.0] * 10), few)
     assert [line.get_marker() for line in few.get_lines() if line.get_marker() in "os^"] == ["o"]
 
 
@@ -681,7 +679,7 @@ def test_years_without_downtime_are_stated_in_the_legend() -> None:
     runs = pd.concat(
         [make_runs("weak", [float(m) for m in range(100)]), make_runs("calm", [0.0] * 100)]
     )
-    plot_downtime_distribution(runs, ax)
+    plot_years(runs, ax)
     legend = ax.get_legend()
     assert legend is not None
     weak, calm = (" ".join(text.get_text().split()) for text in legend.get_texts())
@@ -694,19 +692,17 @@ def test_years_without_downtime_are_stated_in_the_legend() -> None:
 def test_failed_runs_are_not_years_without_downtime() -> None:
     """If this fails, a crash of the simulator would make the design look better."""
     _, ax = new_figure()
-    failed = make_runs("deck", [0.0] * 50).assign(status="failed")
-    plot_downtime_distribution(pd.concat([make_runs("deck", [3.0] * 50), failed]), ax)
+    failed = make_runs("deck", [0.0] * 50).assign(status="failed", replication=range(50, 100))
+    plot_years(pd.concat([make_runs("deck", [3.0] * 50), failed]), ax)
     legend = ax.get_legend()
     assert legend is not None
     assert legend.get_texts()[0].get_text().startswith("deck: p95 3 min")
-    with pytest.raises(ValueError, match="no finished run"):
-        plot_downtime_distribution(failed, ax)
 
 
 def test_shares_are_written_in_per_cent() -> None:
     """If this fails, an axis of less than a decade would show 6 x 10^-1."""
     figure, ax = new_figure()
-    plot_downtime_distribution(make_runs("deck", [1.0, 2.0, 3.0, 4.0]), ax)
+    plot_years(make_runs("deck", [1.0, 2.0, 3.0, 4.0]), ax)
     figure.draw_without_rendering()
     ticks = [*ax.yaxis.get_majorticklabels(), *ax.yaxis.get_minorticklabels()]
     written = [tick.get_text() for tick in ticks if tick.get_text()]

@@ -14,10 +14,10 @@ from matplotlib.figure import Figure
 from matplotlib.image import imread
 
 from sengu.experiments.figures import fonts, palette
-from sengu.experiments.figures.ccdf import plot_downtime_distribution
 from sengu.experiments.figures.picture import make_target, new_figure, save, to_picture
 from sengu.experiments.figures.size import DOCUMENT, parse_size
 from sengu.experiments.figures.style import STATE_STYLES, figure_style
+from tests.support.given_years import plot_years
 from tests.support.parameters import one_in
 
 YEAR_S = 365.25 * 86_400
@@ -26,14 +26,16 @@ YEAR_S = 365.25 * 86_400
 def make_runs(design: str, minutes: list[float]) -> pd.DataFrame:
     """Return finished years with the given minutes of downtime."""
     rows = {"design": design, "profile": "cloud", "status": "ok", "horizon_s": YEAR_S}
-    return pd.DataFrame({"unserved_s": [60.0 * m for m in minutes]}).assign(**rows)
+    return pd.DataFrame({"unserved_s": [60.0 * m for m in minutes]}).assign(
+        **rows, replication=range(len(minutes))
+    )
 
 
 def test_dollar_signs_in_a_name_are_not_parsed_as_tex(tmp_path: Path) -> None:
     """If this fails, `$_$` in a design's name causes a traceback or an empty label."""
     name = "price $_$ of $x^2$"
     figure, ax = new_figure()
-    plot_downtime_distribution(make_runs(name, [float(m) for m in range(100)]), ax)
+    plot_years(make_runs(name, [float(m) for m in range(100)]), ax)
     assert name in save(figure, tmp_path / "picture.svg").read_text()
 
 
@@ -43,7 +45,7 @@ def test_missing_glyphs_cause_one_warning(tmp_path: Path) -> None:
     with warnings.catch_warnings():
         warnings.simplefilter("error")
         # A private-use character, which no installed font has.
-        plot_downtime_distribution(make_runs("a\U000f1234b", [1.0, 2.0]), ax)
+        plot_years(make_runs("a\U000f1234b", [1.0, 2.0]), ax)
     with pytest.warns(UserWarning, match="no installed font has") as caught:
         save(figure, tmp_path / "picture.png")
     assert len(caught) == 1
@@ -78,7 +80,7 @@ def test_no_two_states_of_a_lane_look_the_same_in_grey() -> None:
 def test_a_thin_bar_keeps_its_colour_in_a_notebook() -> None:
     """If this fails, the reduced PNG palette shows "degraded" in the colour of "down"."""
     _, ax = new_figure()
-    plot_downtime_distribution(make_runs("deck", [1.0, 2.0]), ax)
+    plot_years(make_runs("deck", [1.0, 2.0]), ax)
     ax.axvline(1.5, color=palette.DEGRADED, linewidth=3, ymax=0.02)
     ax.axvspan(1.0, 1.2, color=palette.DOWN)
     pixels = imread(BytesIO(to_picture(ax, "bars").png()))[..., :3]
@@ -146,7 +148,7 @@ def test_equal_figures_produce_identical_files(tmp_path: Path, suffix: str) -> N
     written = []
     for name in "ab":
         figure, ax = new_figure(DOCUMENT)
-        plot_downtime_distribution(make_runs("deck", [1.0, 2.0]), ax)
+        plot_years(make_runs("deck", [1.0, 2.0]), ax)
         written.append(save(figure, tmp_path / f"{name}.{suffix}").read_bytes())
     assert written[0] == written[1]
 
@@ -162,7 +164,7 @@ def test_a_figure_fits_into_the_callers_subplots() -> None:
         place = make_target(left, "slide")
         ax = place.axes()
         assert ax is left and not place.is_resizable and not ax.get_lines()
-        plot_downtime_distribution(make_runs("deck-redis-never-moved", [5.0] * 30), ax)
+        plot_years(make_runs("deck-redis-never-moved", [5.0] * 30), ax)
         figure.draw_without_rendering()
         title = ax._left_title.get_window_extent()  # type: ignore[attr-defined]
         assert title.x1 <= right.get_tightbbox().x0

@@ -4,7 +4,6 @@ import errno
 import gzip
 import json
 import shutil
-from dataclasses import replace
 from functools import partial
 
 import pytest
@@ -12,10 +11,11 @@ import pytest
 import sengu
 from sengu.experiments.annual import estimator
 from sengu.experiments.api import studies
-from sengu.experiments.api.planning import build_varied_study
+from sengu.experiments.api.planning import StudyRequest, build_varied_study
 from sengu.experiments.study import annual_study
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.storage import read_document
+from tests.experiments.annual.small_cases import ALONE
 
 SHOP = {
     "hosts": {"a": "east", "b": "west", "web": "north"},
@@ -100,11 +100,9 @@ def test_the_name_of_a_design_changes_no_figure() -> None:
 def test_a_sweep_of_a_rate_shares_its_incidents() -> None:
     """Each rate would cost a table of its own, and add noise to the curve."""
     points = [(mtbf, [f"profile.faults.crash.mtbf={mtbf}"]) for mtbf in ("500y", "1000y")]
-    study = build_varied_study(SHOP, CRASHES, points, years=1)
+    study = build_varied_study(SHOP, CRASHES, points, StudyRequest(method="annual"))
     assert annual_study.group_points(study.points) == [[0, 1]]
-    often, rarely = studies.simulate_study(
-        replace(study, estimator="annual"), Execution()
-    ).estimates
+    often, rarely = studies.simulate_study(study, Execution()).figures.totals.values()
     assert often.mean_of("down_s") == pytest.approx(2 * rarely.mean_of("down_s"), rel=0.01)
 
 
@@ -171,12 +169,10 @@ def test_a_contradiction_is_reported() -> None:
     """Tables without the rare fault that decides the mean would silently disagree with it."""
     flood = {"fault": "down", "on": ["web"], "mtbf": "1000y", "mttr": "30d"}
     results = sengu.run(SHOP, {"faults": {**CRASHES["faults"], "flood": flood}}, workers=1)
-    (estimated,), (simulated,) = results._stored.annual_summaries(), results.summary().designs
-    assert not [
-        *estimated.describe_contradictions(simulated)
-    ]  # It says that its years are too few.
-    without = sengu.run(SHOP, CRASHES, years=100, workers=1).summary().designs[0]
-    (sentence,) = estimated.describe_contradictions(without)
+    assert results.summary().designs[0].too_few
+    assert not results._stored.describe_methods()
+    without = sengu.run(SHOP, CRASHES, years=100, workers=1)
+    (sentence,) = results._stored.figures.describe_method(without._stored)
     assert "contradict the estimate of downtime" in sentence
 
 
@@ -261,3 +257,38 @@ def test_an_absurd_rate_is_refused(mtbf, tmp_path) -> None:
     for ask in (sengu.run, partial(sengu.run, out=tmp_path), sengu.faults):
         with pytest.raises(sengu.StudyRefused, match=r"'crash'\. The limit is 100,000 a year"):
             ask(SHOP, profile=rates, workers=1)
+
+
+def test_the_fallback_does_not_advise_leaving_out_years() -> None:
+    """The user would be told to remove an option that they never gave."""
+    faults = {
+        "hang": {"fault": "hang", "on": ["b"], "mtbf": "10y", "mttr": "3y"},
+        "flood": {"fault": "down", "on": ["web"], "mtbf": "1000y", "mttr": "30d"},
+    }
+    text = words(sengu.run(SHOP, {"faults": faults}, workers=1))
+    assert "100 years are too few" in text and "To simulate more years, use --years." in text
+    assert "ithout --years" not in text
+
+
+def test_json_has_the_verdicts_that_are_printed(released) -> None:
+    """A script would read "not sure yet" beside exit code 0, or another recommendation."""
+    for at_most, answer, code in ((0.9, "yes", 0), (1e-6, "no", 1)):
+        results = sengu.resume(released, slo=0.999, at_most=at_most, workers=1)
+        (verdict,) = results.json()["promise"]
+        assert (verdict["answer"], results.ending.exit_code) == (answer, code)
+        assert verdict["text"] == results.slo_results[0].text
+    base = sengu.Design.of(SHOP)
+    comparison = sengu.run([base, base.set(QUORUM, 3)], CRASHES, workers=1).compare()
+    assert comparison.json()["recommendations"]["profile"]["text"] == comparison.conclusion
+
+
+@pytest.mark.usefixtures("no_whole_years")
+def test_a_small_difference_is_significant_everywhere_or_nowhere() -> None:
+    """The recommendation would deny a difference that the next sentence states."""
+    lone = sengu.Design.of(ALONE)
+    designs = [lone.set("hosts.db.boot", boot, name=boot) for boot in ("120s", "270s")]
+    rates = {"faults": {"blip": {"fault": "down", "on": ["db"], "mtbf": "30y", "lasts": "1s"}}}
+    text = words(sengu.run(designs, rates, workers=1).compare())
+    assert "120s has less downtime than 270s, by 5 s a year" in text
+    assert "270s has 5 s more downtime a year than 120s" in text
+    assert "differs significantly between" not in text

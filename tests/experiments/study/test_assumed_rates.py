@@ -7,7 +7,12 @@ import pytest
 import sengu
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.spec.catalogue import load_profile, split_overrides
-from sengu.experiments.study.analysis.assumed_rates import KINDS, describe_rates, infer_site_kind
+from sengu.experiments.study.analysis.assumed_rates import (
+    KINDS,
+    describe_rates,
+    infer_site_kind,
+    profile_site_kind,
+)
 from sengu.models.assembly.design.design import DesignSpec
 
 YEAR_S = 365.25 * 86_400
@@ -118,3 +123,11 @@ def test_the_main_cause_names_its_design_if_designs_differ(tmp_path) -> None:
 
     assert "Main cause for far: link (" in describe("near", "far")
     assert "Main cause: crash (" in describe("near")
+
+
+@pytest.mark.parametrize("name", ["two-regions", "own-rooms", "office-line", "evidence-2026"])
+def test_a_changed_profile_is_for_the_same_sites(name: str) -> None:
+    """If this fails, setting an MTBF turns regions into the zones of the profile's base."""
+    shipped = sengu.profile(name)
+    for copy in (shipped.set("faults.host-crash.mtbf", "90d"), shipped.named("ours")):
+        assert profile_site_kind(copy.name, copy.spec).profile == name

@@ -14,7 +14,7 @@ from sengu.experiments.study.analysis.paired_comparison import (
     rankings,
 )
 from sengu.experiments.study.analysis.pareto import pareto_front
-from tests.support.run_rows import run_row, tables
+from tests.support.run_rows import figures_of, run_row
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -36,7 +36,7 @@ def downtime(results: list[Ranking], profile: str) -> Ranking:
 
 def test_shared_variation_cancels() -> None:
     """If this fails, variation that both designs share widens the interval of their difference."""
-    ranking = downtime(rankings(tables(*two_designs("cloud", "a", "b"))), "cloud")
+    ranking = downtime(rankings(figures_of(*two_designs("cloud", "a", "b"))), "cloud")
     best, other = ranking.standings
     assert (best.design, best.rank, other.design, other.rank) == ("a", 1, "b", 2)
     assert best.difference is None and not best.sure
@@ -53,7 +53,7 @@ def test_significance_follows_the_interval_of_the_difference() -> None:
     worse = [run_row("b", "p", year, 700.0 + 2 * year) for year in range(50)]
     noisy = [run_row("c", "p", year, 601.0 + 500 * (-1) ** year) for year in range(50)]
     by_name = {
-        s.design: s for s in downtime(rankings(tables(*rows, *worse, *noisy)), "p").standings
+        s.design: s for s in downtime(rankings(figures_of(*rows, *worse, *noisy)), "p").standings
     }
     assert by_name["b"].sure
     assert not by_name["c"].sure
@@ -69,29 +69,29 @@ def test_a_replication_that_one_design_did_not_finish_is_left_out() -> None:
         "status": "failed",
         "error": "x",
     }
-    assert downtime(rankings(tables(*rows)), "cloud").runs == len(COMMON_S) - 1
+    assert downtime(rankings(figures_of(*rows)), "cloud").runs == len(COMMON_S) - 1
     with pytest.raises(ValueError, match="no replication under cloud"):
-        rankings(tables(*[row for row in rows if row["replication"] == 1]))
+        rankings(figures_of(*[row for row in rows if row["replication"] == 1]))
 
 
 def test_a_ranking_that_changes_with_the_profile_is_reported() -> None:
     """If this fails, a review misses that the best design depends on the network."""
     rows = two_designs("lab", "a", "b", 5) + two_designs("cloud", "b", "a", 5)
-    (sentence,) = describe_ranking_changes(rankings(tables(*rows)))
+    (sentence,) = describe_ranking_changes(rankings(figures_of(*rows)))
     assert sentence == "downtime, min/year: a under lab, b under cloud"
-    assert describe_ranking_changes(rankings(tables(*two_designs("lab", "a", "b")))) == []
+    assert describe_ranking_changes(rankings(figures_of(*two_designs("lab", "a", "b")))) == []
 
 
 def test_pairing_reduces_the_variance() -> None:
     """If this fails, the benefit of common random numbers is not reported."""
-    best, other = downtime(rankings(tables(*two_designs("cloud", "a", "b"))), "cloud").standings
+    best, other = downtime(rankings(figures_of(*two_designs("cloud", "a", "b"))), "cloud").standings
     assert best.pairing_factor is None
     assert other.pairing_factor is not None and other.pairing_factor > 1000
 
 
 def test_a_dominated_design_is_not_on_the_pareto_front() -> None:
     """If this fails, a reviewer is shown a trade-off where there is none."""
-    results = rankings(tables(*two_designs("cloud", "a", "b")))
+    results = rankings(figures_of(*two_designs("cloud", "a", "b")))
     assert pareto_front(results, "cloud", {"a": 5, "b": 5}) == ["a"]
     assert pareto_front(results, "cloud", {"a": 5, "b": 4}) == ["a", "b"]
 

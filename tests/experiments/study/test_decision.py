@@ -10,6 +10,7 @@ import numpy as np
 import pytest
 
 import sengu
+from sengu.experiments.api.planning import StudyRequest
 from sengu.experiments.cli import main
 from sengu.experiments.commands.review.plan import plan_page
 from sengu.experiments.results.formatting import format_minutes
@@ -19,7 +20,7 @@ from sengu.experiments.study.analysis.paired_comparison import rankings
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.precision import GoalDistance
 from sengu.experiments.study.stopping import Look, Stopping
-from tests.support.run_rows import run_row, tables
+from tests.support.run_rows import figures_of, run_row
 from tests.validation.coverage.decisions import RISK, measure
 
 pytestmark = pytest.mark.usefixtures("few_trials")
@@ -65,7 +66,7 @@ def test_the_decision_is_stated_in_a_sentence() -> None:
     rows += [run_row("better", "lab", k, 60.0 * (k % 3)) for k in range(40)]
     reach = GoalDistance("worse", "lab", "downtime", 0.5, 40)
     stopping = Stopping(Decision("downtime"), (Look(40, (reach,)),))
-    assert describe_decisions(rankings(tables(*rows)), stopping) == [
+    assert describe_decisions(rankings(figures_of(*rows)), stopping) == [
         "better has less downtime than worse under lab, by 10 min a year (95 % CI 8 to 12 min).",
         "Decided after 40 years (sequential test, error rate 5 %).",
     ]
@@ -76,7 +77,7 @@ def test_an_undecided_comparison_reports_its_bounds() -> None:
     down = [(name, k, 60.0 * ((3 * k + 2 * (name == "b")) % 5)) for k in range(40) for name in "ab"]
     reach = GoalDistance("b", "lab", "downtime", 3.0, 40)
     open_ = Stopping(Decision("downtime"), (Look(40, (reach,)),), "years")
-    ranked = rankings(tables(*(run_row(name, "lab", k, s) for name, k, s in down)))
+    ranked = rankings(figures_of(*(run_row(name, "lab", k, s) for name, k, s in down)))
     (sentence,) = describe_decisions(ranked, open_)
     difference = ranked[0].standings[1].difference
     assert difference is not None and difference.low is not None and -5 < difference.low < 0
@@ -173,7 +174,8 @@ def test_run_rejects_conflicting_options(
 def test_a_review_page_quotes_an_equivalent_command() -> None:
     """If this fails, the command on the page would produce a different page."""
     designs = [sengu.design("sentinel-2-hosts"), "sentinel-3-hosts"]
-    plan = plan_page(designs, "no-faults", years=40, decide="writes-lost", worth=0.2, max_years=500)
+    request = StudyRequest(years=40, decide="writes-lost", worth=0.2, max_years=500)
+    plan = plan_page(designs, "no-faults", request)
     assert plan.study.precision == Decision("writes-lost", 0.2, 40, incidents=True)
     assert plan.command == (
         "sengu review sentinel-2-hosts sentinel-3-hosts --profile no-faults --years 40 --seed 0"

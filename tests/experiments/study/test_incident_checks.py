@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.api.planning import build_study
+from sengu.experiments.api.planning import StudyRequest, build_study
 from sengu.experiments.results.statistics.decision import distance_of_excess
 from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
@@ -150,7 +150,8 @@ def test_a_decision_pairs_the_incidents(tmp_path: Path) -> None:
     designs[1].write_text(LONE.replace("boot: 30s", "boot: 2min"), "utf-8")
     crash = "{fault: down, on: hosts, mtbf: 1y, mttr: {law: exponential, mean: 1h}}"
     profile = sengu.parse_profile(f"faults: {{crash: {crash}}}")
-    study = build_study(designs, profile, years=100, max_years=100, decide="downtime", worth=0.01)
+    request = StudyRequest(years=100, max_years=100, decide="downtime", worth=0.01)
+    study = build_study(designs, profile, request)
     with pytest.MonkeyPatch.context() as patch:
         # Leave the decision to the incidents.
         patch.setattr("sengu.experiments.study.decision.decision_distance", lambda *_: math.inf)

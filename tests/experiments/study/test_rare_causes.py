@@ -6,7 +6,12 @@ import numpy as np
 import pytest
 
 import sengu
-from sengu.experiments.api.planning import ADVANCED_OPTIONS, AdvancedOptions, build_study
+from sengu.experiments.api.planning import (
+    ADVANCED_OPTIONS,
+    AdvancedOptions,
+    StudyRequest,
+    build_study,
+)
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
 from sengu.experiments.study.execution import run_study
@@ -61,7 +66,7 @@ def test_a_comparison_waits_for_the_rare_causes() -> None:
     """If this fails, ten years would decide on short failovers alone, before any zone outage."""
     designs = ["patroni-2-sites", "patroni-3-sites"]
     before = ADVANCED_OPTIONS.set(AdvancedOptions(only_years=True))
-    study = build_study(designs, "cloud-2026", years=10, decide="downtime", max_years=10)
+    study = build_study(designs, "cloud-2026", StudyRequest(10, decide="downtime", max_years=10))
     ADVANCED_OPTIONS.reset(before)
     results = Results(run_study(study))
     assert results.decisions[0].startswith("Not decided after 10 years")

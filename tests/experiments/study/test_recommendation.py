@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from itertools import permutations, product
+from types import SimpleNamespace
+from typing import Any
 
 import pytest
 
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST, Metric
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WORST_YEAR, WRITES_LOST, Metric
 from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.results.summary import DesignSummary, Point
 from sengu.experiments.study.analysis.recommendation import (
     Recommendation,
     describe_leaders,
@@ -24,28 +26,38 @@ MARGIN = 5.0
 def apply_rule(
     means: Mapping[str, tuple[float, ...]], decided: Metric | None = None, needed: int | None = None
 ) -> Recommendation:
-    """Apply the rule to designs with these means of `METRICS`."""
+    """Apply the rule to designs with these means of `METRICS`, and optionally a bad year."""
 
-    def excess(metric: Metric, design: str, other: str) -> Interval | None:
-        if metric not in METRICS:
-            return None
-        more = means[design][METRICS.index(metric)] - means[other][METRICS.index(metric)]
+    def estimate(point: Point, metric: Metric) -> float:
+        return dict(zip((*METRICS, WORST_YEAR), means[point[0]], strict=False)).get(metric, 0.0)
+
+    def difference(metric: Metric, first: Point, second: Point, _: float) -> Interval | None:
+        more = estimate(first, metric) - estimate(second, metric)
         short = needed if metric == DOWNTIME else None
         interval = Interval(more, more - MARGIN, more + MARGIN, "", 40, 40, needed=short)
         return interval if more else None
 
-    return recommend(
-        [*means], excess, decided, lambda metric, design: means[design][METRICS.index(metric)]
-    )
+    figures: Any = SimpleNamespace(estimate=estimate, difference=difference)
+    return recommend(figures, [(design, "p") for design in means], decided)
 
 
 @pytest.mark.parametrize(
     ("means", "text"),
     [
         (
-            {"a": (10, 90, 90), "b": (11, 9, 9)},
-            "Take b: it has significantly less split brain and fewer writes lost than a, and no "
-            "headline metric is significantly worse. No significant difference in downtime.",
+            {"a": (11, 90, 90), "b": (10, 9, 9)},
+            "Take b: it has significantly less split brain and fewer writes lost than a. Not "
+            "significant, but it may have up to 4 min more downtime a year.",
+        ),
+        (
+            {"a": (10, 0, 90), "b": (14, 0, 9)},
+            "Trade-off: b has significantly fewer writes lost than a; a may have less downtime "
+            "than b (not significant).",
+        ),
+        (
+            {"a": (60, 0, 0, 215), "b": (50, 0, 0, 450)},
+            "Trade-off: a has significantly less downtime in a bad year than b; b has "
+            "significantly less downtime than a.",
         ),
         (
             {"a": (10, 9000, 0), "b": (50, 9, 0)},
@@ -55,7 +67,8 @@ def apply_rule(
         (
             {"a": (10, 0, 0), "b": (11, 0, 0), "c": (50, 0, 0)},
             "No recommendation: no headline metric differs significantly between a and b. "
-            "Significantly worse: c.",
+            "Ruled out: c, since a has significantly less downtime than c; b has significantly "
+            "less downtime than c.",
         ),
     ],
 )
@@ -141,3 +154,11 @@ def test_too_few_years_recommend_nothing() -> None:
     advice = apply_rule({"a": (10, 90, 0), "b": (11, 9, 0)}, needed=80)
     assert (advice.design, advice.outcome) == ("", "too few years")
     assert "about 80 needed" in advice.text
+
+
+def test_only_a_dominated_design_is_ruled_out() -> None:
+    """If this fails, a page rules out the design with the least downtime, for want of precision."""
+    advice = apply_rule({"fast": (10, 0, 90), "safe": (14, 0, 9), "poor": (30, 0, 90)})
+    assert advice.outcome == "trade-off"
+    dominating = [advice.list_dominating(design) for design in ("fast", "safe", "poor")]
+    assert dominating == [[], [], ["fast", "safe"]]

@@ -19,8 +19,9 @@ from sengu.experiments.study.analysis.sweep_conclusion import (
     conclude,
     format_conclusion_title,
 )
-from sengu.experiments.study.result import PAIRED_BY
+from sengu.experiments.study.analysis.whole_years import PAIRED_BY
 from sengu.sim.clock import YEAR_S
+from tests.support.given_years import given_years
 
 PINGS = "mysqlfailover.monitor.pings"
 ORDER = "names.consul-template.order"
@@ -52,7 +53,7 @@ def conclusion(
             for year, factor in enumerate(scatter)
         ]
     runs = pd.DataFrame(rows, columns=[*PAIRED_BY, DOWNTIME.column, SPLIT_BRAIN.column])
-    return conclude(runs, summaries, [DOWNTIME, SPLIT_BRAIN])
+    return conclude(given_years(runs, summaries), summaries, [DOWNTIME, SPLIT_BRAIN])
 
 
 def test_a_trade_off_names_both_sides() -> None:
@@ -104,8 +105,10 @@ def test_an_effect_in_every_year_outweighs_the_allowance_for_unseen_outages() ->
         for year, value in enumerate(minutes)
     ]
     runs = pd.DataFrame(rows, columns=[*PAIRED_BY, DOWNTIME.column])
-    assert conclude(runs, summaries, [DOWNTIME]).endswith("a year (in 20 of 20 paired years).")
-    title = format_conclusion_title(runs, summaries, [DOWNTIME])
+    assert conclude(given_years(runs, summaries), summaries, [DOWNTIME]).endswith(
+        "a year (in 20 of 20 paired years)."
+    )
+    title = format_conclusion_title(given_years(runs, summaries), summaries, [DOWNTIME])
     assert title == "Downtime rises 3-fold as x goes from 1s to 30s"
 
 

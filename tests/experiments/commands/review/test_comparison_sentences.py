@@ -13,17 +13,15 @@ from scipy.stats import binomtest
 
 from sengu.experiments.api.display import render_text
 from sengu.experiments.results.metrics import DOWNTIME, HARM
-from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.statistics.decision import CONFIDENCE, decision_distance
 from sengu.experiments.results.statistics.interval import UNKNOWN_RATES
-from sengu.experiments.results.tables import Tables, table_from_rows
 from sengu.experiments.study.analysis.comparison_table import (
     describe_decisions,
-    describe_typical_years,
+    describe_gaps,
     render_rankings,
 )
 from sengu.experiments.study.analysis.paired_comparison import (
-    NEEDED,
+    RANKED,
     Ranking,
     rankings,
 )
@@ -31,6 +29,7 @@ from sengu.experiments.study.analysis.verdict import SignTestCounts, verdicts
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.precision import GoalDistance
 from sengu.experiments.study.stopping import Look, Stopping
+from tests.support.given_years import given_years
 
 STUDIES = 20
 IN_YEARS = re.compile(r"(\w) has less downtime than (\w) in (\d+) of (\d+) years")
@@ -53,7 +52,7 @@ def years(rng: np.random.Generator) -> dict[str, Floats]:
 def make_runs(minutes: dict[str, Floats]) -> pd.DataFrame:
     """Return the runs table of such a study."""
     rows = [
-        {**dict.fromkeys(NEEDED, 0), "design": design, "profile": "p", "status": "ok",
+        {**{m.column: 0 for m in RANKED}, "design": design, "profile": "p", "status": "ok",
          "replication": year, "horizon_s": 365.25 * 86_400, "unserved_s": 60 * value}
         for design, values in minutes.items()
         for year, value in enumerate(values)
@@ -62,8 +61,7 @@ def make_runs(minutes: dict[str, Floats]) -> pd.DataFrame:
 
 
 def make_ranking(runs: pd.DataFrame) -> Ranking:
-    empty = {name: table_from_rows(name, []) for name in TABLES}
-    results = rankings(Tables(**{**empty, "runs": runs}))
+    results = rankings(given_years(runs))
     return next(ranking for ranking in results if ranking.metric == DOWNTIME)
 
 
@@ -77,7 +75,7 @@ def test_a_consistent_difference_is_never_called_undecided() -> None:
         runs = make_runs(minutes)
         ranking = make_ranking(runs)
         sentences = [winner.text() for winner in verdicts(ranking)]
-        best = " ".join(describe_typical_years([ranking], "p"))
+        best = " ".join(describe_gaps([ranking], "p"))
         marked = "(!)" in render_text([render_rankings([ranking], "p")]).partition("In brackets")[0]
         assert marked == ranking.standings[1].sure, best
         less = {"a": int((minutes["a"] < minutes["b"]).sum()),
@@ -105,8 +103,7 @@ def test_a_decision_is_marked_as_significant_in_the_table() -> None:
     for _ in range(STUDIES // 2):
         minutes = years(rng)
         runs = make_runs(minutes)
-        empty = {name: table_from_rows(name, []) for name in TABLES}
-        results = rankings(Tables(**{**empty, "runs": runs}), (), {DOWNTIME: CONFIDENCE})
+        results = rankings(given_years(runs), {DOWNTIME: CONFIDENCE})
         ranking = next(each for each in results if each.metric == DOWNTIME)
         best, other = ranking.standings
         goal = Decision("downtime")

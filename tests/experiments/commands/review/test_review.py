@@ -6,6 +6,7 @@ import pytest
 
 from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.api.designs import parse_design
+from sengu.experiments.api.planning import StudyRequest
 from sengu.experiments.commands.review.assumptions import (
     classify_source,
     list_profile_entries,
@@ -101,4 +102,4 @@ def test_assumptions_are_marked(source: str, mark: str) -> None:
 def test_a_sensitivity_needs_exactly_two_values(text: str) -> None:
     """If this fails, one or three values are accepted and their meaning is guessed."""
     with pytest.raises(ValueError, match=r"^sensitivity: "):
-        plan_page("sentinel-2-hosts", "no-faults", varied=[text])
+        plan_page("sentinel-2-hosts", "no-faults", StudyRequest(), varied=[text])

@@ -1,4 +1,4 @@
-"""The demo's conclusions, computed from the years that both designs finished."""
+"""Verdicts on two designs, computed from the years that both designs finished."""
 
 from __future__ import annotations
 
@@ -6,9 +6,18 @@ import re
 
 import pandas as pd
 
-from sengu.experiments.cli.demo import DESIGNS, draw_conclusions
+from sengu.experiments.results.metrics import DOWNTIME, FAILOVERS_FALSE
+from sengu.experiments.study.analysis.verdict import verdicts
+from tests.support.given_years import given_years
 
 YEAR_S = 365.25 * 86_400
+DESIGNS = ("moved", "never-moved")
+
+
+def draw_conclusions(table: pd.DataFrame) -> list[str]:
+    figures, points = given_years(table), [(design, "p") for design in DESIGNS]
+    rankings = (figures.rank(points, metric) for metric in (DOWNTIME, FAILOVERS_FALSE))
+    return [f"{verdict.text()}." for ranking in rankings for verdict in verdicts(ranking)]
 
 
 def runs(extra_s: float) -> pd.DataFrame:
@@ -36,7 +45,7 @@ def runs(extra_s: float) -> pd.DataFrame:
 
 def test_difference_is_reported_with_its_interval() -> None:
     """If this fails, an unpaired year, or the variance between years, would decide the answer."""
-    downtime, failovers, _ = draw_conclusions(runs(extra_s=3000.0))
+    downtime, failovers = draw_conclusions(runs(extra_s=3000.0))
     assert downtime.startswith(f"{DESIGNS[0]} has less downtime than {DESIGNS[1]}, by ")
     low, high = map(float, re.findall(r"CI ([\d.]+) to ([\d.]+) min", downtime)[0])
     assert low < 37.5 < high
@@ -44,7 +53,7 @@ def test_difference_is_reported_with_its_interval() -> None:
 
 
 def test_insignificant_difference_is_undecided() -> None:
-    """If this fails, the demo would claim a difference that the data do not show."""
+    """If this fails, a table would claim a difference that the data do not show."""
     few = runs(extra_s=3000.0)
     downtime, *_ = draw_conclusions(few[few["replication"].isin([0, 11])])
     pair = " and ".join(DESIGNS)

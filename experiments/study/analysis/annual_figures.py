@@ -1,0 +1,113 @@
+"""The interface to the annual figures of a study, whichever method has estimated them.
+
+`model_figures.py` implements it for the annual model, and `whole_years.py` for whole years. Tables,
+plots, pages, recommendations and exit codes read only this.
+"""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Iterable, Mapping, Sequence
+from types import MappingProxyType
+from typing import TYPE_CHECKING
+
+from sengu.experiments.results.metrics import WORST_YEAR, Metric
+from sengu.experiments.results.statistics.differences import difference_of_means
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.annual.harm import Floats
+    from sengu.experiments.results.statistics.interval import Interval
+    from sengu.experiments.results.summary import DesignSummary, Point
+    from sengu.experiments.study.analysis.paired_comparison import Ranking
+    from sengu.experiments.study.analysis.promise import Promise
+    from sengu.experiments.study.result import StudyResult
+
+
+class AnnualFigures(ABC):
+    """The annual figures of some points, in the units of their metrics."""
+
+    totals: Mapping[Point, YearlyTotal] = MappingProxyType({})
+    """The model's estimate of each point; empty for whole years."""
+
+    @property
+    def advice(self) -> str:
+        """What to do about too few years, as a sentence."""
+        return ""
+
+    @property
+    def has_few_years(self) -> bool:
+        """Whether the sample is too small to show most effects."""
+        return False
+
+    @property
+    @abstractmethod
+    def summaries(self) -> list[DesignSummary]:
+        """All metrics of each point."""
+
+    @abstractmethod
+    def estimate(self, point: Point, metric: Metric) -> Interval | None:
+        """Return a mean, the split-brain risk or the downtime of a bad year; None if unknown."""
+
+    def difference(
+        self, metric: Metric, first: Point, second: Point, confidence: float = 0.95
+    ) -> Interval | None:
+        """Return ``first`` minus ``second``, paired where possible; None if it is unknown.
+
+        ``p_any_high`` is set if the two points never differed.
+        """
+        if metric != WORST_YEAR:
+            return self._subtract(metric, first, second, confidence)
+        one, other = self.estimate(first, metric), self.estimate(second, metric)
+        if not (one and other) or None in (one.high, other.high) or one.estimate == other.estimate:
+            return None
+        return difference_of_means(one, other, confidence=confidence)
+
+    @abstractmethod
+    def _subtract(
+        self, metric: Metric, first: Point, second: Point, confidence: float
+    ) -> Interval | None: ...
+
+    @abstractmethod
+    def rank(
+        self, points: Sequence[Point], metric: Metric, confidence: float = 0.95
+    ) -> Ranking | None:
+        """Rank points of one profile; None if they have no finished year in common."""
+
+    def paired_years(self, points: Sequence[Point], metric: Metric) -> dict[str, Floats] | None:
+        """Return each design's value in the simulated years that all have finished, if any."""
+        return None
+
+    @abstractmethod
+    def check_slo(self, share: float, at_most: float) -> list[Promise]:
+        """Return each point's verdict on a monthly SLO that ``at_most`` of the months may miss."""
+
+    @abstractmethod
+    def sample_downtime(self, point: Point) -> Floats:
+        """Return a sorted sample of the downtime in one year or run."""
+
+    @abstractmethod
+    def mean_with_error(self, point: Point, metric: Metric) -> tuple[float, float]:
+        """Return a mean and its standard error; the mean is NaN if no run has finished."""
+
+    @abstractmethod
+    def split_downtime(self, by: str) -> pd.DataFrame:
+        """Return the downtime by "stage" or "cause"; see `downtime_by_stage`."""
+
+    @abstractmethod
+    def measure_stuck_shares(self) -> dict[Point, float]:
+        """Return the share of each point's downtime in which clients are stuck, if there is one."""
+
+    @abstractmethod
+    def describe_years(self) -> Iterable[str]:
+        """Describe what the means hide, such as a first year that differs from the others."""
+
+    @abstractmethod
+    def describe_method(self, result: StudyResult) -> Iterable[str]:
+        """Say why whole years replace the model, or where those of ``result`` contradict it."""
+
+    def to_json(self) -> list[dict[str, object]]:
+        """Return what each point has beyond the summary of its whole years."""
+        return []

@@ -1,0 +1,139 @@
+"""The annual figures of the model, which come from simulated incidents and drawn years."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import asdict, replace
+from functools import cached_property
+from typing import TYPE_CHECKING, Final
+
+import numpy as np
+
+from sengu.experiments.annual.estimate import YearlyTotal
+from sengu.experiments.annual.harm import Floats
+from sengu.experiments.annual.summary import HARMS, minutes_by_stage, summarise_year
+from sengu.experiments.results.downtime_breakdown import tabulate_parts
+from sengu.experiments.results.metrics import DOWNTIME, HARM, SPLIT_BRAIN_RISK, WORST_YEAR, Metric
+from sengu.experiments.results.statistics.differences import change_confidence
+from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.results.summary import DesignSummary, Point
+from sengu.experiments.results.summary_table import replace_infinities
+from sengu.experiments.study.analysis.annual_figures import AnnualFigures
+from sengu.experiments.study.analysis.annual_slo import estimate_slo
+from sengu.experiments.study.analysis.first_year import describe_escalation, describe_first_year
+from sengu.experiments.study.analysis.paired_comparison import Ranking, Standing
+from sengu.experiments.study.analysis.promise import Promise
+from sengu.experiments.study.result import StudyResult
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+_QUANTILES: Final = 1000
+"""The number of evenly spaced quantiles that stand for the drawn years in a plot."""
+
+
+class ModelFigures(AnnualFigures):
+    """The figures of some estimates; each is computed when it is needed."""
+
+    def __init__(self, totals: Mapping[Point, YearlyTotal], long_split_brain_s: float) -> None:
+        self.totals, self._long_s = totals, long_split_brain_s
+
+    @cached_property
+    def summaries(self) -> list[DesignSummary]:
+        return [summarise_year(*point, year, self._long_s) for point, year in self.totals.items()]
+
+    def estimate(self, point: Point, metric: Metric) -> Interval | None:
+        year = self.totals[point]
+        if metric == WORST_YEAR:
+            return year.distribution.quantile(0.95).scaled(1 / 60) if year.distribution else None
+        return year.risk(self._long_s) if metric == SPLIT_BRAIN_RISK else self._mean(point, metric)
+
+    def _mean(self, point: Point, metric: Metric) -> Interval:
+        return self.totals[point].interval_of(HARMS[metric.column]).scaled(1 / metric.scale)
+
+    def _subtract(
+        self, metric: Metric, first: Point, second: Point, confidence: float
+    ) -> Interval | None:
+        if metric == SPLIT_BRAIN_RISK:
+            excess = self.totals[second].risk_reduction(self.totals[first], self._long_s)
+        elif metric.column in HARMS:
+            excess = self.totals[second].reduction(HARMS[metric.column], self.totals[first])
+        else:
+            return None
+        is_zero = max(-(excess.low or 0.0), excess.high or 0.0) < 1e-9
+        excess = replace(excess.scaled(1 / metric.scale), p_any_high=1.0 if is_zero else None)
+        return change_confidence(excess, confidence)
+
+    def rank(self, points: Sequence[Point], metric: Metric, confidence: float = 0.95) -> Ranking:
+        means = {point: self._mean(point, metric) for point in points}
+        best, *others = sorted(points, key=lambda point: means[point].estimate)
+        standings = [Standing(best[0], 1, means[best], None, None)]
+        for rank, point in enumerate(others, start=2):
+            excess = self.difference(metric, point, best, confidence)
+            standings.append(Standing(point[0], rank, means[point], excess, None))
+        return Ranking(best[1], metric, 0, tuple(standings))
+
+    def check_slo(self, share: float, at_most: float) -> list[Promise]:
+        return [estimate_slo(point, year, share, at_most) for point, year in self.totals.items()]
+
+    def sample_downtime(self, point: Point) -> Floats:
+        years = self.totals[point].distribution
+        assert years is not None
+        return np.quantile(years.totals(), (np.arange(_QUANTILES) + 0.5) / _QUANTILES) / 60.0
+
+    def mean_with_error(self, point: Point, metric: Metric) -> tuple[float, float]:
+        figure = self.totals[point].figure_of(HARMS[metric.column])
+        return figure.value / metric.scale, np.sqrt(np.mean(figure.errors**2)) / metric.scale
+
+    def split_downtime(self, by: str) -> pd.DataFrame:
+        parts = {s.point: (self._split(s)[by], s.numbers[DOWNTIME.number]) for s in self.summaries}
+        return tabulate_parts(parts, by)
+
+    def _split(self, summary: DesignSummary) -> dict[str, dict[str, Interval]]:
+        stages = minutes_by_stage(self.totals[summary.point])
+        return {"cause": summary.unserved_minutes_by_cause, "stage": stages}
+
+    def measure_stuck_shares(self) -> dict[Point, float]:
+        return {
+            point: year.mean_of("stage:stuck") / down_s
+            for point, year in self.totals.items()
+            if (down_s := year.mean_of("down_s"))
+        }
+
+    def describe_years(self) -> Iterator[str]:
+        has_profiles = len({profile for _, profile in self.totals}) > 1
+        for (design, profile), year in self.totals.items():
+            name = design + f" under {profile}" * has_profiles
+            if text := f"{describe_first_year(year)} {describe_escalation(year)}".strip():
+                yield f"{name}: {text[0].lower()}{text[1:]}" if len(self.totals) > 1 else text
+
+    def describe_method(self, result: StudyResult) -> Iterator[str]:
+        for years in result.whole_years.summaries if result.has_years else ():
+            for metric in HARM:
+                ours, theirs = self._mean(years.point, metric), years.estimate(metric.number)
+                if theirs is None or theirs.low is None or theirs.high is None or theirs.needed:
+                    continue
+                is_lower = theirs.high < (ours.low or 0.0)
+                hint = "So few years can miss rare faults" if is_lower else "Check it with --years"
+                if is_lower or theirs.low > (ours.high or 0.0) + 1 / metric.scale:
+                    yield (
+                        f"The {years.runs:,} whole years of {years.design} contradict the estimate "
+                        f"of {metric.name}: {theirs.text(metric.format, brief=True)} against "
+                        f"{ours.text(metric.format, brief=True)}. {hint}."
+                    )
+
+    def to_json(self) -> list[dict[str, object]]:
+        def convert(values: Mapping[str, Interval]) -> dict[str, object]:
+            return {name: replace_infinities(asdict(value)) for name, value in values.items()}
+
+        return [
+            {
+                "design": summary.design,
+                "profile": summary.profile,
+                "incidents": summary.runs,
+                "long_split_brain_s": summary.long_split_brain_s,
+                "numbers": convert(summary.numbers),
+                **{f"unserved_minutes_by_{k}": convert(v) for k, v in self._split(summary).items()},
+            }
+            for summary in self.summaries
+        ]

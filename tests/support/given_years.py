@@ -1,0 +1,42 @@
+"""The annual figures of years that a test specifies, without a study on disk."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from sengu.experiments.figures.ccdf import collect_downtime, plot_exceedance
+from sengu.experiments.figures.labels import describe_summaries
+from sengu.experiments.results.metrics import WORST_YEAR
+from sengu.experiments.results.statistics.quantiles import quantile
+from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.study.analysis.whole_years import WholeYears
+from sengu.experiments.study.result import StudyResult
+
+if TYPE_CHECKING:
+    import pandas as pd
+    from matplotlib.axes import Axes
+
+
+def given_years(runs: pd.DataFrame, summaries: Sequence[DesignSummary] = ()) -> WholeYears:
+    """Return the figures of these runs; by default their summaries have no metrics."""
+    figures = WholeYears(StudyResult(Path(), 0))
+    finished = (runs["status"] == "ok").groupby([runs["design"], runs["profile"]], sort=False).sum()
+    figures.runs = runs
+    figures.summaries = [*summaries] or [
+        DesignSummary(*point, count, 0, count, "year", 0) for point, count in finished.items()
+    ]
+    return figures
+
+
+def plot_years(runs: pd.DataFrame, ax: Axes, seed: int | None = None, grow: bool = False) -> Axes:
+    """Draw the distribution of the downtime in these runs."""
+    figures = given_years(runs)
+    summaries = [
+        replace(s, numbers={WORST_YEAR.number: quantile(figures.sample_downtime(s.point), 0.95)})
+        for s in figures.summaries
+    ]
+    downtime = collect_downtime(figures, summaries)
+    return plot_exceedance(downtime, ax, describe_summaries(summaries, seed), grow)
