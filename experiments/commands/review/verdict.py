@@ -178,8 +178,7 @@ def _compare_designs(review: Review) -> Verdict:
             return Verdict(title, [*reasons, *_describe_choices(review, leads)])
     elif is_trade_off:
         leads = _find_leads(review, names)
-        sides = ", or ".join(metrics[0].less for metrics in leads.values())
-        title = f"A trade-off: {sides if len(leads) == 2 else 'no design is best in every respect'}"
+        title = f"A trade-off: {_describe_sides(review)}"
         if len(leads) == len(names):
             return Verdict(title, [*_describe_choices(review, leads)])
     else:
@@ -191,6 +190,16 @@ def _compare_designs(review: Review) -> Verdict:
         for profile, advice in recommendations.items()
     ]
     return Verdict(title, lines)
+
+
+def _describe_sides(review: Review) -> str:
+    """Name the main advantage of each of two designs."""
+    advice, *other_profiles = review.recommendations.values()
+    if other_profiles or len(review.designs) > 2:
+        return "no design is best in every respect"
+    sides = [wins[0].less for wins in advice.decisive.values() if wins]
+    open_sides = (wins for pair, wins in advice.possible.items() if not advice.decisive[pair])
+    return ", or ".join([*sides, *(f"perhaps {wins[0].less}" for wins in open_sides)])
 
 
 def _find_leads(review: Review, names: Sequence[str]) -> dict[str, list[Metric]]:

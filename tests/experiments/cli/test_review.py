@@ -140,7 +140,7 @@ def test_every_picture_has_alt_text(text: str) -> None:
 def test_several_designs_get_a_recommendation(text: str) -> None:
     """If this fails, the top of the page does not say which design to choose."""
     title = read(text).words("h1")
-    assert re.match(r"Take “|No design is better|The simulation does not", title)
+    assert re.match(r"Take “|A trade-off: less .*, or |The simulation does not", title)
     front = extract_main_text(text)
     assert front.count("availability downtime a year split-brain risk lost writes a year") == 1
     assert "deck-redis 5 hosts; Redis with Sentinel and Consul" in front
