@@ -25,6 +25,7 @@ from sengu.experiments.spec.completion import Assumption, assumption_comments, f
 from sengu.experiments.spec.load import read_spec
 from sengu.experiments.spec.positions import Place, locate, root_place
 from sengu.experiments.spec.profile import ProfileSpec
+from sengu.experiments.spec.safeguards import assumed_safeguards
 from sengu.experiments.spec.shipped import Kind, shipped
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.aliases import unlisted
@@ -232,7 +233,7 @@ class Design(Loaded[DesignSpec]):
 
     def remarks(self) -> Iterator[str]:
         """Yield a note on the assumed defaults, and one for each value that is not simulated."""
-        if assumed := format_assumptions(self.assumptions):
+        if assumed := describe_assumptions(self):
             yield f"note: defaults assumed for {self.name}: {assumed}"
         yield from (f"note: {text}" for text in dict.fromkeys(self.spec.fixed_failover_notes))
 
@@ -240,10 +241,16 @@ class Design(Loaded[DesignSpec]):
         """Render the topology diagram of the review page."""
         from sengu.experiments.figures.drawings.html import drawing_html
 
-        assumed = format_assumptions(self.assumptions)
+        assumed = describe_assumptions(self)
         note = f"<p><small>Assumed: {escape(assumed)}</small></p>" if assumed else ""
         heading = ": ".join(dict.fromkeys((self.name, get_display_title(self))))
         return drawing_html(heading, self.spec) + note
+
+
+def describe_assumptions(design: Design) -> str:
+    """Return the assumed times, rates and safeguards of a design on one line."""
+    names = (safeguard.name for safeguard in assumed_safeguards(design.spec, design.assumptions))
+    return ", ".join(filter(None, (format_assumptions(design.assumptions), *names)))
 
 
 def get_display_title(design: Design) -> str:

@@ -7,6 +7,7 @@ consequences.py      the effects of a fault in one trial
 table.py             the FMEA table; wording.py: its cells
 findings.py          the ranked findings; exposure.py: the rate of each fault
 verdict.py           what the design survives, and its worst fault
+safeguards.py        what the verdict owes to assumed safeguards
 clauses.py           describes a fault and its effect
 placements.py        where the master runs after a failover
 candidates.py        the changes that may fix a finding; options.py: those of single options

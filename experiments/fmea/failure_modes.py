@@ -127,6 +127,15 @@ def quick_restarts(design: DesignSpec, faults: Iterable[FailureMode]) -> Iterato
             yield FailureMode(name, (order,), script, passes=True, delays_ns=RACE_DELAYS_NS)
 
 
+def lasting_stops(design: DesignSpec, processes: Sequence[str]) -> list[FailureMode]:
+    """Return the faults in which a process stops, and no supervisor starts it again."""
+    names = list_targets(design)
+    return [
+        _build_mode("down", process, LASTING, names, BEGINS_NS, REPAIRED_NS)
+        for process in processes
+    ]
+
+
 def _operations(design: DesignSpec, names: TargetNames) -> Iterator[FailureMode]:
     """Yield the routine operations on whole data stores; a managed database has none.
 

@@ -48,11 +48,13 @@ SITE: Final = "site1"
 class Rule(NamedTuple):
     """The default of a key, as a value or a function of the design, with an optional reason.
 
-    A value of None means that nothing is assumed.
+    A value of None means that nothing is assumed. ``shown`` describes a typical value that is not
+    a plain word, for the reference.
     """
 
     value: Any
     reason: str = ""
+    shown: str = ""
 
     def evaluate(self, context: BlockContext) -> Any:
         """Return the default for the given block."""
@@ -473,42 +475,71 @@ REQUIRED: Final[Rules] = {
 """Defaults for required keys, by the spec of their block, in order of evaluation."""
 
 TYPICAL: Final[Rules] = {
-    DesignSpec: {"operator": Rule(_manual_operator, "because no program promotes a replica")},
+    DesignSpec: {
+        "operator": Rule(
+            _manual_operator,
+            "because no program promotes a replica",
+            "one who promotes a replica, if no program does",
+        )
+    },
     MySqlSpec: {
-        "version": Rule(_mysql_version),
+        "version": Rule(_mysql_version, shown="`8.4` with Orchestrator or ProxySQL, else `5.7`"),
         "read-only": Rule(
             lambda context: "yes" if _relies_on_read_only(context) else None,
             "so that only the source writes",
+            "`yes` with Orchestrator or ProxySQL",
         ),
     },
-    MonitorSpec: {"version": Rule(_monitor_version)},
+    MonitorSpec: {"version": Rule(_monitor_version, shown="`1.6.5` with MySQL 5.7")},
     NetworkSpec: {
         "unreachable-hosts": Rule(
             lambda context: "reported-in-site" if context.block_at("mysqlfailover") else None,
             "so mysqlfailover needs 1 to 2 min for a dead host at its site, and 16 min elsewhere",
+            "`reported-in-site` with mysqlfailover",
         )
     },
     PostgresqlSpec: {
         "restart": Rule(
-            lambda context: None if _has_own_manager(context) else RESTART_DELAY, "as systemd does"
+            lambda context: None if _has_own_manager(context) else RESTART_DELAY,
+            "as systemd does",
+            f"`{RESTART_DELAY}`, unless a manager starts the server",
         ),
-        **{key: Rule(_cnpg_wal_timeout, "as CloudNativePG sets it") for key in _WAL_TIMEOUTS},
+        **{
+            key: Rule(_cnpg_wal_timeout, "as CloudNativePG sets it", "`5s` with CloudNativePG")
+            for key in _WAL_TIMEOUTS
+        },
     },
     PatroniSpec: {
-        "postgresql": Rule({"use-pg-rewind": "yes"}, "as in most configurations"),
+        "postgresql": Rule(
+            {"use-pg-rewind": "yes"},
+            "as in most configurations",
+            "`use-pg-rewind: yes`, if this whole block is omitted",
+        ),
     },
     HttpCheckSpec: {"interval": Rule(PAGE["interval"])},
-    NamesSpec: {"consul-template": Rule({})},
+    NamesSpec: {"consul-template": Rule({}, shown="a block with its defaults")},
     ListenSpec: {
-        "check": Rule(_master_check, "only the master passes"),
+        "check": Rule(
+            _master_check,
+            "only the master passes",
+            "`tcp-check` for Redis, and `httpchk` for other data stores",
+        ),
         "on-marked-down": Rule(
             lambda context: "shutdown-sessions" if _master_check(context) else None,
             "as in Patroni's example, haproxy.cfg",
+            "`shutdown-sessions` for a data store; `null` turns it off",
         ),
     },
-    VrrpInstanceSpec: {"track-script": Rule(_track_script)},
+    VrrpInstanceSpec: {
+        "track-script": Rule(
+            _track_script, shown="one for an HAProxy on the same hosts; `{}` turns it off"
+        )
+    },
     ApplicationGroupSpec: {
-        "traffic": Rule(lambda context: "internal" if context.name in context.called else None)
+        "traffic": Rule(
+            lambda context: "internal" if context.name in context.called else None,
+            shown="`internal` if another application calls it",
+        )
     },
 }
 """Defaults for optional keys that most deployments set; see also `typical_defaults`."""

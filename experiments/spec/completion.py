@@ -28,13 +28,6 @@ Path = tuple[str, ...]
 
 _QUANTITY: Final = re.compile(r"[0-9.]+([a-z]+|/s)")
 
-_SAFEGUARDS: Final = {
-    "track-script": "a track-script for HAProxy",
-    "on-marked-down": "on-marked-down shutdown-sessions",
-    "unreachable-hosts": "unreachable-hosts reported-in-site",
-}
-"""Descriptions of safeguards by key. Assuming one hides a weakness if the real system lacks it."""
-
 _TITLE_PATH: Final = ("title",)
 """The path of the title. It affects no result, so a design that omits it is still complete."""
 
@@ -136,13 +129,16 @@ def assumption_comments(assumptions: Iterable[Assumption]) -> dict[Path, str]:
 
 
 def format_assumptions(assumptions: Iterable[Assumption]) -> str:
-    """Format the assumed times, rates and safeguards on one line: `boot 2min, read-timeout 1s`."""
+    """Format the assumed times and rates on one line: `boot 2min, read-timeout 1s`."""
     values = [
         pair for assumption in assumptions for pair in leaves(assumption.path, assumption.value)
     ]
-    numbers = (f"{path[-1]} {value}" for path, value in values if _QUANTITY.fullmatch(str(value)))
-    safeguards = (text for path, _ in values for key, text in _SAFEGUARDS.items() if key in path)
-    return ", ".join(dict.fromkeys([*numbers, *safeguards]))
+    timings = (
+        f"{path[-1]} {value}"
+        for path, value in values
+        if _QUANTITY.fullmatch(str(value)) or path[-1] == "unreachable-hosts"
+    )
+    return ", ".join(dict.fromkeys(timings))
 
 
 def leaves(path: Path, value: Any) -> Iterator[tuple[Path, Any]]:

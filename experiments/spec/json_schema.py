@@ -17,7 +17,7 @@ from pydantic.json_schema import GenerateJsonSchema, JsonSchemaValue, NoDefault
 from pydantic_core import SchemaError, SchemaSerializer
 from pydantic_core.core_schema import CoreSchema, ModelSchema, WithDefaultSchema
 
-from sengu.experiments.spec.assumptions import REQUIRED, Rule
+from sengu.experiments.spec.assumptions import REQUIRED, Rule, typical_defaults
 from sengu.experiments.spec.resolved import distribution_to_mapping
 from sengu.experiments.spec.short_forms import HOST_LIST_TABLES
 from sengu.models.base.spec.base import StrictModel
@@ -68,7 +68,17 @@ class _FileSchemaGenerator(GenerateJsonSchema):
             if text := field.description or docstrings.get(name):
                 block["properties"][field.alias or name]["description"] = text
         _describe_assumed(block, REQUIRED.get(model, {}))
+        for key, rule in typical_defaults(model).items():
+            if key not in REQUIRED.get(model, {}):
+                _describe_typical(block["properties"][key], rule)
         return block
+
+
+def _describe_typical(field: JsonSchemaValue, rule: Rule) -> None:
+    """Document the value that a short design gets instead of the key's own default."""
+    meaning, marker, default = field["description"].partition(" Default: ")
+    value = rule.shown or f"`{rule.value}`"
+    field["description"] = f"{meaning} A short design assumes {value}.{marker}{default}"
 
 
 def _describe_assumed(block: JsonSchemaValue, rules: Mapping[str, Rule]) -> None:

@@ -14,6 +14,7 @@ from sengu.experiments.spec.catalogue import Document, find, is_path
 from sengu.experiments.spec.completion import format_assumptions
 from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.spec.profile import ProfileSpec
+from sengu.experiments.spec.safeguards import assumed_safeguards
 from sengu.experiments.spec.shipped import Kind, shipped
 from sengu.experiments.spec.yaml_document import parse_document
 from sengu.models.assembly.configs.reading import ForeignFileError
@@ -36,7 +37,13 @@ def describe_document(source: str) -> tuple[str, Design | None]:
     assumed = format_assumptions(design.assumptions)
     summary = f"design {document.name}, {_describe_design(design.spec)}"
     summary += f"\n    {design.read_as}" * bool(design.read_as)
-    return f"{summary}\n    assumed: {assumed}" if assumed else summary, design
+    summary += f"\n    assumed: {assumed}" * bool(assumed)
+    for safeguard in assumed_safeguards(design.spec, design.assumptions):
+        summary += (
+            f"\n    assumed safeguard: {safeguard.name} (not the program's default; "
+            f"if you lack it, write {safeguard.key}: {safeguard.absent})"
+        )
+    return summary, design
 
 
 def document_of(source: str) -> Document:

@@ -36,6 +36,7 @@ from sengu.experiments.fmea.findings import (
     rank_findings,
 )
 from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
+from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.survey import (
     FaultOutcome,
     select_compounding_pairs,
@@ -331,9 +332,12 @@ class Faults(Rows):
             return rank_findings(
                 self.design.spec, choose_profile(self.design, None).spec, self.outcomes
             )
-        evaluator = FixEvaluator(self.design, map, self.outcomes, lasts_ns=self._lasts_ns)
-        ranked = find_weaknesses(evaluator, self.outcomes)
-        return [*complete_findings(ranked[:SHOWN], evaluator), *ranked[SHOWN:]]
+        ranked = find_weaknesses(self._evaluator, self.outcomes)
+        return [*complete_findings(ranked[:SHOWN], self._evaluator), *ranked[SHOWN:]]
+
+    @cached_property
+    def _evaluator(self) -> FixEvaluator:
+        return FixEvaluator(self.design, map, self.outcomes, lasts_ns=self._lasts_ns)
 
     def json(self) -> object:
         """Return the rows. ``fixes`` lists the fixes of the findings that include the fault."""
@@ -418,6 +422,8 @@ class Faults(Rows):
         yield from format_paragraph(
             [design_verdict(self.design.spec, self.outcomes, self.findings).text]
         )
+        if not self._has_pairs:
+            yield from format_paragraph([*describe_safeguards(self._evaluator)])
         for index, finding in enumerate(self.findings[:count]):
             yield from format_finding(index + 1, finding)
             if index < SHOWN:

@@ -15,6 +15,7 @@ from sengu.experiments.commands.faults.answer import Faults, analyse_design
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
+from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.table import format_finding, format_fix, format_other_findings
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.results.formatting import (
@@ -96,6 +97,7 @@ class FirstLook:
             findings = find_weaknesses(evaluator, faults.outcomes)
             emit(design_verdict(spec, faults.outcomes, findings).text)
             try:
+                emit(*describe_safeguards(evaluator))
                 with show_annual_progress() as progress:
                     year = estimate_year(spec, profile, on_progress=progress, map_over=map_over)
                 evaluator.reuse_baseline(year)

@@ -9,6 +9,7 @@ from datetime import UTC, datetime
 from functools import cache
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.api.designs import describe_assumptions
 from sengu.experiments.api.evidence import list_systems_used
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.commands.review import annual_figures, appendix, assumptions, charts, verdict
@@ -21,7 +22,6 @@ from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.fmea.table import finding_command
 from sengu.experiments.results.formatting import format_odds, format_seconds
 from sengu.experiments.results.wrapping import keep_units_attached
-from sengu.experiments.spec.completion import format_assumptions
 from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.analysis.promise import format_exact_percent
 from sengu.experiments.study.version import program_version, source_digest
@@ -45,7 +45,7 @@ _HELPERS: Final = {
     "find_deciding_fix": find_deciding_fix,
     "format_odds": format_odds,
     "format_seconds": format_seconds,
-    "format_assumptions": format_assumptions,
+    "describe_assumptions": describe_assumptions,
     "finding_command": finding_command,
     "paid_hosts": list_paid_hosts,
     "pluralise": pluralise,

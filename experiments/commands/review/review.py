@@ -20,6 +20,7 @@ from sengu.experiments.fmea.contrast import QUOTED
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
+from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.experiments.study.analysis.model_figures import ModelFigures
@@ -172,6 +173,8 @@ def _review_design(
     evaluator = FixEvaluator(design, map, outcomes, profile=profile)
     findings = find_weaknesses(evaluator, outcomes)
     verdict = design_verdict(spec, outcomes, findings)
+    survives = " ".join((verdict.survives, *describe_safeguards(evaluator)))
+    verdict = verdict._replace(survives=survives)
     print_status(f"{name}: {verdict.text}")
     chains = preview(spec, plan.design_arguments[name], study.seed)
     return DesignReview(spec, outcomes, findings, verdict, chains), evaluator

@@ -1,0 +1,61 @@
+"""What a verdict owes to assumed safeguards: the single faults, simulated without each one."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from sengu.experiments.fmea.clauses import describe_effect
+from sengu.experiments.fmea.evaluator import (
+    FixEvaluator,
+    Scenario,
+    summarise_regressions,
+    worsened_harm,
+)
+from sengu.experiments.fmea.failure_modes import lasting_stops
+from sengu.experiments.fmea.survey import survey_with
+from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.spec.safeguards import assumed_safeguards
+from sengu.models.base.system import ProposedChange
+from sengu.models.haproxy.system import HAPROXY
+
+
+def describe_safeguards(evaluator: FixEvaluator) -> Iterator[str]:
+    """Yield remarks that name the assumed safeguards, with what happens without each."""
+    design, minor = evaluator.design, []
+    for safeguard, settings in assumed_safeguards(design.spec, design.assumptions).items():
+        if regressions := evaluator.regressions(ProposedChange(safeguard.name, settings)):
+            effect = summarise_regressions(regressions)
+        else:
+            effect = _describe_stop(evaluator, settings) if safeguard.key == "track-script" else ""
+        if effect:
+            yield f"This assumes {safeguard.name} (off by default). Without it, {effect}."
+        else:
+            minor.append(safeguard.name)
+    if minor:
+        absent = "it" if len(minor) == 1 else "any one of them"
+        yield (
+            f"This assumes {join_words(minor, 'and')} (off by default). "
+            f"Without {absent}, no single fault is much worse."
+        )
+
+
+def _describe_stop(evaluator: FixEvaluator, settings: tuple[str, ...]) -> str:
+    """Describe an HAProxy that stays down, if the overrides make that worse.
+
+    The table of single faults lacks this one, since a supervisor restarts a crashed process.
+    """
+    design, changed = evaluator.design.spec, evaluator.build(Scenario(settings))
+    assert changed is not None
+    faults = lasting_stops(design, design.processes_of(HAPROXY))
+    before, after = (
+        {
+            outcome.fault: outcome
+            for outcome in survey_with(evaluator.map_over, spec, faults, evaluator.seeds)
+        }
+        for spec in (design, changed)
+    )
+    for fault in (mode.name for mode in faults):
+        if harm := worsened_harm(before[fault], after[fault]):
+            effect = describe_effect(after[fault], harm)
+            return f"when haproxy on {fault.partition('@')[2]} stops and stays down, {effect}"
+    return ""

@@ -1,0 +1,59 @@
+"""Assumed safeguards: settings that a short design gets, but the real program lacks by default.
+
+Such an assumption hides a weakness if the user's system has the program's default.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from sengu.experiments.spec.completion import Assumption, leaves
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.design.design import DesignSpec
+
+
+class Safeguard(NamedTuple):
+    """A safeguard: its design block and key, its name in the output, and its value if absent."""
+
+    block: str
+    key: str
+    name: str
+    absent: str
+
+
+_CLUSTERCHECK: Final = Safeguard("haproxy", "check", "HAProxy's clustercheck", "connect")
+"""A safeguard only with Galera. With other stores, the check is how HAProxy finds the master."""
+
+SAFEGUARDS: Final = (
+    Safeguard("haproxy", "on-marked-down", "HAProxy's on-marked-down shutdown-sessions", "null"),
+    _CLUSTERCHECK,
+    Safeguard("keepalived", "track-script", "keepalived's track-script for HAProxy", "{}"),
+    Safeguard("patroni", "use-pg-rewind", "Patroni's use-pg-rewind", "no"),
+    Safeguard("mysql", "read-only", "read-only in the MySQL source's option file", "replicas"),
+)
+
+
+def assumed_safeguards(
+    design: DesignSpec, assumptions: Iterable[Assumption]
+) -> dict[Safeguard, tuple[str, ...]]:
+    """Return the safeguards among the assumptions, each with the overrides that remove it."""
+    paths = [path for assumed in assumptions for path, _ in leaves(assumed.path, assumed.value)]
+    overrides = {
+        safeguard: dict.fromkeys(
+            f"{'.'.join(path[: path.index(safeguard.key, 2) + 1])}={safeguard.absent}"
+            for path in paths
+            if path[0] == safeguard.block and safeguard.key in path[2:]
+            if safeguard != _CLUSTERCHECK or _is_galera_check(design, path)
+        )
+        for safeguard in SAFEGUARDS
+    }
+    return {safeguard: (*settings,) for safeguard, settings in overrides.items() if settings}
+
+
+def _is_galera_check(design: DesignSpec, path: tuple[str, ...]) -> bool:
+    match path:
+        case (_, proxy, "listen", section, "check"):
+            return design.haproxy[proxy].listen[section].of in design.galera
+    return False
