@@ -328,3 +328,14 @@ def test_version_applies_to_every_kind_of_redis(capsys: pytest.CaptureFixture[st
         assert "version: 5.0.9" in capsys.readouterr().out
         main(["design", *files, "--version", "valkey=8.0.1"])
         assert "version: valkey-8.0.1" in capsys.readouterr().out
+
+
+def test_a_role_with_only_a_monitor_says_what_to_pass(capsys: pytest.CaptureFixture[str]) -> None:
+    """If this fails, the user would not learn that Orchestrator's settings went unchecked."""
+    Path("role").mkdir()
+    Path("role/inventory").write_text("[managers]\nadmin1\n")
+    Path("role/site.yml").write_text(
+        "- hosts: managers\n  tasks:\n    - service: {name: orchestrator, state: started}\n"
+    )
+    code, _, err = run_check(capsys, "role")
+    assert (code, "such as Orchestrator, pass the rendered file" in err) == (2, True)
