@@ -25,7 +25,7 @@ from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.profile import DAY_NS, ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.effects import site_fault_stream
-from sengu.sim.clock import FOREVER_NS, to_seconds
+from sengu.sim.clock import FOREVER_NS, YEAR_NS, to_seconds
 from sengu.sim.process_lock import exclusive
 
 _SETTLING_NS: Final = 7 * DAY_NS
@@ -37,6 +37,9 @@ Time alone would not do, since an operator's delay has a heavy tail.
 
 _NEVER_NS: Final = FOREVER_NS // 2
 """A timer that is further away stands for no timeout at all, and does not keep a world busy."""
+
+_MAX_FAULT_NS: Final = 100 * YEAR_NS
+"""Heuristic: a fault that lasts ten service lives is a state of the design, and no incident."""
 
 _GAP_NS: Final = (DAY_NS, 13 * DAY_NS)
 """Heuristic: the range of the time between two incidents. It randomises the timers' phases."""
@@ -174,7 +177,9 @@ def simulate(incident: Incident) -> Outcome:
     if second:
         run.kernel.run_until(start_ns + second[0])
         _inject(run, stage.sources, second[1])
-    while run.world.board.active and run.kernel.next_due_ns() is not None:
+    while run.world.board.active and (due_ns := run.kernel.next_due_ns()) is not None:
+        if due_ns > start_ns + _MAX_FAULT_NS:
+            raise NotIntegrable("some faults last for more than a century")
         run.kernel.step()
     active_s = to_seconds(run.kernel.now - start_ns)
     if second:

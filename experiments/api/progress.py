@@ -292,9 +292,9 @@ class _EstimatePrinter:
             return True
         least_s, most_s = sorted((left_s, max(self._end_s - now_s, 0.0)))
         differs = most_s - least_s > _MIN_ANNOUNCED_S and most_s > _CHANGE_FACTOR * least_s
-        return differs and now_s - self._announced_s > max(
-            _MIN_ANNOUNCED_S, (now_s - self._started_s) / 4
-        )
+        # The pauses double, so even a long job prints few lines.
+        pause_s = max(2 * _MIN_ANNOUNCED_S, self._announced_s - self._started_s)
+        return differs and now_s - self._announced_s > pause_s
 
 
 class _NotebookProgressBar:

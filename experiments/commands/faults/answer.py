@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager
-from functools import cached_property, partial
+from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
@@ -226,9 +226,10 @@ def estimate_yearly_faults(
     ).points  # reports faults that do not fit
     for warning in describe_frequent_faults(point):
         print_status(f"note: {warning}")
-    with show_annual_progress() as progress, worker_map(processes if dask else 1, dask) as map_over:
-        estimate = partial(estimate_year, profile=rates.spec, seed=first, on_progress=progress)
-        (year,) = map_over(estimate, [design.spec])
+    with show_annual_progress() as progress, worker_map(processes, dask, short=True) as map_over:
+        year = estimate_year(
+            design.spec, rates.spec, first, on_progress=progress, map_over=map_over
+        )
     return YearlyFaults(design, rates, year)
 
 

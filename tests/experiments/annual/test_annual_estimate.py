@@ -215,6 +215,12 @@ def test_the_fallback_takes_fewer_years_of_very_frequent_faults() -> None:
     assert year.fallback and year.sample_size == 5
 
 
+def test_a_fault_of_centuries_falls_back() -> None:
+    """Its end would lie beyond the range of the simulator's random streams."""
+    year = estimate(ONE_WAY, profile(gone=fault("down", ["b"], "1000y", "500y")), rough=True)
+    assert "century" in year.fallback
+
+
 def test_a_rare_fault_with_memory_is_integrated() -> None:
     """The fallback would meet a fault that occurs every 50 years twice, or never."""
     flood = fault("isolate", ["db"], "1y", "5h") | {"every": "50y"}

@@ -56,7 +56,7 @@ def test_pipe_gets_a_new_estimate_after_a_slowdown(
     first, *others = capsys.readouterr().err.splitlines()
     assert first == "sengu: 1,000 runs, about 1.5 min"
     assert 1 <= len(others) <= 3
-    assert others[-1] == "sengu: about 5.2 min left"
+    assert others[-1] == "sengu: about 5.1 min left"
 
 
 def test_terminal_shows_interim_faults(
