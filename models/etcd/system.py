@@ -23,7 +23,7 @@ ETCD: Final = System(
         "measurements.",
     ),
     faults=FaultCoverage(simulated="loss", unmodelled="delay slow fsync stall latent"),
-    omits="Learners, snapshots, compaction, quotas and a slow disk are left out.",
+    omits="Learners, snapshots, compaction, quotas and a slow or stalled disk are left out.",
     process="etcd",
     selector="etcd",
     package="etcd-server",

@@ -49,11 +49,12 @@ GALERA: Final = System(
         "Galera",
         Level.PREDICTED,
         "The write outage after a crash and restart on 26.4.23 was predicted in 11 of 12 trials "
-        "with new timeouts. Merge and state transfer times are fitted.",
+        "with new timeouts. Merge and state transfer times are fitted; disk stalls are unmeasured.",
     ),
     faults=FaultCoverage(simulated="slow stall", unmodelled="loss delay fsync latent"),
     omits=(
-        "Conflicts between writes of several nodes, flow control, full state transfers (SST), load "
+        "Conflicts between writes of several nodes, flow control under load, full state transfers "
+        "(SST) "
         "and locks are left out; a write may still commit after its client times out."
     ),
     process="mysql",

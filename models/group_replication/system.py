@@ -60,7 +60,7 @@ GROUP_REPLICATION: Final = System(
         Level.PREDICTED,
         "Elections and expulsions after hangs on 8.4.2 were predicted within 0.5 s. Rejoining "
         "after a crash was often later than predicted. Start-up, recovery and TCP backoff are "
-        "fitted.",
+        "fitted; disk stalls are unmeasured.",
     ),
     faults=FaultCoverage(simulated="slow stall latent", unmodelled="loss delay fsync"),
     omits=(

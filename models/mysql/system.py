@@ -139,7 +139,7 @@ MYSQL: Final = System(
         "MySQL",
         Level.PREDICTED,
         "Lost writes and semi-synchronous waits in failovers of 5.7.20 were predicted and then "
-        "measured. Replication lag and crash recovery times are assumed.",
+        "measured, as were disk stalls. Replication lag and crash recovery times are assumed.",
     ),
     faults=FaultCoverage(simulated="loss delay slow stall latent", unmodelled="fsync"),
     omits=(

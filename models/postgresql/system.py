@@ -39,7 +39,7 @@ POSTGRESQL: Final = System(
     evidence=Evidence(
         "PostgreSQL",
         Level.PREDICTED,
-        "Writes lost in fault sequences were simulated first, then measured on PostgreSQL 15.18.",
+        "Lost writes and disk stalls were simulated first, then measured on PostgreSQL 15.",
     ),
     faults=FaultCoverage(simulated="delay slow stall latent", unmodelled="loss fsync"),
     omits="WAL archives, logical replication, load and locks are left out.",

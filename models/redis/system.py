@@ -100,7 +100,8 @@ REDIS: Final = System(
     evidence=Evidence(
         "Redis",
         Level.PREDICTED,
-        "Writes lost in fault sequences were simulated first, then measured on Redis 7.0.15.",
+        "Writes lost in fault sequences were simulated first, then measured on Redis 7.0.15. "
+        "Disk stalls are fitted.",
     ),
     faults=FaultCoverage(simulated="loss delay slow stall latent", unmodelled="fsync"),
     omits="Cluster mode, WAIT, memory limits, eviction and scripts are left out.",
