@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import Final, Literal
 
+from sengu.models.application.balancer import Balancer
 from sengu.models.application.call import Call
 from sengu.models.application.pool import Pool
 from sengu.models.application.spec import ApplicationSpec
@@ -26,9 +27,10 @@ class Application(Entity):
     ``name`` identifies the application, and ``path`` the instance. ``to_users`` is the route to the
     public network, or None for internal traffic.
 
-    ``by_store``, ``calls`` and ``callers`` are set when the world is built. ``by_store`` holds the
-    pools of each store. A store has either a single pool, or one pool per shard; the shards get
-    equal shares of the requests.
+    ``by_store``, ``calls``, ``callers`` and ``balancer`` are set when the world is built.
+    ``by_store`` holds the pools of each store. A store has either a single pool, or one pool per
+    shard; the shards get equal shares of the requests. ``balancer`` is None without a readiness
+    check.
     """
 
     name: Final[str]
@@ -38,6 +40,7 @@ class Application(Entity):
     by_store: tuple[tuple[Pool, ...], ...] = state(())
     calls: tuple[Call, ...] = state(())
     callers: tuple[Call, ...] = state(())
+    balancer: Balancer | None = state(None)
 
     def __init__(
         self,
@@ -61,6 +64,16 @@ class Application(Entity):
 
     # As seen by users --------------------------------------------------------------------------
 
+    @property
+    def is_reachable(self) -> bool:
+        """Whether the instance is running, and its users can reach it."""
+        return self.process.running and (self.to_users is None or self.to_users.open)
+
+    @property
+    def is_withheld(self) -> bool:
+        """Whether only the readiness check keeps requests away from the instance."""
+        return self.balancer is not None and self.is_reachable and not self.is_in_rotation
+
     @computed
     def is_in_rotation(self) -> bool:
         """Whether the instance receives any requests."""
@@ -70,16 +83,17 @@ class Application(Entity):
     def request_weight(self) -> float:
         """The instance's share of the application's requests, relative to the other instances.
 
-        The implicit load balancer spreads requests evenly over the instances that are running and
-        reachable. An instance of an internal application receives only what its callers send to it,
-        even if it hangs. If no caller is sending to a live instance, the requests are spread evenly
-        instead.
+        The users' load balancer spreads requests evenly over the instances that are running,
+        reachable and ready. An instance of an internal application receives only what its callers
+        send to it, even if it hangs. If no caller is sending to a live instance, the requests are
+        spread evenly instead.
         """
-        if not self.process.alive or (self.to_users is not None and not self.to_users.open):
-            return 0.0
-        if self.to_users is None and any(call.has_live_backend for call in self.callers):
+        if self.balancer is not None:
+            return float(self in self.balancer.targets)
+        is_internal = self.to_users is None and self.process.alive
+        if is_internal and any(call.has_live_backend for call in self.callers):
             return sum(call.rate_to(self) for call in self.callers)
-        return 1.0 if self.process.running else 0.0
+        return float(self.is_reachable)
 
     @computed
     def success_share(self) -> float:

@@ -51,6 +51,7 @@ class Pool(Entity):
         held_ns: Returns how long the store blocks a request that arrives just before a planned
             swap.
         co_writers: Returns the servers that replicate the same writes as a given server.
+        load_factor: Returns the multiple of ``write-rate`` that the load balancer now causes.
         waited_for_silent: Whether the current attempt has already waited for unresponsive hosts.
     """
 
@@ -75,6 +76,7 @@ class Pool(Entity):
     expiry_ticker: Ticker | None = hidden(None)
     held_ns: Callable[[int], int] = hidden(lambda every_ns: 0)
     co_writers: Callable[[Server], tuple[Server, ...]] = state(lambda server: (server,))
+    load_factor: Callable[[], float] = state(lambda: 1.0)
     expected: NextAttempt = hidden(NextAttempt())
     waited_for_silent: bool = hidden(False)
 
@@ -193,7 +195,7 @@ class Pool(Entity):
         for reached, share in self.write_shares:
             if reached is server:
                 total += share
-        return self.spec.write_rate * total
+        return self.spec.write_rate * total * self.load_factor()
 
     def _is_served_by(self, server: Server) -> bool:
         return server.accepts_writes

@@ -450,6 +450,25 @@ class CallSpec(StrictModel):
         return self
 
 
+class ReadinessCheckSpec(StrictModel):
+    """A health check of the users' load balancer that needs the instance's data stores and calls.
+
+    Defaults are those of HAProxy 2.6.
+    """
+
+    kind: ClassVar[str] = "readiness-check"
+    interval: PositiveDuration = from_seconds(2)
+    """The time from the end of one check to the start of the next, and the timeout of a check."""
+    fall: int = Field(default=3, ge=1)
+    """The number of consecutive failed checks after which an instance gets no requests."""
+    rise: int = Field(default=2, ge=1)
+    """The number of consecutive successful checks after which it gets requests again."""
+    fail_open: YesNo = False
+    """Whether all instances get requests while none is ready, as with AWS's Application Load
+    Balancer. Otherwise every request fails, as with HAProxy's status 503.
+    """
+
+
 class ApplicationSpec(StrictModel):
     """An application, its instances and its dependencies."""
 
@@ -471,3 +490,14 @@ class ApplicationSpec(StrictModel):
     """The maximum rate at which one instance can serve requests from other applications. Above this
     rate, all requests queue. Default: unlimited
     """
+    readiness_check: ReadinessCheckSpec | None = None
+    """A check that routes users away from an instance that cannot write to its stores. Default: an
+    instance gets requests whenever it is running and reachable
+    """
+
+    @model_validator(mode="after")
+    def _validate_readiness_check(self) -> ApplicationSpec:
+        if self.readiness_check is not None and self.traffic == "internal":
+            message = "readiness-check needs traffic 'public'; internal requests come from callers"
+            raise FieldError(("readiness_check",), message)
+        return self

@@ -58,6 +58,7 @@ def read_rest_state(world: World, subjects: Container[str] | None = None) -> Res
     for name, process in world.processes.items():
         if counts(name) and not process.alive and process.path not in monitored:
             details.append(f"dead {name}")
+    details += (f"not ready {each.path}" for each in world.instances if each.is_withheld)
     if world.consul and not world.stores and (leader := world.consul.leader):
         details.append(f"leader {leader.path}")
     faults = (fault for fault in world.board.faults if counts(fault.target))

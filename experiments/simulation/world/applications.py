@@ -7,6 +7,7 @@ from functools import partial
 
 from sengu.experiments.simulation.world.lookups import Directory
 from sengu.models.application.application import Application
+from sengu.models.application.balancer import Balancer
 from sengu.models.application.call import Call
 from sengu.models.application.clients import CLIENTS
 from sengu.models.application.pool import Pool, ReadPool
@@ -50,6 +51,8 @@ def connect(
     for name, group in applications.items():
         for instance in group:
             instance.callers = tuple(call for call in calls if call.callee == name)
+        if (check := infra.design.applications[name].readiness_check) is not None:
+            Balancer(infra.kernel, name, check, group)
     instances = tuple(instance for group in applications.values() for instance in group)
     # A Redis Cluster node may move to another shard.
     siblings = {

@@ -127,10 +127,17 @@ class OutageStage(Entity):
         for instance in in_rotation:
             if instance.success_share < 1.0:
                 yield from self._instance_blockers(instance, visited)
-        if not in_rotation:
-            # An instance that is running but gets no requests is partitioned from its users.
-            for instance in group:
-                yield Blocker("path" if instance.process.running else "backend", instance)
+        if in_rotation:
+            return
+        withheld = [instance for instance in group if instance.is_withheld]
+        for instance in withheld:
+            # An instance that has recovered still waits for its next readiness checks.
+            yield from [*self._instance_blockers(instance, visited)] or [
+                Blocker("reconnect", instance)
+            ]
+        # An instance that is running but gets no requests is partitioned from its users.
+        for instance in () if withheld else group:
+            yield Blocker("path" if instance.process.running else "backend", instance)
 
     def _instance_blockers(
         self, instance: Application, visited: set[Application]

@@ -1,0 +1,115 @@
+"""The users' load balancer, with a readiness check that includes each instance's dependencies.
+
+Checks are timed and counted as in HAProxy 2.6: see ``inter``, ``fall``, ``rise`` and ``timeout
+check`` in ``doc/configuration.txt``. Measurements: ``tests/fidelity/data/readiness``.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING, Final
+
+from sengu.models.application.spec import ReadinessCheckSpec
+from sengu.sim.engine import Kernel
+from sengu.sim.grid import Regular
+from sengu.sim.state import Entity, computed, state
+from sengu.sim.ticker import Ticker
+from sengu.sim.timer import Timer
+
+if TYPE_CHECKING:
+    from sengu.models.application.application import Application
+
+
+class ReadinessCheck(Entity):
+    """The check of one instance. ``streak`` counts the results that contradict ``is_ready``."""
+
+    instance: Final[Application]
+    spec: Final[ReadinessCheckSpec]
+    ticker: Final[Ticker]
+    reply_timer: Final[Timer]
+    is_ready: bool = state(True)
+    streak: int = state(0)
+    in_progress: bool = state(False)
+
+    def __init__(self, instance: Application, spec: ReadinessCheckSpec) -> None:
+        kernel, path = instance.kernel, f"{instance.path}/readiness"
+        super().__init__(kernel, path)
+        self.instance, self.spec = instance, spec
+        self.reply_timer = Timer(kernel, f"{path}/reply")
+        grid = Regular(kernel.stream(path, "phase").between(0, spec.interval), spec.interval)
+        self.ticker = Ticker(kernel, f"{path}/begin", grid, self._should_check, self._begin)
+
+    @computed
+    def passes(self) -> bool:
+        """Whether the instance can write to all its stores, and gets answers to all its calls."""
+        instance = self.instance
+        return (
+            instance.is_reachable
+            and all(pool.write_target is not None for pool in instance.pools)
+            and all(call.success_share_for((instance.path,)) for call in instance.calls)
+        )
+
+    def _should_check(self) -> bool:
+        return not self.in_progress and (self.passes != self.is_ready or self.streak > 0)
+
+    def _begin(self) -> None:
+        """Start a check. It lasts while the instance waits for a store, up to one interval."""
+        waits_ns = (
+            pool.reply_timeout_ns or pool.next_attempt.attempt.takes_ns
+            for pool in self.instance.pools
+        )
+        if not self.passes and (wait_ns := min(max(waits_ns, default=0), self.spec.interval)):
+            self.in_progress = True
+            self.reply_timer.set(self.kernel.now + wait_ns, self._finish)
+        else:
+            self._finish()
+
+    def _finish(self) -> None:
+        """Count the result. The interval runs from the end of a check."""
+        self.in_progress = False
+        self.streak = 0 if self.passes == self.is_ready else self.streak + 1
+        if self.streak >= (self.spec.fall if self.is_ready else self.spec.rise):
+            self.is_ready, self.streak = not self.is_ready, 0
+            self.instance.process.record("ready" if self.is_ready else "not-ready")
+        interval_ns = self.spec.interval
+        self.ticker.reschedule_ticks(Regular(self.kernel.now + interval_ns, interval_ns))
+
+
+class Balancer(Entity):
+    """The load balancer of one application. It never fails, and it is at none of the sites."""
+
+    spec: Final[ReadinessCheckSpec]
+    checks: Final[tuple[ReadinessCheck, ...]]
+
+    def __init__(
+        self,
+        kernel: Kernel,
+        name: str,
+        spec: ReadinessCheckSpec,
+        instances: tuple[Application, ...],
+    ) -> None:
+        super().__init__(kernel, f"balancer/{name}")
+        self.spec = spec
+        self.checks = tuple(ReadinessCheck(instance, spec) for instance in instances)
+        for instance in instances:
+            instance.balancer = self
+            for pool in instance.pools:
+                pool.load_factor = partial(self._load_factor, instance)
+
+    @computed
+    def reachable(self) -> tuple[Application, ...]:
+        """The instances that would receive requests without the check."""
+        return tuple(check.instance for check in self.checks if check.instance.is_reachable)
+
+    @computed
+    def targets(self) -> tuple[Application, ...]:
+        """The instances that receive requests."""
+        ready = (check.instance for check in self.checks if check.is_ready)
+        targets = tuple(instance for instance in ready if instance.is_reachable)
+        return targets or (self.reachable if self.spec.fail_open else ())
+
+    def _load_factor(self, instance: Application) -> float:
+        """Return an instance's write rate, as a multiple of its rate without the check."""
+        if instance in self.targets:
+            return len(self.reachable) / len(self.targets)
+        return 0.0 if instance in self.reachable else 1.0
