@@ -12,12 +12,13 @@ import re
 from collections.abc import Mapping
 from typing import Any, Final, NamedTuple
 
-from sengu.experiments.spec.unchecked import BlockContext, extract_names, get_block
 from sengu.models.application.block import ApplicationGroupSpec
 from sengu.models.application.clients import CLIENTS
 from sengu.models.application.spec import CallSpec, StoreUseSpec
 from sengu.models.assembly.design.blocks import HostSpec, NetworkSpec
+from sengu.models.assembly.design.client_paths import NAME_RESOLVERS, choose_path
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.design.unchecked import BlockContext, extract_names, get_block
 from sengu.models.base.spec.assumed import (
     BOOT,
     NETWORK,
@@ -206,7 +207,7 @@ def _default_services(context: BlockContext) -> Any:
                 use = get_block(application, key, name)
                 resolver = use.get("resolver", "consul" if key == "calls" else "")
                 proxied = use.get("haproxy") or (
-                    "resolver" not in use and context.find_haproxy_port(name)
+                    "resolver" not in use and not _is_found_by_name(context, name)
                 )
                 uses_consul = resolver in ("consul", "system") and not proxied
                 is_static = name in context.block_at("hosts-file", "entries")
@@ -309,59 +310,18 @@ def _default_stores(context: BlockContext) -> Any:
     return {store: {} for store in context.stores} or None
 
 
-def _master_discovery(context: BlockContext) -> dict[str, Any]:
-    """Choose how an application finds a store's master, from the programs in the design."""
-    port = context.block.get("haproxy") or context.find_haproxy_port(context.name)
-    if port is not None:
-        return {"haproxy": port, "resolver": _vip_resolver(context, port)}
-    if context.name in context.block_at("hosts-file", "entries"):
-        return {"resolver": "system"}
-    if context.name in context.block_at("endpoint"):
-        return {"resolver": "endpoint"}
-    if context.name in context.block_at("sentinel"):
-        return {"resolver": "sentinel"}
-    if context.name in context.block_at("redis-cluster"):
-        return {"resolver": "cluster"}
-    if context.name in context.block_at("mysql-router"):
-        return {"resolver": "router"}
-    if context.name in context.block_at("proxysql"):
-        return {"resolver": "proxysql"}
-    if context.name in context.block_at("patroni") and len(context.block_at("vip-manager")) == 1:
-        return {"resolver": "vip-manager"}
-    published = context.block_at("mysql", context.name, "published")
-    if "published" in context.block_at("mysql", context.name):
-        node = published.get("master-name", "foo-db-master")
-        datacenter = context.block_at("consul").get("datacenter", "dc1")
-        return {"lookup": f"{node}.node.{datacenter}.consul", "resolver": "consul"}
-    if context.has_service(context.name) or context.block.get("lookup"):
-        return {"resolver": _dns_resolver(context)}
-    return {"resolver": "hosts"}
+def _path_rule(key: str) -> Rule:
+    """Return the default rule for one key of a client's path to a store or an application."""
+    return Rule(lambda context: choose_path(context, context.name, context.block).get(key))
 
 
-def _dns_resolver(context: BlockContext) -> str:
-    return "consul" if context.design.get("names") is None else "system"
+# The resolver comes last, because the other keys depend on whether it was written.
+_CLIENT_PATH: Final = {key: _path_rule(key) for key in ("haproxy", "lookup", "resolver")}
 
 
-def _vip_resolver(context: BlockContext, port: object) -> str:
-    """Return the program that manages the only VIP, if all its hosts serve this HAProxy port."""
-    proxies = (
-        proxy
-        for _, proxy in context.iter_blocks("haproxy")
-        if str(port) in get_block(proxy, "listen")
-    )
-    hosts = {*extract_names(next(proxies, {}).get("hosts"))}
-    for mover, key in (("keepalived", "priority"), ("vip-manager", "hosts")):
-        addresses = [{*extract_names(block.get(key))} for _, block in context.iter_blocks(mover)]
-        if len(addresses) == 1 and addresses[0] <= hosts:
-            return mover
-    return "fixed"
-
-
-def _discovery_rule(key: str) -> Rule:
-    """Return the default rule for a master discovery key, used only if no resolver is set."""
-    return Rule(
-        lambda context: None if "resolver" in context.block else _master_discovery(context).get(key)
-    )
+def _is_found_by_name(context: BlockContext, callee: str) -> bool:
+    """Return whether the callers of an application have no proxy or virtual IP to use."""
+    return choose_path(context, callee, {})["resolver"] in NAME_RESOLVERS
 
 
 def _timeout_rule(key: str) -> Rule:
@@ -369,17 +329,6 @@ def _timeout_rule(key: str) -> Rule:
     return Rule(
         lambda context: None if str(context.block.get("client")) in CLIENTS else TIMEOUTS[key]
     )
-
-
-def _call_port(context: BlockContext) -> str | None:
-    return None if "resolver" in context.block else context.find_haproxy_port(context.name)
-
-
-def _call_resolver(context: BlockContext) -> str:
-    if context.block.get("haproxy"):
-        return "fixed"
-    is_static = context.name in context.block_at("hosts-file", "entries")
-    return "system" if is_static else _dns_resolver(context)
 
 
 def _hosts_entries(context: BlockContext) -> dict[str, list[str]] | None:
@@ -390,7 +339,7 @@ def _hosts_entries(context: BlockContext) -> dict[str, list[str]] | None:
         for key in ("calls", "stores"):
             for name in get_block(application, key):
                 use = get_block(application, key, name)
-                proxied = context.find_haproxy_port(name) or (
+                proxied = not _is_found_by_name(context, name) or (
                     is_open and name in _default_backends(context)
                 )
                 default = "system" if key == "calls" and not proxied else ""
@@ -462,15 +411,11 @@ REQUIRED: Final[Rules] = {
     },
     ApplicationGroupSpec: {"stores": Rule(_default_stores)},
     StoreUseSpec: {
-        **{key: _discovery_rule(key) for key in ("haproxy", "lookup", "resolver")},
+        **_CLIENT_PATH,
         "write-rate": Rule(RATE),
         **{key: _timeout_rule(key) for key in TIMEOUTS},
     },
-    CallSpec: {
-        "haproxy": Rule(_call_port),
-        "resolver": Rule(_call_resolver),
-        "request-rate": Rule(RATE),
-    },
+    CallSpec: {**_CLIENT_PATH, "request-rate": Rule(RATE)},
 }
 """Defaults for required keys, by the spec of their block, in order of evaluation."""
 

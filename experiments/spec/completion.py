@@ -19,7 +19,7 @@ from sengu.experiments.spec.assumptions import (
 from sengu.experiments.spec.nodes import Entry, MappingNode, Node, to_node, to_plain
 from sengu.experiments.spec.ranges import expand_ranges
 from sengu.experiments.spec.short_forms import expand_short_forms
-from sengu.experiments.spec.unchecked import BlockContext, called_applications
+from sengu.models.assembly.design.unchecked import BlockContext, called_applications
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.shapes import Shape, child_shape, is_table, known_keys, spec_classes

@@ -108,11 +108,11 @@ def _check_lookup(
         raise FieldError((*place, "resolver"), message)
     if use.haproxy is not None:
         _check_listen(design, (*place, "haproxy"), use.haproxy, name)
-    if use.lookup is None and use.resolver in ("consul", "system"):
+    if use.resolver in ("consul", "system"):
         if design.consul is None:
             message = f"resolver '{use.resolver}' needs a consul block, such as consul: [a, b, c]"
             raise FieldError((*place, "resolver"), message)
-        if design.service_of(name) is None:
+        if use.lookup is None and design.service_of(name) is None:
             message = f"consul has no service for '{name}'; add one, or set 'lookup'"
             raise FieldError((*place, "resolver"), message)
 

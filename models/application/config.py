@@ -9,6 +9,7 @@ from functools import cached_property, lru_cache
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.application.clients import CLIENTS
+from sengu.models.application.connections.connection import HOST_VARIABLE, READER
 from sengu.models.application.connections.driver import (
     CONNECT_MS,
     READ_TIMEOUT_KEYS,
@@ -17,21 +18,29 @@ from sengu.models.application.connections.driver import (
 )
 from sengu.models.application.connections.drivers import DRIVERS, FALL_BACK, MULTI_HOST_MODE, POOLS
 from sengu.models.application.connections.reading import SIGNATURE, read_connections
-from sengu.models.base.files.addresses import address_of
+from sengu.models.application.destinations import (
+    PROXY_BLOCKS,
+    STORE_BLOCKS,
+    find_design_pins,
+    find_destination,
+)
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.hosts import host_of, is_generic_host, is_local
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
-from sengu.models.base.files.sourced import ASSUMED, Sourced, as_name
+from sengu.models.base.files.sourced import ASSUMED, Sourced
 from sengu.models.base.files.values import read_time
 from sengu.sim.clock import format_duration, from_seconds, to_seconds
 
 if TYPE_CHECKING:
     from sengu.models.application.spec import StoreUseSpec
+    from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.configs.draft import Draft
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
     from sengu.models.assembly.configs.inventory import Inventory
+    from sengu.models.base.files.groups import Group
 
 _KERNEL_TIMEOUTS: Final = CLIENTS["sqlalchemy"].values
 """The timeouts of Linux, which apply when a driver's own are disabled."""
@@ -144,6 +153,13 @@ class Connection:
         return self.directive.last("near") is not None
 
     @property
+    def is_for_reads(self) -> bool:
+        """Whether its name or its options say that it is for reads only."""
+        role = self.driver.role and self.option(self.driver.role[0])
+        is_standby = bool(role and re.search("only|standby|secondary|slave", role.value, re.I))
+        return is_standby or self.directive.last(READER) is not None
+
+    @property
     def is_remote(self) -> bool:
         """Whether the data store is on another machine, as far as the files show."""
         return not self.is_in_same_compose_file and any(
@@ -231,78 +247,108 @@ def _to_design_value(option: Option, text: str) -> str | int | None:
     return "null" if option.key == "max-lifetime" else _KERNEL_TIMEOUTS.get(option.key)
 
 
-def connections(deployment: Deployment, store: str = "") -> Iterator[Connection]:
+def connections(
+    deployment: Deployment, store: str = "", keyword: str = "connection"
+) -> Iterator[Connection]:
     """Yield all connections, or those to one kind of data store."""
     for config in deployment.of(APPLICATION_FILES):
-        candidates = map(Connection, config.root.each("connection"))
+        candidates = map(Connection, config.root.each(keyword))
         yield from (
             connection for connection in candidates if store in ("", connection.driver.store)
         )
 
 
-_SENTINEL_PORT: Final = ":26379"
-
-
-def _add_to_draft(draft: Draft) -> None:
-    """Set the application's client library, and the resolver that finds the primary.
+def list_writers(deployment: Deployment, store: str) -> list[Connection]:
+    """Return the connections and host variables that may carry writes, the simulated one first.
 
     If PgBouncer runs on a separate host, it is simulated instead of the application's own client. A
     PgBouncer that runs on each database server is ignored.
     """
-    for kind in draft.deployment.listening:
-        all_connections = [*draft.connections(kind)]
-        if draft.groups_of("pgbouncer") or any(
-            connection.client == "pgbouncer" for connection in all_connections
-        ):
+    candidates = (*connections(deployment, store), *connections(deployment, store, HOST_VARIABLE))
+    writers = (
+        connection
+        for connection in candidates
+        if not connection.is_for_reads
+        and (connection.client != "pgbouncer" or connection.is_remote)
+    )
+    return sorted(writers, key=lambda connection: connection.client != "pgbouncer")
+
+
+def _add_to_draft(draft: Draft) -> None:
+    """Set the application's client library, and its path to the primary."""
+    for kind, blocks in STORE_BLOCKS.items():
+        clients = [connection.client for connection in draft.connections(kind)]
+        if draft.groups_of("pgbouncer") or "pgbouncer" in clients:
             draft.guesses.append("that PgBouncer never fails")
-        relevant = [
-            connection
-            for connection in all_connections
-            if connection.client != "pgbouncer" or connection.is_remote
-        ]
-        relevant.sort(key=lambda connection: connection.client != "pgbouncer")
-        blocks = (kind, "group-replication", "galera") if kind == "mysql" else (kind,)
-        for store in (name for block in blocks for name in draft.blocks.get(block, {}) if relevant):
-            servers = {host for host in draft.servers_of(store) if draft.hosts[host] != ASSUMED}
-            draft.stores[store] |= _infer_resolver_options(
-                draft, relevant[0], servers, draft.stores[store]
-            )
-            draft.stores[store] |= _infer_client_options(draft, relevant[0])
+        writers = list_writers(draft.deployment, kind)
+        for store in draft.groups_of(*blocks) if writers else ():
+            if store.name not in draft.blocks.get(store.block, {}):
+                continue
+            if "lookup" not in draft.stores[store.name]:  # else a connection has a published name
+                _route_client(draft, writers, store)
+            if writers[0].directive.words[0] != HOST_VARIABLE:
+                draft.stores[store.name] |= _infer_client_options(draft, writers[0])
 
 
-def _infer_resolver_options(
-    draft: Draft, connection: Connection, servers: set[str], use: dict[str, Any]
-) -> dict[str, Sourced]:
-    """Return the resolver, if the connection implies one other than the default."""
-    target_hosts = [as_name(draft.machines.name(host_of(word))) for word in connection.hosts]
-    if (
-        "haproxy" in use
-        or "lookup" in use
-        or any(_SENTINEL_PORT in host for host in connection.hosts)
-    ):
-        return {}
+def _route_client(draft: Draft, writers: list[Connection], store: Group) -> None:
+    """Replace the path that the servers' files offer, if the first connection takes another."""
+    destinations = [find_destination(draft, connection, store) for connection in writers]
+    connection, (kind, hosts), use = writers[0], destinations[0], draft.stores[store.name]
     origin = draft.origin(connection.directive)
-    if name := next((host for host in target_hosts if host.endswith(".consul")), ""):
-        reason = "its Consul registration is not simulated"
-        draft.guesses.append(f"that {name} ({origin}) follows the primary immediately ({reason})")
-        return {}
-    ports = {address_of(word, "3306").port for word in connection.hosts}
-    is_direct = servers & {*target_hosts} and ports <= {"3306"}
-    if use["resolver"] in ("router", "proxysql") and not is_direct:
-        return {}
-    if target_hosts and not servers & {*target_hosts}:
-        if servers:  # otherwise all servers are already reported as assumed
-            draft.doubts.append(
-                f"{origin}: {target_hosts[0]} is not a server in your files; it is assumed to be a "
-                "proxy or an address that routes to the primary immediately"
+    for other, destination in zip(writers, destinations, strict=True):
+        if (destination.kind == "servers") != (kind == "servers") and other.hosts:
+            draft.guesses.append(
+                f"that all clients connect as in {origin} ({draft.place(other.directive)} differs)"
             )
-        return {}
-    if (
-        connection.driver.store == "mysql"
-        and connection.is_java
-        and len(target_hosts) > 1
-        and not connection.writes_to_first_host
-    ):
+            break
+    follows_primary = "sentinel" if store.name in draft.blocks.get("sentinel", ()) else "hosts"
+    if kind == "consul":
+        reason = "its Consul registration is not simulated"
+        draft.guesses.append(
+            f"that {hosts[0]} ({origin}) follows the primary immediately ({reason})"
+        )
+    if kind in ("consul", "sentinels"):
+        draft.stores[store.name] = {"resolver": Sourced(follows_primary, origin)}
+    elif kind == "servers":
+        resolver = _select_direct_resolver(draft, connection, store, hosts)
+        draft.stores[store.name] = {"resolver": Sourced(resolver, origin)}
+    elif kind == "proxy":
+        _pin_to_proxy(draft, use, hosts, origin)
+    elif not hosts or all(draft.hosts[host] == ASSUMED for host in store.hosts):
+        return  # all servers are already reported as assumed
+    elif "haproxy" not in use and use["resolver"] not in ("router", "proxysql"):
+        draft.doubts.append(
+            f"{origin}: {hosts[0]} is not a server in your files; it is assumed to be a "
+            "proxy or an address that routes to the primary immediately"
+        )
+    elif connection.is_remote and not draft.groups_of("keepalived", "vip-manager"):
+        draft.guesses.append(f"that {host_of(connection.hosts[0])} ({origin}) is the proxy")
+
+
+def _pin_to_proxy(draft: Draft, use: dict[str, Any], hosts: tuple[str, ...], origin: str) -> None:
+    """Make the client use the one proxy host that it names, and not a virtual IP in front of it."""
+    proxies = [proxy for block in PROXY_BLOCKS for proxy in draft.blocks.get(block, {}).values()]
+    for proxy in proxies if len(hosts) == 1 else ():
+        listed = proxy["hosts"]
+        if hosts[0] in listed.value:
+            ordered = sorted(listed.value, key=lambda host: host != hosts[0])
+            proxy["hosts"] = Sourced(ordered, listed.origin)
+            use |= {"resolver": Sourced("fixed", origin)} if "haproxy" in use else {}
+
+
+def _select_direct_resolver(
+    draft: Draft, connection: Connection, store: Group, hosts: tuple[str, ...]
+) -> str:
+    """Return the resolver of a connection that names servers of the store."""
+    origin, role = draft.place(connection.directive), connection.driver.role
+    if len(hosts) == 1:
+        if hosts[0] != store.hosts[0]:
+            _start_as_primary(draft, store, hosts[0], origin)
+        return "fixed"
+    if store.block == "redis":
+        return "sentinel" if store.name in draft.blocks.get("sentinel", ()) else "fixed"
+    is_mysql = connection.driver.store == "mysql"
+    if is_mysql and connection.is_java and not connection.writes_to_first_host:
         if connection.balances_load or connection.uses_fallback_host:
             behaviour = (
                 "sends writes to all hosts, read-only or not"
@@ -313,12 +359,21 @@ def _infer_resolver_options(
                 f"{origin}: the driver {behaviour}. "
                 "In the simulation, the driver stays with the first host that responds"
             )
-        return {"resolver": Sourced("first-host", origin)}
-    finds_primary = (
-        connection.driver.role is not None
-        and connection.option(connection.driver.role[0]) is not None
-    )
-    return {} if finds_primary else {"resolver": Sourced("fixed", origin)}
+        return "first-host"
+    return "hosts" if role is not None and connection.option(role[0]) is not None else "fixed"
+
+
+def _start_as_primary(draft: Draft, store: Group, host: str, origin: str) -> None:
+    """Make the only server that clients know the first primary, unless the files name another."""
+    block = draft.blocks[store.block][store.name]
+    hosts = sorted(store.hosts, key=lambda other: other != host)
+    if "members" in block:
+        block["members"] = Sourced(hosts, block["members"].origin)
+    elif store.name in draft.blocks.get("patroni", ()):
+        block |= draft.role_options(hosts, "primary", "replicas")
+    else:
+        primary = store.hosts[0]
+        draft.guesses.append(f"that clients connect to the primary {primary} ({origin} has {host})")
 
 
 def _infer_client_options(draft: Draft, connection: Connection) -> dict[str, Sourced]:
@@ -351,6 +406,12 @@ def _locate_pgbouncer(inventory: Inventory) -> None:
         inventory.locate_copies(PGBOUNCER, "")
 
 
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
+    """Yield a ``pinned`` line for each client of a design that cannot follow a failover."""
+    for path, pin in () if store else find_design_pins(writer.design):
+        yield writer.config(APPLICATION_FILES, path, [writer.line(path, "pinned", *pin)])
+
+
 PGBOUNCER: Final = ConfiguredProgram("PgBouncer", images="bouncer", block="pgbouncer")
 """Declared PgBouncer instances. ``pgbouncer.ini`` is read as an application's connection."""
 
@@ -363,4 +424,5 @@ APPLICATION_FILES: Final = ConfiguredProgram(
     block="applications",
     locate=_locate_pgbouncer,
     add=_add_to_draft,
+    written=_to_configs,
 )

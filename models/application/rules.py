@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.application.config import Connection, connections
+from sengu.models.application.config import APPLICATION_FILES, Connection, connections, list_writers
 from sengu.models.application.connections.driver import KERNEL, KERNEL_DOCS, READ_TIMEOUT_KEYS
 from sengu.models.application.connections.drivers import FALL_BACK, MULTI_HOST_MODE
+from sengu.models.application.destinations import STORE_BLOCKS, find_pin
 from sengu.models.base.files.addresses import address_of
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.findings import Breach, rule
@@ -177,6 +178,25 @@ def takes_any_host(deployment: Deployment) -> Iterator[Breach]:
             values = f"{len(connection.hosts)} hosts, {name} any{'' if target else ' (default)'}"
             instead = connection.format_options({name: primary})
             yield Breach((target or connection).mark, values, instead, connection.source)
+
+
+@rule(
+    "warning",
+    "A client bypasses the failover",
+    happens="Another host takes over, but the client knows only the one that failed. It is down "
+    "until that host returns to its role, or somebody changes the client's address.",
+    source="https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-MULTIPLE-HOSTS",
+)
+def bypasses_failover(deployment: Deployment) -> Iterator[Breach]:
+    """Find clients that name one server of a store with failover, or one of several proxies."""
+    for config in deployment.of(APPLICATION_FILES):
+        for line in config.root.each("pinned"):
+            yield Breach(line.mark, line.words[1], line.words[2])
+    for kind, blocks in STORE_BLOCKS.items():
+        for connection in list_writers(deployment, kind):
+            for store in deployment.inventory.groups_of(*blocks):
+                if pin := find_pin(deployment.inventory, connection, store):
+                    yield Breach(connection.mark, pin.problem, pin.instead)
 
 
 _FAILOVER: Final = "https://dev.mysql.com/doc/connector-j/en/connector-j-config-failover.html"

@@ -93,7 +93,7 @@ def route_clients(draft: Draft, sections: Iterable[Section]) -> None:
     for name, store, backend, options in usable:
         if "haproxy" in draft.stores[store]:
             continue
-        draft.stores[store] = {"resolver": "fixed", "haproxy": name}
+        draft.stores[store] = {"haproxy": name}
         if missing := _unlisted_servers(draft, backend, store):
             origin = draft.place(backend.section)
             backups = options["backup"].value if "backup" in options else []
@@ -142,7 +142,7 @@ def build_application_section(draft: Draft, backend: Backend, listen: str) -> di
         servers = ", ".join(server.name for server in backend.servers)
         draft.uncertain.append(f"that {servers} are a single server (add their own files)")
     draft.services[name] = hosts
-    draft.service_resolvers[name] = {"resolver": "fixed", "haproxy": listen}
+    draft.service_resolvers[name] = {"haproxy": listen}
     lines = [server.line for server in backend.servers]
     section = {"of": Sourced(name, draft.origin(*lines))}
     if backend.check.kind == "httpchk":

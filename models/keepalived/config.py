@@ -122,9 +122,6 @@ def _add(draft: Draft) -> None:
             "the address fails"
         )
     draft.blocks["keepalived"] = {"address": {**block, **draft.restart_option("keepalived")}}
-    for use in (*draft.stores.values(), *draft.service_resolvers.values()):
-        if "haproxy" in use:
-            use["resolver"] = "keepalived"
 
 
 def instances_of_first_address(deployment: Deployment) -> list[Instance]:

@@ -466,6 +466,12 @@ ADVICE = {
         {"application": url(f"{PRIMARY}&{SOCKET_TIMEOUT}")},
         DEAD_HOST,
     ),
+    "bypasses-failover": Advice(
+        "a list of all hosts",
+        {**PROXIED_PATRONI, "application": f"url=jdbc:postgresql://{A}/shop?{SOCKET_TIMEOUT}"},
+        {"application": url(f"{PRIMARY}&{SOCKET_TIMEOUT}")},
+        DEAD_HOST,
+    ),
     "takes-any-host": Advice(
         PRIMARY,
         {"db": patroni(), "application": url(SOCKET_TIMEOUT)},

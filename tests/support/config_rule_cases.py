@@ -669,6 +669,11 @@ CASES = {
             "TEST_URL=postgresql://localhost/shop\nCACHE='redis://db1/0?socket_timeout=5'"
         ),
     ),
+    "bypasses-failover": Case(
+        files(db=patroni(), proxy=haproxy(), application="URL=postgresql://192.0.2.11/shop"),
+        "the application connects only to db1, one server of shop",
+        files(db=patroni(), proxy=haproxy(), application="URL=postgresql://proxy/shop"),
+    ),
     "takes-any-host": Case(
         files(application="url=jdbc:postgresql://db1,db2/shop?socketTimeout=30"),
         "2 hosts, targetServerType any (default)",

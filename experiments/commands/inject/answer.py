@@ -78,7 +78,7 @@ def plan_trials(
     for_design, for_profile = split_overrides(settings)
     if for_profile and profile is None:
         raise ArgumentError("profile", "required to override a profile setting")
-    design = Design.of(source, for_design)
+    design = Design.of(source, for_design).require_service()
     operators = None if profile is None else Profile.of(profile, for_profile).spec.people
     try:
         script = parse_script(design.spec, tuple(str(fault) for fault in as_list(faults)))

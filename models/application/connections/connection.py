@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
-from typing import Literal, NamedTuple, cast
+from typing import Final, Literal, NamedTuple, cast
 
 from sengu.models.application.connections.drivers import (
     DRIVERS,
@@ -22,6 +22,12 @@ Form = Literal["URL", "words", "OPTIONS", "connect_args", "yaml", "ini"]
 """The syntax for additional driver options: a URL, a libpq string, a Django or SQLAlchemy dict, or
 separate settings.
 """
+
+HOST_VARIABLE: Final = "host-variable"
+"""The keyword of a connection that is known only by a variable such as ``PGHOST``."""
+
+READER: Final = "reader"
+"""The marker inside a connection whose name says that it is for reads only."""
 
 
 class Setting(NamedTuple):
@@ -66,12 +72,15 @@ def extend_connection(
 ) -> Directive:
     """Add settings to a connection; ``drivers`` maps generic URL schemes to drivers."""
     driver = drivers.get(directive.words[1], directive.words[1])
+    markers = [line for line in directive.inside[1:] if len(line.words) == 1]
     existing = [
         Setting(line.words[0], line.words[1], line.value, line.mark)
         for line in directive.inside[1:]
+        if line not in markers
     ]
     hosts = directive.inside[0].words[1:]
-    return connection(driver, client, form, hosts, [*existing, *settings], directive.mark)
+    new = connection(driver, client, form, hosts, [*existing, *settings], directive.mark)
+    return Directive((directive.words[0], *new.words[1:]), new.mark, (*new.inside, *markers))
 
 
 def assign_client(client: str, root: Directive) -> Directive:

@@ -9,11 +9,17 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from typing import Final
 
-from sengu.models.application.connections.connection import Setting, connection
+from sengu.models.application.connections.connection import (
+    HOST_VARIABLE,
+    READER,
+    Setting,
+    connection,
+)
 from sengu.models.application.connections.drivers import DRIVERS, POOLS
-from sengu.models.application.connections.urls import parse_libpq_strings, parse_urls
+from sengu.models.application.connections.urls import parse_libpq_strings, parse_urls, split_hosts
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 
@@ -59,6 +65,25 @@ _REDIS: Final = re.compile(
 )
 _REDIS_TIMEOUTS: Final = {"timeout": "timeout", "connecttimeout": "connectTimeout"}
 
+HOST_NAME: Final = (
+    r"PGHOST(?:ADDR)?|(?:[A-Z0-9]{1,30}_){0,4}?"
+    r"(?:(?:POSTGRES(?:QL)?|PG|MYSQL|MARIADB|REDIS)(?:_DB)?|DB|DATABASE)_(?:HOST(?:NAME)?|ADDRESS)"
+)
+"""The variables that name a store's host: libpq's ("Environment Variables"), and common ones."""
+
+_VARIABLE: Final = re.compile(
+    r"(?:^|\.|export |Environment=\"?)([A-Z0-9_]{1,200})(?:=|: )[\"']?([^\s\"']*)"
+)
+_HOST_NAME: Final = re.compile(HOST_NAME)
+_SCHEMES: Final = {"postgresql": "POSTGRES|(?:^|_)PG", "mysql": "MYSQL|MARIADB", "redis": "REDIS"}
+_LIBPQ_ROLE: Final = "target_session_attrs"
+
+_FOR_READS: Final = re.compile(
+    r"(?<![a-z])(?:read(?:er|s|only)?(?!.?write)|replicas?|slaves?|standby|ro)(?![a-z])",
+    re.IGNORECASE,
+)
+"""Heuristic: the words in the name of a setting that mark a connection for reads."""
+
 
 def iter_lines(text: str, name: str) -> Iterator[Line]:
     """Yield the lines that are not comments."""
@@ -103,7 +128,7 @@ def find_connections(lines: Iterable[Line]) -> list[Directive]:
     text = "\n".join(line for _, line in relevant)
     pool = "hikaricp" if _HIKARI.search(text) and not _OTHER_POOL.search(text) else ""
     connections = [
-        directive
+        _mark_reader(directive, line)
         for mark, line in relevant
         if "=" in line or "://" in line
         for directive in (
@@ -116,7 +141,32 @@ def find_connections(lines: Iterable[Line]) -> list[Directive]:
             *parse_libpq_strings(line, mark),
         )
     ]
-    return [*connections, *_spring_redis(relevant)]
+    return [*connections, *_spring_redis(relevant), *_host_variables(relevant)]
+
+
+def _mark_reader(directive: Directive, line: str) -> Directive:
+    """Mark a connection for reads, such as that of ``REPLICA_URL``."""
+    if not _FOR_READS.search(re.split("[=:]", line, maxsplit=1)[0]):
+        return directive
+    return replace(directive, inside=(*directive.inside, Directive((READER,), directive.mark)))
+
+
+def _host_variables(lines: Iterable[Line]) -> Iterator[Directive]:
+    """Yield the hosts that variables name. ``DB_HOST`` may be that of any SQL database."""
+    matches = ((mark, _VARIABLE.search(line)) for mark, line in lines)
+    variables = {match[1]: (mark, match[2]) for mark, match in matches if match}
+    values = {name: value for name, (_, value) in variables.items()}
+    for name, (mark, value) in variables.items():
+        if not _HOST_NAME.fullmatch(name) or not (hosts := split_hosts(value)):
+            continue
+        port = values.get(re.sub("(?:HOST[A-Z]*|ADDRESS)$", "PORT", name), "").partition(",")[0]
+        hosts = [f"{host}:{port}" if port and ":" not in host else host for host in hosts]
+        role = values.get("PGTARGETSESSIONATTRS", "")
+        settings = [Setting(_LIBPQ_ROLE, f"{_LIBPQ_ROLE}=", role, mark)]
+        named = [scheme for scheme, pattern in _SCHEMES.items() if re.search(pattern, name)]
+        for scheme in named or ("postgresql", "mysql"):
+            found = connection(f"{scheme}://", "", "words", hosts, settings, mark)
+            yield _mark_reader(replace(found, words=(HOST_VARIABLE, *found.words[1:])), name)
 
 
 def _data_source_name(line: str) -> str:

@@ -5,7 +5,12 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from sengu.models.application.connections.lines import find_connections, flatten_yaml, iter_lines
+from sengu.models.application.connections.lines import (
+    HOST_NAME,
+    find_connections,
+    flatten_yaml,
+    iter_lines,
+)
 from sengu.models.application.connections.python import read_python
 from sengu.models.application.connections.sections import POOLER, read_pgbouncer, read_rails
 from sengu.models.base.files.directives import Directive
@@ -18,6 +23,7 @@ SIGNATURE: Final = (
     r"|(?<![\w.-])(?:host|dbname|user)(?==[^\s;]{1,200}+\s+(?:host|port|dbname|user|password)=)"
     r"|^\s+adapter(?=:)|^\[(?:databases|pgbouncer)\]"
     r"|^spring(?=:)|spring[._](?:datasource|(?:data[._])?redis)|hikari"
+    rf"|^(?:export )?(?-i:{HOST_NAME})(?==)"
 )
 """The pattern that detects a file with connections."""
 

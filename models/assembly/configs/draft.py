@@ -15,6 +15,8 @@ from sengu.models.assembly.configs.inventory import Inventory
 from sengu.models.assembly.configs.programs import PROGRAMS_IN_DESIGN_ORDER
 from sengu.models.assembly.configs.start_failures import StartFailures
 from sengu.models.assembly.configs.units import restarts_itself
+from sengu.models.assembly.design.client_paths import choose_path
+from sengu.models.assembly.design.unchecked import BlockContext
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.gaps import Gap, is_within
 from sengu.models.base.files.options import Options
@@ -73,6 +75,7 @@ class Draft(Inventory):
         self.uncertain += self.start_failures.describe_remaining()
         if not self.errors:
             self.run([require_known_programs])
+            self._complete_paths()
             self._drop_unused_groups()
 
     def origin(self, *directives: Directive) -> str:
@@ -96,6 +99,13 @@ class Draft(Inventory):
             Gap(f"the value of {name}", f"a placeholder in {self.place(line)}", remedy)
         )
 
+    def _complete_paths(self) -> None:
+        """Fill in what the files leave open about the clients' paths, as for a short design."""
+        context = BlockContext(_strip_origins(self.blocks), (), {}, frozenset())
+        for uses in (self.stores, self.service_resolvers):
+            for target, use in uses.items():
+                uses[target] = choose_path(context, target, _strip_origins(use)) | use
+
     def _drop_unused_groups(self) -> None:
         """Remove programs that have no design block, and the hosts that run only such programs.
 
@@ -110,7 +120,8 @@ class Draft(Inventory):
             or block in ("zookeeper", "raft")  # simulated as etcd
         }
         proxies = [g for g in self.groups_of("haproxy", "keepalived", "pgbouncer") if g.known_hosts]
-        used = {word for use in self.stores.values() for word in (*use, use["resolver"])}
+        uses = _strip_origins(self.stores).values()
+        used = {word for use in uses for word in (*use, use["resolver"])}
         used |= {"pgbouncer"} | ({"haproxy"} if "bypass HAProxy" in str(self.guesses) else set())
         bypassed = (group for group in proxies if self.stores and group.block not in used)
         self.guesses += (f"that clients bypass {group.title}" for group in bypassed)
@@ -225,3 +236,11 @@ class Draft(Inventory):
         for file, names in by_file.items():
             by_options.setdefault(", ".join(names), []).append(self.label(file))
         return [f"{', '.join(files)}: {names}" for names, files in by_options.items() if names]
+
+
+def _strip_origins(value: Any) -> Any:
+    """Return a value of a draft as plain data."""
+    value = value.value if isinstance(value, Sourced) else value
+    if isinstance(value, dict):
+        return {key: _strip_origins(inner) for key, inner in value.items()}
+    return value

@@ -10,10 +10,13 @@ Sources: the Kubernetes API reference (ConfigMap, Secret, EnvVar); the Compose S
 from __future__ import annotations
 
 import base64
+import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from typing import Final
 
 from sengu.models.application.config import APPLICATION_FILES
+from sengu.models.application.connections.connection import HOST_VARIABLE
 from sengu.models.application.connections.lines import find_connections, is_auxiliary
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.parsing import Parser, parse_lines, parse_plain
@@ -23,6 +26,12 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.shell.files import Text, lines_at
+
+_INFRASTRUCTURE: Final = re.compile(
+    "postgres|patroni|spilo|mysql|maria|percona|galera|redis|valkey|sentinel|orchestrator|router"
+    "|proxy|bouncer|pgpool|backup|dump|init|setup|bootstrap|migrat|seed|monitor|adminer|pgadmin"
+)
+"""Heuristic: containers whose variables name a server because they run or maintain the store."""
 
 
 @dataclass(frozen=True)
@@ -129,6 +138,9 @@ def _parse_connections(
     if is_auxiliary("".join(owner.words[:1])):
         return
     connections = find_connections((line.mark, f"{name}={line.value}") for name, line in variables)
+    image = owner.text("image").rpartition("/")[2]
+    if _INFRASTRUCTURE.search(" ".join((*owner.words[:1], owner.text("name"), image)).lower()):
+        connections = [line for line in connections if line.words[0] != HOST_VARIABLE]
     if connections:
         root = Directive(
             (), owner.mark, tuple(_mark_local(line, local_hosts) for line in connections)
