@@ -77,6 +77,7 @@ hosts-file:
 applications:
   shop:
     instances: {shop1: web01, shop2: web02}
+    readiness-check: {fail-open: yes}
     stores:
       sessions:
         resolver: system

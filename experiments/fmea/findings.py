@@ -47,11 +47,6 @@ HANG_ADVICE: Final = (
     "Add a watchdog that restarts the process if it stops answering (not simulated)."
 )
 
-PARTITION_ADVICE: Final = (
-    "Add a redundant link, or route users away from instances that cannot reach the master "
-    "(not simulated)."
-)
-
 
 class Remedy(NamedTuple):
     """A change that was simulated against a finding, and against all other single faults.
@@ -174,8 +169,6 @@ class Finding(NamedTuple):
         if self.rejected:
             best, objection = self.rejected.change.text, OBJECTIONS[self.rejected.objection]
             return f"None is worth making. The best change, “{best}”, {objection}."
-        if self.is_client_partition:
-            return f"{NO_FIX} {PARTITION_ADVICE}"
         is_hang = self.harm == "outage" and self.outcome.fault.startswith("hang ")
         return NO_FIX + f" {HANG_ADVICE}" * (is_hang and "@" in self.outcome.fault)
 

@@ -12,6 +12,7 @@ from sengu.models.base.instructions import (
     MissingTextError,
     Renderer,
     Step,
+    format_with_suffix,
     phrase_in_words,
     read_duration,
 )
@@ -94,6 +95,9 @@ class _ApplicationRenderer(Renderer):
         return phrase_in_words(key, value)
 
     def write(self, change: BlockChange) -> Iterator[Step]:
+        check, change = change.split("readiness-check")
+        if check:
+            yield from _write_readiness_check(change)
         for (kind, target, key), value in change.values.items():
             if kind not in ("stores", "calls"):
                 raise MissingTextError(key)
@@ -117,6 +121,34 @@ class _ApplicationRenderer(Renderer):
                 yield Step(where, (line,), "the application")
             else:
                 yield _set_driver_timeout(where, driver, key, value_ns)
+
+
+def _write_readiness_check(change: BlockChange) -> Iterator[Step]:
+    """Yield the endpoint and HAProxy's lines, as measured in ``tests/fidelity/data/readiness``."""
+    name, check = change.name, change.new.readiness_check
+    interval = format_with_suffix(check.interval)
+    timing = f"default-server check inter {interval} fall {check.fall} rise {check.rise}"
+    where = f"in the haproxy.cfg of {name}'s load balancer"
+    if change.old.readiness_check is not None:
+        yield Step(f"{where}, above the backend's servers", (timing,), "haproxy.cfg")
+        return
+    stores = " and ".join([*change.new.stores, *change.new.calls])
+    yield Step(
+        f"in {name}, serve /ready: it writes to {stores} through the connections that requests "
+        "use, and returns 503 if that fails. The instances that stay ready must bear all the load"
+    )
+    lines = ("option httpchk GET /ready", timing)
+    yield Step(f"{where}, above the backend's servers", lines, "haproxy.cfg")
+    if check.fail_open:
+        servers = (f"    server {host} {host}:PORT check" for host in change.hosts)
+        yield Step(
+            "in its frontend, to use all instances while none is ready (AWS's Application Load "
+            "Balancer does so by itself)",
+            (f"use_backend {name}-any if {{ nbsrv(BACKEND) eq 0 }}",),
+            "haproxy.cfg",
+        )
+        backend = (f"backend {name}-any", "    mode http", *servers)
+        yield Step("at the end of that file, then reload HAProxy", backend, "haproxy.cfg")
 
 
 def _set_driver_timeout(where: str, driver: Driver | None, key: str, value_ns: int) -> Step:

@@ -104,6 +104,27 @@ def propose_reconnect(design: DesignSpec, system: System) -> Iterator[ProposedCh
         yield ProposedChange("Make the clients reconnect after a read-only error", tuple(paths))
 
 
+def propose_readiness_check(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose routing users away from instances that cannot reach their data stores.
+
+    The check fails open, or it would prolong every failover by its ``rise`` checks.
+    """
+    hosts = {
+        name: {*application.instances.values()} - design.assumed_hosts
+        for name, application in design.applications.items()
+        if application.stores and application.traffic == "public"
+        if application.readiness_check is None
+    }
+    if names := [name for name in hosts if len(hosts[name]) > 1]:
+        struck = sorted({host for name in names for host in hosts[name]})
+        yield ProposedChange(
+            f"Give the load balancer of {' and '.join(names)} a readiness check that writes to "
+            "the data store",
+            tuple(f"applications.{name}.readiness-check={{fail-open: yes}}" for name in names),
+            struck=(*struck, *design.sites),
+        )
+
+
 def propose_instance(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose one more instance of an application that has only one, or a limited capacity."""
     for name, application in design.applications.items():
@@ -174,6 +195,7 @@ APPLICATION: Final = System(
         "request-time",
         "passes-silent-hosts",
         "buffer",
+        "fail-open",
     ),
     changes=(
         propose_master_discovery,
@@ -186,6 +208,7 @@ APPLICATION: Final = System(
         propose_generated_names,
         propose_no_dns_cache,
         propose_supervisor,
+        propose_readiness_check,
         propose_instance,
     ),
 )

@@ -53,6 +53,9 @@ _DATABASES: Final = re.compile("postgres|patroni|pg_isready|mysql|mariadb|redis"
 _LEADER: Final = re.compile("primary|master|leader|read-write", re.IGNORECASE)
 """Words in the name or arguments of a script that passes only on the primary."""
 
+_REQUEST: Final = re.compile(r"\b(?:curl|wget|socat)\b")
+"""The commands that wait for an answer, unlike ``pgrep`` and ``nc -z``."""
+
 _ROLE_QUERY: Final = re.compile(
     r"/(?:primary|master|leader|read-write)\b|pg_is_in_recovery|read_only|\brole\b", re.IGNORECASE
 )
@@ -235,6 +238,8 @@ def _track_scripts(draft: Draft, instance: Instance, target: str) -> Iterator[tu
                 _ROLE_QUERY.search(text) if file else _LEADER.search(" ".join(command.words[1:]))
             )
             asks = {"asks": Sourced("role:master" if checks_role else "answers", file or ASSUMED)}
+        elif command and _REQUEST.search(f"{command.words[1:]} {read_local_script(command)[1]}"):
+            asks = {"asks": Sourced("answers", draft.origin(command))}
         origin = draft.origin(command) if command is not None else ASSUMED
         yield as_name(script.value), {"of": Sourced(subject, origin), **asks, **options}
 

@@ -15,6 +15,16 @@ from sengu.models.keepalived.config import KEEPALIVED_FILES
 HAPROXY_IS_ALIVE: Final = "/usr/bin/pgrep -x haproxy"
 """The check of a process. ``killall -0`` would fail on every host if the user may not signal it."""
 
+_HAPROXY_ANSWERS: Final = "/usr/bin/curl -fs http://127.0.0.1:8405/alive"
+_MONITOR: Final = (
+    "frontend alive",
+    "    mode http",
+    "    bind 127.0.0.1:8405",
+    "    timeout client 5s",
+    "    monitor-uri /alive",
+)
+"""A page that HAProxy serves itself. The kernel accepts connections even if HAProxy hangs."""
+
 _ADVERT_INT: Final = (
     "keepalived: hosts with different advert_int values all claim the address. Therefore:",
     "  1. stop keepalived on the hosts without the address",
@@ -85,6 +95,9 @@ def _choose_script(change: BlockChange, name: str) -> tuple[str, list[Step]]:
     spec = change.new.track_script[name]
     if spec.asks == "alive" and spec.of in change.design.haproxy:
         return HAPROXY_IS_ALIVE, []
+    if spec.asks == "answers" and spec.of in change.design.haproxy:
+        text = f"at the end of haproxy.cfg {change.where}; reload HAProxy before keepalived"
+        return _HAPROXY_ANSWERS, [Step(text, _MONITOR, "haproxy.cfg")]
     script = f"/usr/local/bin/check-{name}"
     duty = _DUTIES[spec.asks].format(spec.of)
     return script, [Step(f"write {script}: it must exit with 0 only if {duty}")]

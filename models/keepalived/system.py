@@ -21,12 +21,33 @@ def _label_state(event: str, fields: Fields) -> str:
 
 
 def propose_track_script(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose a track script that moves the address away from a dead HAProxy."""
+    """Propose a track script that moves the address away from a program that is dead or hangs."""
     for name, instance in design.keepalived.items():
-        for proxy, haproxy in design.haproxy.items():
-            if not instance.track_script and {*instance.hosts} <= {*haproxy.hosts}:
-                setting = f"keepalived.{name}.track-script={{haproxy: {{of: {proxy}}}}}"
-                yield ProposedChange("Add a track_script for HAProxy to keepalived", (setting,))
+        for program, asks in () if instance.track_script else _list_trackable(design, name):
+            # Heuristic: with two failures, one slow answer does not move the address.
+            script = f"{{of: {program}, asks: '{asks}', interval: 2s, fall: 2}}"
+            title = "HAProxy" if program in design.haproxy else program
+            duty = f"an answer from {title}" if asks == "answers" else f"the master of {title}"
+            yield ProposedChange(
+                f"Add a track_script that needs {duty} to keepalived {name}",
+                (f"keepalived.{name}.track-script={{{title.lower()}: {script}}}",),
+            )
+
+
+def _list_trackable(design: DesignSpec, address: str) -> Iterator[tuple[str, str]]:
+    """Yield the programs behind a virtual IP, each with what a script must ask it."""
+    hosts = {*design.keepalived[address].hosts}
+    for proxy, haproxy in design.haproxy.items():
+        if hosts <= {*haproxy.hosts}:
+            yield proxy, "answers"
+    for application in design.applications.values():
+        for uses in (application.stores, application.calls):
+            for target, use in uses.items():
+                is_direct = use.resolver == "keepalived" and use.haproxy is None
+                placed = {program.host for program in design.programs() if program.group == target}
+                if is_direct and use.lookup in (None, address) and hosts <= placed:
+                    has_roles = target in design.stores and target not in design.galera
+                    yield target, "role:master" if has_roles else "answers"
 
 
 def propose_probe(design: DesignSpec, system: System) -> Iterator[ProposedChange]:

@@ -51,6 +51,8 @@ class _PatroniRenderer(Renderer):
 
     def commands(self, change: BlockChange) -> Iterator[Step]:
         pause, dynamic = change.split("watchdog", "tags")[1].split("pause")
+        if "quorum" in dynamic.values.values():
+            yield Step("every member must run Patroni 4.0.0 or later")
         if dynamic.values:
             yield from _edit_config(change, "-s", self.spell(dynamic))
         for is_paused in pause.values():

@@ -48,6 +48,18 @@ def propose_synchronous_mode(design: DesignSpec, system: System) -> Iterator[Pro
         yield ProposedChange(text, settings, "writes_lost", (), slower_ns)
 
 
+def propose_quorum_commit(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose `quorum` mode, in which commits continue when a synchronous standby fails."""
+    for name, group in design.patroni.items():
+        has_spare = len(design.postgresql[name].replicas) > group.synchronous_node_count
+        is_supported = HAS_QUORUM_COMMIT.applies_to(group.version)
+        if group.synchronous_mode is True and has_spare and is_supported:
+            yield ProposedChange(
+                "Set synchronous_mode of Patroni to quorum",
+                (f"patroni.{name}.synchronous-mode=quorum",),
+            )
+
+
 def propose_default_lease(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose Patroni's default timeouts if a Kubernetes manifest sets a longer ttl."""
     for name, group in design.patroni.items():
@@ -129,6 +141,7 @@ PATRONI: Final = System(
     changes=(
         propose_default_lease,
         propose_synchronous_mode,
+        propose_quorum_commit,
         propose_watchdog,
         propose_failsafe_mode,
         propose_supervisor,

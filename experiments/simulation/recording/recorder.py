@@ -135,7 +135,7 @@ def _meter_backend(world: World, backend: Application) -> BackendLoad:
 def _meter_acked_writes(world: World) -> Integral:
     def acked_per_s(instance: Application) -> tuple[float, ...]:
         pools = (pool for pool in instance.pools if pool.write_target is not None)
-        return tuple(pool.spec.write_rate for pool in pools)
+        return tuple(pool.spec.write_rate * pool.load_factor() for pool in pools)
 
     # One term per instance, so that a reconnecting pool does not cause all others to be read.
     terms = [

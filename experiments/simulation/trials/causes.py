@@ -317,6 +317,8 @@ class CauseRecorder:
         sole = partial(Cause, kind="sole-instance", subject=instance.name)
         if stage == "path":
             return sole(f"users cannot reach any instance of {instance.name}")
+        if stage == "reconnect":
+            return Cause(f"the load balancer waits for {instance.name} to pass its readiness check")
         if instance.process.running:
             return Cause(f"the remaining instances of {instance.name} are overloaded")
         if any(other.process.running for other in self._world.service.applications[instance.name]):

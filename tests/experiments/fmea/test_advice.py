@@ -181,13 +181,13 @@ def test_estimates_may_finish_in_any_order(monkeypatch):
 
 
 def test_a_client_partition_does_not_hide_a_mistake():
-    """The first finding would be one that no setting fixes, and it would have no advice."""
+    """The first finding would be one that every design at several sites has."""
     settings = ["hosts={a: east, b: west, c: north}", "applications.web.instances=[a, b]"]
     design = Design.of(SENTINEL, [*settings, "redis.shop={master: a, replicas: [b, c], save: ''}"])
     outcomes = survey(design, "cut east-west", "kill redis@a", trials=1)
     first, second = rank_findings(design.spec, Profile.of("two-regions").spec, outcomes)
     assert first.effect == "all data is lost"
-    assert "redundant link" in second.advice
+    assert second.is_client_partition
 
 
 @pytest.mark.slow
