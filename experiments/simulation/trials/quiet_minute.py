@@ -50,7 +50,7 @@ def _failure(
     for call in instance.calls:
         if not call.shares:
             path = "applications", name, "calls", call.callee
-            return Failure(f"{name} cannot call {call.callee}: {reason}", path)
+            return Failure(f"{name} cannot serve requests: {reason}", path)
     calls = (spec.calls[name] for spec in design.applications.values() if name in spec.calls)
     has_idle_peer = any(not peer.load_per_s for peer in world.applications[name])
     if instance.is_overloaded and has_idle_peer and any(c.resolver == "system" for c in calls):

@@ -107,11 +107,11 @@ RIGHT = {
         "two": address("priority 90\nadvert_int 5", "198.51.100.1"),
     },
     "time-outs in Java": {
-        "application": 'c.setJdbcUrl("jdbc:postgresql://db1/shop");\n'
+        "application": 'c.setJdbcUrl("jdbc:postgresql://primary/shop");\n'
         'c.addDataSourceProperty("socketTimeout", "60");'
     },
     "time-outs in Tomcat": {
-        "application": '<Resource url="jdbc:postgresql://db1/shop"\n'
+        "application": '<Resource url="jdbc:postgresql://primary/shop"\n'
         '  connectionProperties="socketTimeout=60;"/>'
     },
     "two proxies in a URL": {
@@ -124,7 +124,7 @@ RIGHT = {
         "application": "url=jdbc:postgresql://${HOST:localhost}:${PORT:5432}/shop"
     },
     "a time-out of another client": {
-        "application": "url=jdbc:postgresql://db1/shop?socketTimeout=60\nfeign.connectTimeout=5000"
+        "application": "url=jdbc:postgresql://lb/shop?socketTimeout=60\nfeign.connectTimeout=5000"
     },
     "a section of mysqldump": {
         "server": "[mysqld]\ngtid_mode = ON\nenforce_gtid_consistency = ON\nlog_bin\n"
