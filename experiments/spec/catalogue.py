@@ -69,11 +69,10 @@ class Document:
         node = parse_document(self.text, self.label)
         node = node if self.has_lines else replace_marks(node, Mark(self.label, 0, 0))
         extends = node.entries.get(EXTENDS) if self.kind == "profile" else None
-        if extends is None:
+        if extends is None or (reference := to_plain(extends.node)) is None:
             return node
         if self.label in extended_by:
             raise extends.node.mark.error("this profile extends itself")
-        reference = to_plain(extends.node)
         if not isinstance(reference, str):
             raise extends.node.mark.error(
                 f"expected the name of a profile, got {format_value(reference)}"

@@ -35,6 +35,13 @@ def test_profile_inherits_from_its_base(tmp_path: Path) -> None:
     assert reloaded.faults["zone-cut"] == spec.faults["zone-cut"]
 
 
+def test_the_resolved_yaml_of_a_profile_without_a_base_loads() -> None:
+    """If this fails, a saved copy of a profile is refused for its empty `extends`."""
+    profile = Profile.of("clean-lab")
+    assert profile.spec.extends is None
+    assert parse_profile(profile.yaml).spec == profile.spec
+
+
 @pytest.mark.parametrize(
     ("extends", "message"),
     [
