@@ -16,8 +16,8 @@ from tests.validation.campaign.annual import CAP_S, cap_durations
 from tests.validation.campaign.cases import Case
 from tests.validation.campaign.rows import ROWS, describe_failure, run_check
 
-QUICK = [("restored", 2), ("restored", 3), ("symmetry", 9), ("rewritten", 1), ("paired", 1)]
-QUICK += [("commands", 8)]
+QUICK = [("restored", 2), ("symmetry", 9), ("rewritten", 1), ("paired", 1)]
+QUICK += [("parts", 2), ("commands", 8)]
 SLOW = [(row, seed) for row in ROWS for seed in (4, 6)]
 
 
@@ -26,14 +26,13 @@ SLOW = [(row, seed) for row in ROWS for seed in (4, 6)]
 )
 def test_a_shortcut_agrees_with_its_slow_path(row: str, seed: int) -> None:
     """If this fails, a design that nobody has tried gets a wrong figure or an internal error."""
-    case = Case(seed, generate_document(seed))
+    case = Case(seed, ROWS[row].generate(seed))
     result = run_check(row, case)
     assert not result.problem, describe_failure(result, case, shrink_s=10)
 
 
 def test_a_cache_that_outlives_a_restore_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     """If this fails, the campaign would miss incomplete partitions in restored worlds."""
-
     monkeypatch.setattr(effects, "_lazy", _remember_outside_the_world)
     assert run_check("restored", Case(29, generate_document(29))).problem == (
         "a restored world differs"

@@ -14,15 +14,10 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from statistics import fmean
 from time import monotonic
-from typing import Final
 
 from sengu.experiments.simulation.recording.garbage import collect_after_run, collect_between_runs
-from tests.support.generated_designs import generate_document
 from tests.validation.campaign.cases import Case
 from tests.validation.campaign.rows import ROWS, Result, describe_failure, run_check
-
-DESIGNS: Final = dict.fromkeys(ROWS, 300) | {"annual": 40, "workers": 40}
-"""The default number of designs for each row."""
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -55,11 +50,11 @@ def run_campaign(options: argparse.Namespace, done: Sequence[Result]) -> Iterato
     """Check the designs that have no result yet, and print each failure."""
     until_s, skipped = monotonic() + options.limit_s, {result[:2] for result in done}
     for row in options.rows:
-        designs = DESIGNS[row] if options.designs is None else options.designs
+        designs = ROWS[row].designs if options.designs is None else options.designs
         for seed in range(options.first, options.first + designs):
             if (row, seed) in skipped or monotonic() > until_s:
                 continue
-            document = generate_document(seed, stores=options.stores)
+            document = ROWS[row].generate(seed, options.stores)
             case = Case(seed, document, options.thorough, options.years, options.references)
             yield (result := run_check(row, case))
             if result.problem:

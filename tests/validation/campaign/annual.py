@@ -31,6 +31,9 @@ TOLERANCE: Final = 0.25
 """The share by which the model may differ, beyond the error of the reference."""
 
 _QUANTILES: Final = (np.arange(100) + 0.5) / 100
+_NEGLIGIBLE_S: Final = 1.0
+"""A smaller difference in the downtime of a year is ignored; many figures are exactly 0."""
+
 _RESAMPLES: Final = 400
 _Z: Final = 1.96
 _Z_OF_CAUSES: Final = 3.0
@@ -54,10 +57,9 @@ class Contrast(NamedTuple):
     low: float
     high: float
 
-    @property
-    def agrees(self) -> bool:
-        """Whether the model is within `TOLERANCE` of the interval."""
-        slack = TOLERANCE * self.reference
+    def agrees(self, negligible: float) -> bool:
+        """Return whether the model is within `TOLERANCE` of the interval."""
+        slack = max(TOLERANCE * self.reference, negligible)
         return self.low - slack <= self.model <= self.high + slack
 
 
@@ -77,7 +79,12 @@ def check_annual(case: Case) -> Figures:
     contrasts = dict(_contrast(case, model, years))
     figures: Figures = {"profile": profile_name, "fallback": estimate.fallback}
     figures |= {name: [float(f"{x:.4g}") for x in values] for name, values in contrasts.items()}
-    if wrong := {name: values for name, values in contrasts.items() if not values.agrees}:
+    wrong = {
+        name: values
+        for name, values in contrasts.items()
+        if not values.agrees(0.0 if name == _RISK else _NEGLIGIBLE_S)
+    }
+    if wrong:
         details = "; ".join(
             "{}: {:.4g}, but {:.4g} ({:.4g} to {:.4g}) in whole years".format(name, *values)
             for name, values in wrong.items()
@@ -142,8 +149,7 @@ def _contrast(case: Case, model: dict[str, float], years: Years) -> Iterator[tup
     yield "downtime", _contrast_mean(model["downtime"], total, _Z, CAP_S)
     picks = case.random("bootstrap").integers(len(total), size=(_RESAMPLES, len(total)))
     low, high = np.quantile(np.median(total[picks], axis=(1, 2)), [0.005, 0.995]).tolist()
-    # A second of slack, since the median is often exactly 0.
-    yield "median year", Contrast(model["median year"], float(np.median(total)), low - 1, high + 1)
+    yield "median year", Contrast(model["median year"], float(np.median(total)), low, high)
     yield _RISK, _contrast_mean(model[_RISK], risk, _Z_OF_CAUSES, 1.0)
     causes = (model.keys() - {"downtime", "median year", _RISK}) | lives.keys()
     for cause in sorted(causes):

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from contextlib import suppress
 from copy import deepcopy
 from dataclasses import dataclass
 from functools import cache
@@ -22,6 +24,8 @@ PROFILES: Final = (
 """The shipped profiles that describe production systems."""
 
 FEW_CAUSES: Final = 3
+
+_load_profile: Final = cache(sengu.profile)
 
 Figures = dict[str, Any]
 """What a check measured; it is saved in the results file."""
@@ -61,17 +65,16 @@ class Case:
         """Return random numbers that depend only on the seed and the purpose."""
         return Streams(self.seed, 0).stream("campaign", purpose).generator()
 
-    @property
-    def profile_name(self) -> str:
-        """One of `PROFILES`."""
-        return PROFILES[self.seed % len(PROFILES)]
+    def profile(self) -> sengu.Profile:
+        """Return one of `PROFILES`."""
+        return _load_profile(PROFILES[self.seed % len(PROFILES)])
 
     def short_profile(self) -> sengu.Profile:
         """Return the shipped profile with a few of its causes, or with all if ``thorough``.
 
         Only causes that affect every design are drawn, and one of them is always a host crash.
         """
-        profile = read_profile(self.profile_name)
+        profile = read_profile(self.profile().name)
         if not self.thorough:
             faults = profile["faults"]
             targets = ("hosts", "sites", "site-paths", "stores", "applications")
@@ -81,6 +84,24 @@ class Case:
         return sengu.profile(profile)
 
 
+def run_afresh(
+    designs: Sequence[sengu.Design], profile: sengu.Profile, seed: int, **options: Any
+) -> sengu.Results:
+    """Call `sengu.run`, by default with one worker, without the outcomes of earlier calls."""
+    forget_incidents()
+    return sengu.run(designs, profile, seed=seed, **{"workers": 1} | options)
+
+
+def forget_incidents() -> None:
+    """Drop the outcomes and worlds that the annual model keeps; release 0.7.0 keeps none."""
+    with suppress(ImportError):
+        from sengu.experiments.annual.batches import forget_outcomes
+        from sengu.experiments.annual.incidents import release_worlds
+
+        forget_outcomes()
+        release_worlds()
+
+
 def read_profile(name: str) -> Block:
     """Return a copy of a shipped profile as a dict, including what it inherits."""
     return deepcopy(_read_profile(name))
@@ -88,7 +109,7 @@ def read_profile(name: str) -> Block:
 
 @cache
 def _read_profile(name: str) -> Block:
-    profile: Block = YAML(typ="safe").load(sengu.profile(name).yaml)
+    profile: Block = YAML(typ="safe").load(_load_profile(name).yaml)
     for fault in profile["faults"].values():
         fault.pop("source", None)  # Long texts are slow to parse.
     return {key: profile[key] for key in ("faults", "planned", "people") if key in profile}

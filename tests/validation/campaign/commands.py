@@ -35,11 +35,12 @@ _SLOW: Final = (
 )
 """Each design gets one of these in turn, or all if the case is thorough."""
 
+_MAY_REFUSE: Final = ("tune", "plan")
 _HIDDEN_ERROR: Final = re.compile(r"internal error|Traceback|failed with \w+Error|runs? failed")
 
 
 def check_commands(case: Case) -> Figures:
-    """Run commands on the design. A refusal with a reason (exit code 2) is allowed and reported."""
+    """Run commands on the design. Those in `_MAY_REFUSE` may find nothing to work on."""
     design = case.load()
     slow = _SLOW if case.thorough else [_SLOW[case.seed % len(_SLOW)]]
     hosts = sorted(design.spec.hosts)
@@ -47,7 +48,7 @@ def check_commands(case: Case) -> Figures:
     with TemporaryDirectory() as directory, chdir(directory):
         Path("design.yaml").write_text(design.text)
         Path("alternative.yaml").write_text(choose_alternative(case).text)
-        Path("profile.yaml").write_text(case.short_profile().yaml)
+        Path("profile.yaml").write_text(case.short_profile().text)
         for command in (template.format(host=host) for template in (*_QUICK, *slow)):
             code, output = _run(command)
             if match := _HIDDEN_ERROR.search(output):
@@ -55,6 +56,8 @@ def check_commands(case: Case) -> Figures:
                 raise Disagreement("a command reports an error", details)
             if code == 2:
                 refused[command] = output.strip().splitlines()[-1]
+                if not command.startswith(_MAY_REFUSE):
+                    raise Disagreement("a command refuses a valid design", str(refused))
     return {"commands": [*slow], "refused": refused}
 
 

@@ -9,7 +9,7 @@ import pandas as pd
 import sengu
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.survey import survey_faults
-from tests.validation.campaign.cases import Case, Disagreement, Figures
+from tests.validation.campaign.cases import Case, Disagreement, Figures, run_afresh
 from tests.validation.campaign.paired import choose_alternative
 from tests.validation.campaign.restored import one_of_each_kind
 
@@ -38,7 +38,7 @@ def check_rewritten(case: Case) -> Figures:
     profile = case.short_profile()
 
     def estimate(design: sengu.Design) -> pd.DataFrame:
-        return sengu.run(design, profile, seed=case.seed, workers=1).frame.drop(columns="design")
+        return run_afresh([design], profile, case.seed).frame.drop(columns="design")
 
     if not (expected := estimate(original)).equals(actual := estimate(copy)):
         renamed = estimate(original.named(copy.name))
@@ -50,7 +50,7 @@ def check_rewritten(case: Case) -> Figures:
 def check_workers(case: Case) -> Figures:
     """Compare the annual estimates and whole years of two designs, with one worker and with two."""
     designs, profile = [case.load(), choose_alternative(case)], case.short_profile()
-    frames = (sengu.run(designs, profile, seed=case.seed, workers=n).frame for n in (1, 2))
+    frames = (run_afresh(designs, profile, case.seed, workers=n).frame for n in (1, 2))
     _require_equal("the annual estimate depends on the workers", *frames)
     tables = (
         sengu.run(designs, profile, years=_YEARS, seed=case.seed, workers=n).tables.incidents

@@ -10,7 +10,7 @@ from typing import Final
 
 import sengu
 from tests.support.generated_designs import Block, generate_document
-from tests.validation.campaign.cases import Case, Disagreement, Figures
+from tests.validation.campaign.cases import Case, Disagreement, Figures, run_afresh
 
 _METRICS: Final = {"downtime": "downtime", "lost": "writes_lost", "risk": "split_brain_risk"}
 """A word of each metric's label in `Comparison.frame`, and its attribute."""
@@ -23,9 +23,9 @@ _SLACK: Final = 1.02
 def check_paired(case: Case) -> Figures:
     """Compare the design with an alternative, together and separately."""
     designs, profile = [case.load(), choose_alternative(case)], case.short_profile()
-    together = sengu.run(designs, profile, seed=case.seed, workers=1)
+    together = run_afresh(designs, profile, case.seed)
     alone = designs[case.seed % 2]
-    separate = sengu.run(alone, profile, seed=case.seed, workers=1)
+    separate = run_afresh([alone], profile, case.seed)
     for attribute in _METRICS.values():
         joint, own = getattr(together, attribute)[alone.name], getattr(separate, attribute)
         if (joint.estimate, joint.low, joint.high) != (own.estimate, own.low, own.high):

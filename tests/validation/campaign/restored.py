@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
-from functools import cache, partial
+from functools import partial
 from itertools import zip_longest
 from typing import Final, TypeVar
 
-import sengu
 from sengu.experiments.fmea.consequences import ConsequenceRecorder
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, FailureMode, possible_faults
 from sengu.experiments.simulation.recording.driven_world import (
@@ -34,12 +33,10 @@ _NETWORK_KINDS: Final = ("isolate", "cut", "loss", "delay", "detour")
 _LONG_FAULT: Final = 0.99
 """The quantile of each duration. Most faults are too short for a failover."""
 
-_load_profile: Final = cache(sengu.profile)
-
 
 def check_restored(case: Case) -> Figures:
     """Compare scripted trials, and incidents of a shipped profile, in restored and new worlds."""
-    design, profile = case.load().spec, _load_profile(case.profile_name).spec
+    design, profile = case.load().spec, case.profile().spec
     trials = _check_trials(case, design, profile) + _check_incidents(case, design, profile)
     return {"trials": trials}
 

@@ -12,13 +12,14 @@ from typing import Final, NamedTuple
 
 import sengu
 from tests.support.few_trials import one_trial_each
-from tests.support.generated_designs import Block, to_yaml
+from tests.support.generated_designs import Block, generate_document, to_yaml
 from tests.support.shrinking import cpu_limit, shrink_document
 from tests.validation.campaign.annual import check_annual
-from tests.validation.campaign.cases import Case, Disagreement, Figures
+from tests.validation.campaign.cases import Case, Disagreement, Figures, forget_incidents
 from tests.validation.campaign.commands import check_commands
 from tests.validation.campaign.invariance import check_rewritten, check_workers
 from tests.validation.campaign.paired import check_paired
+from tests.validation.campaign.parts import check_parts
 from tests.validation.campaign.restored import check_restored
 from tests.validation.campaign.symmetry import check_symmetry
 
@@ -27,19 +28,33 @@ MAX_CPU_S: Final = 900.0
 
 
 class Row(NamedTuple):
-    """A check. With ``small_samples``, it holds at any sample size, and so uses the smallest."""
+    """A row of the campaign's table.
+
+    Attributes:
+        check: raises Disagreement if a shortcut is wrong.
+        small_samples: the check holds at any sample size, and so uses the smallest.
+        designs: the default number of designs.
+        stores: the default number of data stores in each; None leaves it to the generator.
+    """
 
     check: Callable[[Case], Figures]
     small_samples: bool = False
+    designs: int = 300
+    stores: int | None = None
+
+    def generate(self, seed: int, stores: int | None = None) -> Block:
+        """Return the design of a seed."""
+        return generate_document(seed, stores=stores or self.stores)
 
 
 ROWS: Final[Mapping[str, Row]] = {
     "restored": Row(check_restored),
     "symmetry": Row(check_symmetry),
-    "annual": Row(check_annual),
+    "parts": Row(check_parts, stores=3),
+    "annual": Row(check_annual, designs=40),
     "paired": Row(check_paired, small_samples=True),
     "rewritten": Row(check_rewritten, small_samples=True),
-    "workers": Row(check_workers),
+    "workers": Row(check_workers, designs=40),
     "commands": Row(check_commands, small_samples=True),
 }
 
@@ -57,7 +72,7 @@ class Result(NamedTuple):
 
 def run_check(row: str, case: Case) -> Result:
     """Check one design. An exception is a problem too."""
-    check, small_samples = ROWS[row]
+    check, small_samples, *_ = ROWS[row]
     samples = one_trial_each() if small_samples and not case.thorough else nullcontext()
     began_s, problem, details, figures = _cpu_time_s(), "", "", {}
     try:
@@ -69,6 +84,7 @@ def run_check(row: str, case: Case) -> Result:
     except Exception as error:
         last = traceback.extract_tb(error.__traceback__)[-1]
         problem, details = f"{type(error).__name__} in {last.name}", traceback.format_exc(-8)
+    forget_incidents()
     return Result(row, case.seed, round(_cpu_time_s() - began_s, 2), problem, details, figures)
 
 

@@ -1,17 +1,10 @@
-"""Faults that are skipped by symmetry must have the consequences that simulating them gives.
-
-Hosts have their own timer phases, so equivalent faults agree only in distribution. A few trials
-screen each fault, and many confirm a difference.
-"""
+"""Faults that are skipped by symmetry must have the consequences that simulating them gives."""
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from copy import deepcopy
-from math import sqrt
-from statistics import fmean, variance
-from typing import Final
 
 from sengu.experiments.fmea.consequences import Consequences, simulate_consequences
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, FailureMode, possible_faults
@@ -23,17 +16,7 @@ from sengu.models.assembly.design.design import DesignSpec
 from tests.support.generated_designs import Block
 from tests.validation.campaign.cases import Case, Disagreement, Figures
 from tests.validation.campaign.restored import one_of_each_kind
-
-_CONFIRMING_TRIALS: Final = 16
-_STANDARD_ERRORS: Final = 5.0
-"""A campaign makes thousands of comparisons, so chance alone would exceed a smaller limit."""
-
-_HARMS: Final[dict[str, Callable[[Consequences], float]]] = {
-    "downtime": lambda trial: trial.unserved_s,
-    "split brain": lambda trial: trial.split_brain_s,
-    "lost writes": lambda trial: trial.writes_lost,
-    "need for an operator": lambda trial: 100.0 * (trial.service == "by a person"),
-}
+from tests.validation.campaign.sampling import CONFIRMING_TRIALS, describe_difference
 
 
 def check_symmetry(case: Case) -> Figures:
@@ -50,7 +33,7 @@ def check_symmetry(case: Case) -> Figures:
     for fault in faults:
         pair = [*dict.fromkeys([simulated[fault], fault])]
         if _find_difference(design, pair, case.seed, 1) and (
-            difference := _find_difference(design, pair, case.seed, _CONFIRMING_TRIALS)
+            difference := _find_difference(design, pair, case.seed, CONFIRMING_TRIALS)
         ):
             raise Disagreement("a skipped fault differs", difference)
     return {"trials": len(faults)}
@@ -96,13 +79,14 @@ def _find_difference(
         )
         for number in range(trials)
     ]
-    for harm, measure in _HARMS.items():
-        samples = [[*map(measure, sample)] for sample in (derived, own)]
-        derived_mean, own_mean = map(fmean, samples)
-        error = sqrt(sum(map(variance, samples)) / trials) if trials > 1 else 0.0
-        if abs(derived_mean - own_mean) > _STANDARD_ERRORS * error + 0.02 * own_mean + 0.5:
-            return (
-                f"{fault.name}: {harm} is {derived_mean:.4g} by way of '{faults[0].name}', "
-                f"but {own_mean:.4g} when simulated"
-            )
-    return ""
+    difference = describe_difference([*map(_read_harms, derived)], [*map(_read_harms, own)])
+    return difference and f"{fault.name}, by way of {faults[0].name}: {difference}"
+
+
+def _read_harms(trial: Consequences) -> dict[str, float]:
+    return {
+        "downtime": trial.unserved_s,
+        "split brain": trial.split_brain_s,
+        "lost writes": trial.writes_lost,
+        "need for an operator, in %": 100.0 * (trial.service == "by a person"),
+    }

@@ -1,0 +1,71 @@
+"""A fault of one data store must do the same harm without the other stores as with them."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from tests.validation.campaign.cases import Case, Disagreement, Figures
+from tests.validation.campaign.sampling import CONFIRMING_TRIALS, describe_difference
+
+if TYPE_CHECKING:
+    from sengu.experiments.annual.incidents import Incident, Setup
+
+_CAUSES: Final = 5
+
+
+def check_parts(case: Case) -> Figures:
+    """Compare incidents in each store's smaller design with the same in the whole design.
+
+    The imports are local, so that the other rows also run on releases without these modules.
+    """
+    from sengu.experiments.annual.incidents import History, Incident, Setup
+    from sengu.experiments.annual.sampling import select_probe
+    from sengu.experiments.annual.sources import list_sources
+    from sengu.experiments.spec.parts import DesignParts
+
+    design, profile = case.load().spec, case.profile().spec
+    whole, parts = Setup(design, profile, case.seed), DesignParts(design)
+    sources, trials = list_sources(design, profile), 0
+    shuffled = [sources[index] for index in case.random("sources").permutation(len(sources))]
+    for part in parts.names:
+        own = [s for s in shuffled if not s.planned and parts.touched_by(s.target) == {part}]
+        if not own or (smaller := parts.design_of(part)) is design:
+            continue
+        setup = Setup(smaller, profile, case.seed)
+        chosen = own if case.thorough else [*{s.cause: s for s in own}.values()][:_CAUSES]
+        earlier = (select_probe(own[-1], 0),) if case.seed % 2 else ()
+        for nonce, source in enumerate(chosen, 1):
+            probe = select_probe(source, nonce)
+            incident = Incident(whole, parts.subjects_of(part), History(0, earlier), probe)
+            if _find_difference(incident, setup, 1) and (
+                difference := _find_difference(incident, setup, CONFIRMING_TRIALS)
+            ):
+                raise Disagreement("a part differs from the whole", f"{source.name}: {difference}")
+        trials += len(chosen)
+    return {"trials": trials}
+
+
+def _find_difference(in_whole: Incident, smaller: Setup, trials: int) -> str:
+    """Describe how an incident differs in the smaller design; each trial has its own phases."""
+    incidents = [
+        in_whole._replace(
+            history=in_whole.history._replace(replication=number),
+            first=in_whole.first._replace(nonce=in_whole.first.nonce + number),
+        )
+        for number in range(trials)
+    ]
+    in_part = [incident._replace(setup=smaller) for incident in incidents]
+    return describe_difference([*map(_observe, in_part)], [*map(_observe, incidents)])
+
+
+def _observe(incident: Incident) -> dict[str, float]:
+    """Return the harms of an incident by name; the state that it leaves counts in per cent."""
+    from sengu.experiments.annual.harm import harm_names
+    from sengu.experiments.annual.incidents import NotIntegrable, read_outline, simulate
+
+    try:
+        outcome = simulate(incident)
+    except NotIntegrable as error:
+        return {str(error): 100.0}
+    names = harm_names(tuple(read_outline(incident.setup, incident.subjects).write_rates))
+    return dict(zip(names, outcome.harm.tolist(), strict=True)) | {str(outcome.state): 100.0}
