@@ -27,6 +27,7 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.kinds import resolve_target
 from sengu.models.assembly.faults.targets import TargetNames
 from sengu.models.base.network.server import Server
+from sengu.models.base.spec.cache import cache_per_design
 from sengu.models.base.stores.store import Store
 from sengu.sim.clock import NS_PER_S, to_seconds
 from sengu.sim.engine import Engine, Kernel
@@ -180,6 +181,7 @@ def no_faults() -> ProfileSpec:
     return load_profile("no-faults")[1]
 
 
+@cache_per_design
 def list_targets(design: DesignSpec) -> TargetNames:
     """Return the possible fault targets of a design."""
     return build_world(design, no_faults(), Kernel(), traced=False).targets.names
