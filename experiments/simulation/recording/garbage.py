@@ -9,8 +9,8 @@ from typing import Final
 _GC_THRESHOLD: Final = 1_000_000
 """The allocation threshold for automatic collection; a world has tens of thousands of objects."""
 
-_MAX_GROWTH: Final = 1.5
-"""Discarded worlds are freed when the process's memory has grown by this factor."""
+_MIN_GROWTH_BLOCKS: Final = 2_000_000
+"""Discarded worlds are freed when memory has grown by half, and by this much: roughly 150 MB."""
 
 _blocks_in_use = 0
 """The number of allocated memory blocks after the last collection of all objects."""
@@ -66,7 +66,7 @@ def freeze_reused_world() -> None:
     blocks = sys.getallocatedblocks()
     if not _blocks_in_use:
         _blocks_in_use = blocks
-    elif blocks > _MAX_GROWTH * _blocks_in_use:
+    elif blocks - _blocks_in_use > max(_blocks_in_use // 2, _MIN_GROWTH_BLOCKS):
         gc.unfreeze()
         gc.collect()
         _blocks_in_use = sys.getallocatedblocks()

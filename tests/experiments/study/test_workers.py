@@ -63,6 +63,7 @@ def test_discarded_worlds_are_freed_when_memory_has_grown(monkeypatch: pytest.Mo
     Resettable(Cycle)
     assert discarded() is not None
     monkeypatch.setattr(garbage, "_blocks_in_use", sys.getallocatedblocks() // 2)
+    monkeypatch.setattr(garbage, "_MIN_GROWTH_BLOCKS", 0)
     Resettable(Cycle)
     assert discarded() is None
 
