@@ -19,7 +19,7 @@ from sengu.models.consul.catalogue import Catalogue
 from sengu.models.consul.checks import Check, CheckBody, HttpCheck, HttpProbe
 from sengu.models.consul.commands import CONSUL_COMMANDS
 from sengu.models.consul.dns import Dns, DnsAnswer
-from sengu.models.consul.gossip import Gossip, MemberView, Relay
+from sengu.models.consul.gossip import Gossip, MemberView
 from sengu.models.consul.http_api import AgentListing, HttpApi
 from sengu.models.consul.raft import Heartbeats, Server
 from sengu.models.consul.rpc_connection import forwarding_connection
@@ -150,17 +150,7 @@ class ConsulCluster(Entity):
         member = gossip.members[host]
         views: dict[str, MemberView] = {}
         for server in self.servers.values():
-            view = MemberView(server, member, gossip)
-            view.relays = tuple(
-                Relay(
-                    relay,
-                    self.network.route(server.host, relay.host.name),
-                    self.network.route(relay.host.name, host),
-                )
-                for relay in gossip.members.values()
-                if relay not in (member, server.process)
-            )
-            views[server.host] = self.views[server.host, host] = view
+            views[server.host] = self.views[server.host, host] = MemberView(server, member, gossip)
         for view in views.values():
             view.other_views = tuple(other for other in views.values() if other is not view)
         node = self.catalogue.node(host)

@@ -15,7 +15,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping, Sequence
-from typing import Final, Literal, NamedTuple
+from typing import Final, Literal
 
 from sengu.models.base.hosts.process import Process
 from sengu.models.consul.raft import Server
@@ -197,14 +197,6 @@ def _first_reconnect_s(
     return _RECONNECT_S * (1.0 - math.pow(1.0 - u, 1.0 / len(callers))) / p_hit
 
 
-class Relay(NamedTuple):
-    """A member that can probe on behalf of another, with the routes to it and from it."""
-
-    process: Process
-    near: Route
-    far: Route
-
-
 class MemberView(Entity):
     """One member's entry in the member list of one server.
 
@@ -219,7 +211,6 @@ class MemberView(Entity):
     direct: Final[Route | None]
     gossip: Final[Gossip]
     status_timer: Final[Timer]
-    relays: tuple[Relay, ...] = state(())
     other_views: tuple[MemberView, ...] = hidden(())
     status: MemberStatus = state("left")
     rejoins: int = state(0)
@@ -255,7 +246,12 @@ class MemberView(Entity):
             return False
         if self.direct is None or self.direct.open:
             return True
-        return any(near.open and far.open and process.running for process, near, far in self.relays)
+        route, target = self.gossip.network.route, self.member.host.name
+        return any(
+            route(self.observer.host, host).open and route(host, target).open and relay.running
+            for host, relay in self.gossip.members.items()
+            if host not in (self.observer.host, target)
+        )
 
     def _contact_state(self) -> Contact:
         if not self.observer.process.running:
