@@ -49,8 +49,8 @@ def run_config(name: str, profile: ProfileSpec) -> RunConfig:
 
 def outcome(config: RunConfig, run: DrivenWorld) -> object:
     """Run to the horizon, and return the trace, every table row and the final state."""
-    rows, trace, _ = simulate(config, run)
-    return repr(rows), list(trace), run.kernel.events, read_rest_state(run.world)
+    record = simulate(config, run)
+    return repr(record.rows), list(record.trace), run.kernel.events, read_rest_state(run.world)
 
 
 def list_references(root: object) -> list[tuple[object, list[object]]]:
