@@ -9,9 +9,10 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
+from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.recording.recorder import Recorder
 from sengu.models.base.stores.stages import STAGES
-from sengu.sim.clock import to_seconds
+from sengu.sim.clock import YEAR_S, to_seconds
 
 Floats = NDArray[np.float64]
 Ints = NDArray[np.int64]
@@ -42,6 +43,14 @@ both masters, and ``escalated_s`` the downtime after an escalation. ``long_split
 result of `count_long_split_brains`.
 """
 
+_BY_STORE: Final = ("writes_lost", "split_brain_s", "data_lost")
+"""The harms of each data store. ``data_lost`` are its lost writes if it lost all its data."""
+
+_NEARLY_ALL: Final = 0.9
+"""Heuristic: a store that loses this share of the writes since its last incident has lost all."""
+
+_MEAN_AGE_S: Final = SERVICE_LIFE_YEARS * YEAR_S / 2
+
 DOWN, SPLIT, LOST, LONG = range(4)
 """The indices of the headline harms."""
 
@@ -58,8 +67,7 @@ NEGLIGIBLE: Final = {"down_s": 6.0, "split_brain_s": 1.0, "writes_lost": 1.0}
 @cache
 def harm_names(stores: tuple[str, ...]) -> tuple[str, ...]:
     """Return the name of each entry of a harm vector, such as ``writes_lost:cache``."""
-    by_store = (f"{harm}:{store}" for harm in ("writes_lost", "split_brain_s") for store in stores)
-    return (*MEASURED, *by_store)
+    return (*MEASURED, *(f"{harm}:{store}" for harm in _BY_STORE for store in stores))
 
 
 def to_vector(harms: dict[str, float], stores: tuple[str, ...]) -> Floats:
@@ -97,6 +105,39 @@ def count_long_split_brains(harms: Floats, longer_than_s: float = LONG_SPLIT_BRA
     """
     counts: Floats = np.sign(harms[..., SPLIT]) * (np.abs(harms[..., SPLIT]) > longer_than_s)
     return counts
+
+
+def mark_data_loss(harm: Floats, write_rates: dict[str, float], rested_s: float) -> None:
+    """Count the loss of all data as that of half a service life, whatever the world's age.
+
+    ``rested_s`` is the time for which the world was at rest before the incident.
+    """
+    lost, split_s, data_lost = _split_by_store(harm)
+    rates = np.array([*write_rates.values()])
+    has_lost_all = lost > rates * (_NEARLY_ALL * rested_s + split_s)
+    data_lost[:] = np.where(has_lost_all, rates * _MEAN_AGE_S, 0.0)
+    lost[:] = np.where(data_lost, data_lost, lost)
+    harm[LOST] = lost.sum()
+
+
+def limit_data_loss(harms: Floats, frequencies: Floats, years: float) -> None:
+    """Reduce each loss of all data to the writes since the previous one, on average.
+
+    At a rate r, the last such loss in T years is expected at T - (1 - exp(-rT)) / r, and all writes
+    before it are lost.
+    """
+    lost, _, data_lost = _split_by_store(harms)
+    counts = np.maximum(years * frequencies @ np.sign(data_lost), 1e-4)
+    ages_s = years * YEAR_S * (1 + np.expm1(-counts) / counts) / counts
+    excess = data_lost * (1 - ages_s / _MEAN_AGE_S)
+    lost -= excess
+    data_lost -= excess
+    harms[:, LOST] -= excess.sum(axis=1)
+
+
+def _split_by_store(harms: Floats) -> list[Floats]:
+    """Return a view of each harm of `_BY_STORE`, with an entry for each store."""
+    return np.split(harms[..., len(MEASURED) :], len(_BY_STORE), axis=-1)
 
 
 def read_harm(recorder: Recorder) -> Floats:

@@ -8,7 +8,14 @@ from hashlib import sha256
 from itertools import chain
 from typing import Final, NamedTuple
 
-from sengu.experiments.annual.harm import LONG, Floats, count_long_split_brains, read_harm
+from sengu.experiments.annual.harm import (
+    LONG,
+    LOST,
+    Floats,
+    count_long_split_brains,
+    mark_data_loss,
+    read_harm,
+)
 from sengu.experiments.annual.sampling import Injection
 from sengu.experiments.annual.sources import IncidentSource, read_sources
 from sengu.experiments.simulation.recording.driven_world import (
@@ -45,7 +52,7 @@ _GAP_NS: Final = (DAY_NS, 13 * DAY_NS)
 """Heuristic: the range of the time between two incidents. It randomises the timers' phases."""
 
 _GRID_NS: Final = 30 * DAY_NS
-"""A gap starts at a multiple of this, so that similar designs meet the same timer phases."""
+"""A gap starts at the next multiple of this, so that similar designs meet the same timer phases."""
 
 _MAX_HOSTS: Final = 2500
 """The hosts of all checkpoints that a process keeps; a world counts as ten more than it has."""
@@ -154,11 +161,12 @@ def read_outline(setup: Setup, subjects: Subjects) -> Outline:
     """Describe the world that the design file states. Raises ValueError for an unknown target."""
     stage = _find_stage(setup, History(0))
     world = stage.run.reset().world
-    rates = dict.fromkeys(world.stores, 0.0)
-    for instance in world.instances:
-        for pool in instance.pools:
-            rates[pool.store] += pool.spec.write_rate
-    return Outline(read_rest_state(world, subjects), frozenset(stage.sources), rates)
+    return Outline(read_rest_state(world, subjects), frozenset(stage.sources), _write_rates(world))
+
+
+def _write_rates(world: World) -> dict[str, float]:
+    pools = world.service.pools
+    return {name: sum((pool.spec.write_rate for pool in pools[name]), 0.0) for name in world.stores}
 
 
 @exclusive
@@ -171,6 +179,7 @@ def simulate(incident: Incident) -> Outcome:
     stage, second = _find_stage(incident.setup, incident.history), incident.second
     run = stage.run.reset()
     collect_after_trial()
+    rested_ns = run.kernel.now
     _wait(run, incident.first)
     start_ns, events, before = run.kernel.now, run.kernel.events, _harm_so_far(run)
     _inject(run, stage.sources, incident.first)
@@ -189,6 +198,8 @@ def simulate(incident: Incident) -> Outcome:
     # Differences of running totals leave rounding errors.
     harm = (_harm_so_far(run) - before).round(6)
     harm[LONG] = count_long_split_brains(harm)
+    if harm[LOST]:
+        mark_data_loss(harm, _write_rates(run.world), to_seconds(start_ns - rested_ns))
     state = read_rest_state(run.world, incident.subjects)
     cost = _RESET_COST + run.kernel.events - events
     return Outcome(harm, state, to_seconds(run.kernel.now - start_ns), active_s, cost)
@@ -266,7 +277,7 @@ def _wait(run: DrivenWorld, injection: Injection) -> None:
     run.kernel.branch(injection.nonce)
     for store in run.world.stores.values():
         store.redraw_tiebreakers()
-    start_ns = run.kernel.now + -run.kernel.now % _GRID_NS
+    start_ns = (run.kernel.now // _GRID_NS + 1) * _GRID_NS
     run.kernel.run_until(start_ns + run.kernel.stream("annual", "gap").between(*_GAP_NS))
 
 

@@ -20,7 +20,7 @@ from typing import Final
 
 import numpy as np
 
-from sengu.experiments.annual.harm import Floats, Ints
+from sengu.experiments.annual.harm import Floats, Ints, limit_data_loss
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.annual.table import CellSample, IncidentTable
 from sengu.experiments.annual.walk import draw_joint_states
@@ -102,6 +102,7 @@ class AnnualModel:
         self.frequencies: Floats = np.concatenate(
             [*(self.frequency_of(cell) * cell.weights for cell in cells), self._pair_frequencies]
         )
+        limit_data_loss(self.harms, self.frequencies, years)
         self.hidden_harms: Floats = np.concatenate([cell.hidden_harms for cell in cells])
         self.hidden_origins: Ints = np.concatenate(
             [np.full(cell.hidden_counts.size, cell.source) for cell in cells]

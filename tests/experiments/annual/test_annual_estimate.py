@@ -244,6 +244,19 @@ def test_a_rare_long_replication_lag_counts_in_the_lost_writes() -> None:
     assert each == pytest.approx(9 * THREAD_LAG.mean_s, rel=0.02)
 
 
+@pytest.mark.parametrize("mtbf_years", [0.5, 50])
+def test_a_loss_of_all_data_counts_the_writes_since_the_last_one(mtbf_years) -> None:
+    """It would count the few weeks that a simulated world is old, instead of years."""
+    design = {**ALONE, "redis": {"shop": {"master": "db", "replicas": [], "save": ""}}}
+    design["applications"] = {
+        "site": {"instances": ["web"], "stores": {"shop": {"write-rate": "2/s"}}}
+    }
+    year = estimate(design, profile(crash=fault("kill", "stores", f"{mtbf_years}y")), rough=True)
+    last_loss_years = 10 - mtbf_years * (1 - np.exp(-10 / mtbf_years))
+    assert year.mean_of("writes_lost") == pytest.approx(2 * YEAR_S * last_loss_years / 10, rel=0.01)
+    assert year.mean_of("writes_lost:shop") == pytest.approx(year.mean_of("writes_lost"))
+
+
 def test_equal_designs_do_not_differ() -> None:
     """The sampling error of a level would hide a difference that paired incidents show."""
     rates = profile(cut=fault("cut", "site-paths", "1y", {"law": "exponential", "mean": "1h"}))
