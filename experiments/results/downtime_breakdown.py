@@ -71,9 +71,7 @@ def _read_breakdown(
     import pandas as pd
 
     totals = {
-        (summary.design, summary.profile): summary.estimate(DOWNTIME.number)
-        for summary in summaries
-        if summary.numbers
+        summary.point: summary.estimate(DOWNTIME.number) for summary in summaries if summary.numbers
     }
     row_ranges = {name: read_row_ranges(directory, name) for name in ("runs", "incidents", table)}
     # Stages cover only the class "down"; the sample attributes the rest to the split brain.

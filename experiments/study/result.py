@@ -209,8 +209,8 @@ def read_summaries(
     summaries = (
         replace(
             summary,
-            numbers={**summary.numbers, **overrides.get((summary.design, summary.profile), {})},
-            paired_excess=excess.get((summary.design, summary.profile), {}),
+            numbers={**summary.numbers, **overrides.get(summary.point, {})},
+            paired_excess=excess.get(summary.point, {}),
         )
         for summary in summarise_stored(directory, long_split_brain_s)
     )

@@ -98,9 +98,7 @@ def adjusted_means(directory: Path, metrics: Sequence[Metric] = ADJUSTED) -> lis
                 if row_range is not None
                 else ()
             )
-            point_summaries = [
-                summary for summary in summaries if (summary.design, summary.profile) == point
-            ]
+            point_summaries = [summary for summary in summaries if summary.point == point]
             years = _read_years(
                 point_runs[point_runs["status"] == "ok"], control_batches, point_summaries, metrics
             )

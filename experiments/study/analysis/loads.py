@@ -65,7 +65,7 @@ def read_balances(directory: Path, summaries: Sequence[DesignSummary]) -> list[B
     return [
         balance
         for summary in summaries
-        if (row_range := row_ranges.get((summary.design, summary.profile))) is not None
+        if (row_range := row_ranges.get(summary.point)) is not None
         for balance in _summarise_load_balance(
             summary, read_rows(directory, "loads", _COLUMNS, row_range)
         )

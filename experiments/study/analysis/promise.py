@@ -286,8 +286,8 @@ def evaluate_slo(
     bad_years = dict(_count_misses(years, "year", share))
     too_long = months["unserved_s"] > error_budget_s("month", share)
     causes = _worst_causes(runs, incidents, months[too_long])
-    too_few = {(summary.design, summary.profile): summary.too_few for summary in summaries}
-    unknown = {(summary.design, summary.profile): summary.unknown for summary in summaries}
+    too_few = {summary.point: summary.too_few for summary in summaries}
+    unknown = {summary.point: summary.unknown for summary in summaries}
     return [
         _apply_rate_uncertainty(
             Promise(

@@ -201,7 +201,7 @@ def _choose_outcome(
         # Significance is not transitive: `first` may not beat a design that a third one beats.
         return _choose_outcome(evidence, designs, [first, *unbeaten], decided)
     beaten = [design for design in designs if design not in contenders]
-    defeats = "; ".join(evidence.describe_advantages(contenders, beaten, counted_metrics))
+    defeats = "; ".join(evidence.describe_defeat(design, counted_metrics) for design in beaten)
     losers = f" Ruled out: {join_words(beaten)}, since {defeats}." if beaten else ""
     if conflicts:
         conflicts += evidence.describe_advantages(
@@ -309,6 +309,12 @@ class _Evidence:
             if beaten:
                 clauses = (f"{wins} than {join_words(names)}" for wins, names in beaten.items())
                 yield wording.format(design, ", and ".join(clauses))
+
+    def describe_defeat(self, design: str, counted_metrics: Sequence[Metric]) -> str:
+        """Describe the advantages of the first design that dominates this one."""
+        others = (other for other, loser in self.differences if loser == design)
+        winner = next(other for other in others if self.beats(other, design, counted_metrics))
+        return next(self.describe_advantages([winner], [design], counted_metrics))
 
     def undecided_metrics(self, designs: Sequence[str]) -> tuple[Metric, ...]:
         """Return the metrics whose differences are not significant, but may be large."""

@@ -67,8 +67,7 @@ def apply_rule(
         (
             {"a": (10, 0, 0), "b": (11, 0, 0), "c": (50, 0, 0)},
             "No recommendation: no headline metric differs significantly between a and b. "
-            "Ruled out: c, since a has significantly less downtime than c; b has significantly "
-            "less downtime than c.",
+            "Ruled out: c, since a has significantly less downtime than c.",
         ),
     ],
 )
