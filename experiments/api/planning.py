@@ -16,6 +16,7 @@ from sengu.experiments.api.argument_types import (
     DefaultYears,
     DesignLike,
     ProfileLike,
+    Share,
     Varied,
 )
 from sengu.experiments.api.arguments import (
@@ -99,21 +100,20 @@ class StudyRequest:
     settings: Sequence[str] = ()
     fresh_start: bool = False
     long_split_brain: str = "60s"
-    precision: float | None = None
+    precision: Share | None = None
     metrics: Sequence[str] = ("downtime",)
     decide: str | None = None
-    worth: float = DEFAULT_MARGIN
+    worth: Share = DEFAULT_MARGIN
     max_years: int | None = None
     method: Literal["years", "annual"] = "years"
 
     def choose_method(self) -> StudyRequest:
         """Select the model if a public function got no option of whole years."""
         options = ADVANCED_OPTIONS.get()
-        is_default = isinstance(self.years, DefaultYears | None) and isinstance(
-            self.horizon, DefaultHorizon
-        )
+        has_default_length = isinstance(self.years, DefaultYears | None)
+        has_default_length &= isinstance(self.horizon, DefaultHorizon)
         needs_years = self.fresh_start or self.precision or self.decide or options.only_years
-        is_annual = is_default and not needs_years and options.engine == "fast"
+        is_annual = has_default_length and not needs_years and options.engine == "fast"
         return replace(self, method="annual" if is_annual else "years")
 
     @property

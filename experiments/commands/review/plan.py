@@ -64,7 +64,6 @@ def plan_page(
     designs: DesignLike | Sequence[DesignLike],
     profiles: ProfileLike | Sequence[ProfileLike],
     request: StudyRequest,
-    *,
     varied: Varied = (),
     incidents: int = 2,
     slo: SloRequest | None = None,

@@ -107,15 +107,7 @@ def review(
     request = StudyRequest(years, seed, horizon, settings, long_split_brain=long_split_brain)
     request = replace(request, decide=decide, worth=worth, max_years=max_years).choose_method()
     prices = read_prices(host_costs, minute_costs)
-    plan = plan_page(
-        designs,
-        profile,
-        request,
-        varied=sensitivity,
-        incidents=incidents,
-        slo=target,
-        prices=prices,
-    )
+    plan = plan_page(designs, profile, request, sensitivity, incidents, target, prices)
     return write_page(run_review(plan, execution, study, force=force), Path(out))
 
 

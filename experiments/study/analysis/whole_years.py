@@ -119,6 +119,5 @@ class WholeYears(AnnualFigures):
         return describe_first_years(self.result)
 
     def describe_method(self, result: StudyResult) -> Iterable[str]:
-        return [f"These figures come from whole years, because {self.fallback}."] * bool(
-            self.fallback
-        )
+        if self.fallback:
+            yield f"These figures come from whole years, because {self.fallback}."
