@@ -209,6 +209,7 @@ _READERS: Final[dict[str, Callable[[Record, Fields, LaneMap], Place]]] = {
     "leader-lost": _mark_leader_loss,
     "promotes": _mark_manual_action,
     "rejoins": _mark_manual_action,
+    "fences-stalled-server": _mark_manual_action,
     "restores": _mark_restore,
     "page": _mark_job,
     "fixed": _mark_job,

@@ -38,7 +38,7 @@ class StalledServers(Operator):
         if server is None:
             return False
         process, was_master = server.process, server.is_master
-        operator.record("fences", server=server.address, reason="disk-stalled")
+        operator.record("fences-stalled-server", server=server.address)
         # A program such as Patroni would keep its leader key while it tries to restart the server.
         programs = self.runbook.manager.programs if process.boot is None else ()
         local = (program.process for program in programs if program.process.host is process.host)
