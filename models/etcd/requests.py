@@ -163,7 +163,11 @@ class Connection:
             followers = sorted(
                 self._round_trip_ns(leader.host, peer.host) for peer in leader.others
             )
-            latency_ns += leader.process.host.fsync_ns
+            host = leader.process.host
+            latency_ns += host.fsync_ns
+            if followers:
+                # The others replace a stalled leader (measured). Only that delay is simulated.
+                latency_ns -= max(0, host.stall_left_ns - 2 * member.spec.election_timeout)
             latency_ns += followers[leader.majority - 2] if followers else 0
         return latency_ns
 

@@ -14,7 +14,7 @@ from sengu.sim.clock import from_seconds
 from sengu.sim.engine import Engine
 from tests.support.parameters import slow_unless
 from tests.support.prompt_operator import AT_ONCE
-from tests.support.short_trials import downtime_s, parse_design
+from tests.support.short_trials import downtime_s, parse_design, run_faults
 
 HOSTS: Final = "hosts: [a, b, c, d, e, f, k]\napplications: {app: {instances: [k], stores: [db]}}\n"
 MYSQL: Final = "mysql: {db: {version: '5.7', gtid-mode: yes, master: a, slaves: [b, c]}}\n"
@@ -118,6 +118,14 @@ def test_redis_hangs_only_with_an_append_only_file(
     assert (writers(trial) != ["a"]) == is_replaced
     assert 30 * is_replaced <= downtime_s(trial) <= 70 * is_replaced
     assert ("the disk of a stalls" in cause) == is_replaced
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_a_stalled_etcd_leader_does_not_prevent_a_failover(seed: int) -> None:
+    """If this fails, one member's disk blocks every write to etcd, and so the next leader key."""
+    faults = ("disk-stall etcd-leader at 60s for 1h", "down a at 70s")
+    trial = run_faults(HOSTS + DESIGNS["patroni"], *faults, until_s=300, replication=seed)
+    assert downtime_s(trial) < 60
 
 
 def test_a_failover_waits_for_the_disk_of_its_candidate() -> None:
