@@ -128,9 +128,9 @@ def _write_readiness_check(change: BlockChange) -> Iterator[Step]:
     name, check = change.name, change.new.readiness_check
     interval = format_with_suffix(check.interval)
     timing = f"default-server check inter {interval} fall {check.fall} rise {check.rise}"
-    where = f"in the haproxy.cfg of {name}'s load balancer"
+    where = f"in place of the backend's check options in the haproxy.cfg in front of {name}"
     if change.old.readiness_check is not None:
-        yield Step(f"{where}, above the backend's servers", (timing,), "haproxy.cfg")
+        yield Step(where, (timing,), "haproxy.cfg")
         return
     stores = " and ".join([*change.new.stores, *change.new.calls])
     yield Step(
@@ -138,7 +138,7 @@ def _write_readiness_check(change: BlockChange) -> Iterator[Step]:
         "use, and returns 503 if that fails. The instances that stay ready must bear all the load"
     )
     lines = ("option httpchk GET /ready", timing)
-    yield Step(f"{where}, above the backend's servers", lines, "haproxy.cfg")
+    yield Step(where, lines, "haproxy.cfg")
     if check.fail_open:
         servers = (f"    server {host} {host}:PORT check" for host in change.hosts)
         yield Step(

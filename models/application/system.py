@@ -122,6 +122,7 @@ def propose_readiness_check(design: DesignSpec, system: System) -> Iterator[Prop
             "the data store",
             tuple(f"applications.{name}.readiness-check={{fail-open: yes}}" for name in names),
             struck=(*struck, *design.sites),
+            note="in a split brain, it can send more writes to the master that loses them",
         )
 
 
