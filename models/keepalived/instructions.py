@@ -25,6 +25,8 @@ _MONITOR: Final = (
 )
 """A page that HAProxy serves itself. The kernel accepts connections even if HAProxy hangs."""
 
+_SCRIPT_SECURITY: Final = Step("global_defs needs enable_script_security and a script_user")
+
 _ADVERT_INT: Final = (
     "keepalived: hosts with different advert_int values all claim the address. Therefore:",
     "  1. stop keepalived on the hosts without the address",
@@ -97,7 +99,7 @@ def _choose_script(change: BlockChange, name: str) -> tuple[str, list[Step]]:
         return HAPROXY_IS_ALIVE, []
     if spec.asks == "answers" and spec.of in change.design.haproxy:
         text = f"at the end of haproxy.cfg {change.where}; reload HAProxy before keepalived"
-        return _HAPROXY_ANSWERS, [Step(text, _MONITOR, "haproxy.cfg")]
+        return _HAPROXY_ANSWERS, [Step(text, _MONITOR, "haproxy.cfg"), _SCRIPT_SECURITY]
     script = f"/usr/local/bin/check-{name}"
     duty = _DUTIES[spec.asks].format(spec.of)
     return script, [Step(f"write {script}: it must exit with 0 only if {duty}")]

@@ -91,7 +91,7 @@ WORLDS: tuple[tuple[str, int, tuple[str, ...]], ...] = (
     ("deck-redis", 0, TWO_REPLICAS),
     ("deck-redis", 0, DEREGISTERING),
     ("sentinel-3-hosts", 1, ()),
-    ("deck-redis", 0, ("applications.web.readiness-check={}",)),
+    ("deck-redis", 0, ("applications.app.readiness-check={}",)),
     ("deck-full", 0, ()),
     ("deck-full-manual", 0, ()),
     ("deck-mysql", 1, SEMI_SYNC),

@@ -39,8 +39,8 @@ def choose_path(context: BlockContext, target: str, written: Block) -> Path:
     """Return the keys that complete a client's path to ``target``; ``written`` keys prevail."""
     section = written.get("haproxy") or context.find_haproxy_port(target)
     if "resolver" in written:
-        needs_proxy = section and _leads_only_to_proxy(context, target, written)
-        return {"haproxy": section} if needs_proxy else {}
+        needs_proxy = _leads_only_to_proxy(context, target, written)
+        return {"haproxy": section} if section and needs_proxy else {}
     lookup = written.get("lookup")
     paths = [*_list_paths(context, target, section, lookup)]
     if lookup and not written.get("haproxy"):
