@@ -85,24 +85,23 @@ class Cycle(NamedTuple):
         return self.alive_check_ns + self.ping_ns + self.errant_check_ns
 
     @property
-    def _wake_offset_ns(self) -> int:
-        """The end of the sleep, in ns after the start of the cycle, unless the report overruns."""
-        sleeps_from_ns = self.offsets_ns[-1] if self.daemon else self.slaves_checked_ns
-        return sleeps_from_ns + self.interval_ns
+    def reported_ns(self) -> int:
+        """The end of the report, including any probes, in ns after the start of the cycle."""
+        report_ns = self.report_master_ns + self.report_slaves_ns
+        return self.slaves_checked_ns + report_ns + max(self.probes_ns, default=0)
+
+    @property
+    def alarm_ns(self) -> int:
+        """The time until which the tool sleeps after its report, in ns after the cycle's start."""
+        alarm_ns = (self.reported_ns if self.daemon else self.slaves_checked_ns) + self.interval_ns
+        # Without probes, the end of the report is a tick, and ticks must be distinct.
+        return alarm_ns if self.probes_ns else max(alarm_ns, self.reported_ns + 1)
 
     @property
     def period_ns(self) -> int:
         """The length of a cycle, in ns."""
         # A console does not sleep at all if its report takes longer than the interval.
-        return max(self._wake_offset_ns, self.offsets_ns[-1] + 1)
-
-    @property
-    def can_be_skipped(self) -> bool:
-        """Whether the tick times are exact, so that the ticks can be skipped.
-
-        With an unresponsive replica, they are exact only if the cycle leaves time to sleep.
-        """
-        return not self.probes_ns or self._wake_offset_ns > self.offsets_ns[-1]
+        return max(self.alarm_ns, self.reported_ns)
 
     def grid(self, began_ns: int) -> Stepped:
         """Return the ticks of the loop whose cycle begins at ``began_ns``."""
@@ -128,4 +127,5 @@ def _build_ticks(cycle: Cycle) -> tuple[Tick, ...]:
         ticks += [
             Tick(reported_ns + probe_ns, SLAVES_REPORTED, probe_ns) for probe_ns in cycle.probes_ns
         ]
-    return tuple(sorted(ticks))
+    # If the tool does not sleep, the end of the last probe is the first tick of the next cycle.
+    return tuple(sorted(tick for tick in ticks if tick.offset_ns < cycle.period_ns))

@@ -77,7 +77,7 @@ class Loop:
 
     def _try_enter_grid(self, step: int) -> bool:
         """Resume skipping ticks if a healthy cycle starts now. Return whether skipping resumed."""
-        if step == AWAKE and self.tool.can_skip_cycle():
+        if step == AWAKE and self.tool.is_healthy():
             self.tool.enter_grid(self.tool.kernel.now)
             return True
         return False

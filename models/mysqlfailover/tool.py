@@ -228,10 +228,6 @@ class MysqlFailover(Entity):
             and not self.new_slaves()
         )
 
-    def can_skip_cycle(self) -> bool:
-        """Return whether the ticks of a cycle that starts now can be skipped."""
-        return self.is_healthy() and self.current_cycle().can_be_skipped
-
     @property
     def probes_silent_slave(self) -> bool:
         """Whether each cycle probes a silent replica."""
@@ -275,9 +271,9 @@ class MysqlFailover(Entity):
         """Stop skipping ticks, and run step by step from this one."""
         assert self.cycle is not None
         tick = self.cycle.ticks[self._build_grid().step_at(tick_ns)]
-        self.alarm_ns = tick_ns - tick.offset_ns + self.cycle.period_ns
+        self.alarm_ns = tick_ns - tick.offset_ns + self.cycle.alarm_ns
         # Every host in the ARP table answered during the last report.
-        reported_ns = tick_ns - tick.offset_ns - self.cycle.period_ns + self.cycle.offsets_ns[-1]
+        reported_ns = tick_ns - tick.offset_ns - self.cycle.period_ns + self.cycle.reported_ns
         for link in map(self.link, (self.master, *self.slaves)):
             if link.arp_stale_ns is not None:
                 link.record_reply(reported_ns)
@@ -407,8 +403,9 @@ class MysqlFailover(Entity):
         if self.busy:
             connected = self.master_link.is_current
         else:
-            grid = self._build_grid()
-            connected = grid.step_at(self.kernel.now) < len(grid.offsets_ns) - 1
+            assert self.cycle is not None
+            into_cycle_ns = (self.kernel.now - self.began_ns) % self.cycle.period_ns
+            connected = into_cycle_ns < self.cycle.reported_ns
         return connected and self.connections.is_responsive(self.master_link)
 
     def on_resume(self, paused_ns: int) -> None:

@@ -122,18 +122,21 @@ def test_engines_agree_on_a_lost_slave(seed: int, daemon: bool) -> None:
 
 
 @pytest.mark.parametrize("far", [False, True])
-@pytest.mark.parametrize("daemon", [False, True])
+@pytest.mark.parametrize(("daemon", "interval"), [(False, "60s"), (True, "60s"), (False, "5s")])
 def test_skipping_probes_does_not_change_when_a_slave_is_found(
-    far: bool, daemon: bool, monkeypatch: pytest.MonkeyPatch
+    far: bool, daemon: bool, interval: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """If this fails, skipping the probes would find a returning replica at a different time."""
+    """If this fails, skipping the probes would find a returning replica at a different time.
+
+    With an interval of 5 s, the probes leave a console no time to sleep.
+    """
 
     def found_at_s(heal_s: float) -> list[float]:
         world = FailoverWorld(
             slaves=1,
             site_of={"db02": "far"} if far else {},
             daemon=daemon,
-            interval="60s",
+            interval=interval,
             tcp_syn_retries=3,
             tcp_retries2=5,
         )
@@ -158,9 +161,10 @@ def test_skipping_probes_does_not_change_when_a_slave_is_found(
     assert [found_at_s(heal_s) for heal_s in heal_times_s] == skipping
 
 
-def test_probes_of_a_lost_replica_are_skipped() -> None:
+@pytest.mark.parametrize("site_of", [{}, {"db02": "far"}])
+def test_probes_of_a_lost_replica_are_skipped(site_of: dict[str, str]) -> None:
     """If this fails, every probe of a lost replica would be simulated, one per 22 s."""
-    world = FailoverWorld(slaves=1)
+    world = FailoverWorld(slaves=1, site_of=site_of)
     world.at(60.0, lambda: world.isolate("db02"), "lost")
     world.run(366 * 86_400.0)
     assert world.kernel.events < 1000
