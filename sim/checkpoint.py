@@ -153,7 +153,7 @@ class Checkpoint:
         return get_referents(*objects)
 
     def _save_attributes(self, objects: list[Any]) -> Iterable[object]:
-        cls = type(objects[0])
+        cls: Any = type(objects[0])
         layout = _layout(cls)
         try:
             references = self._save_slots(layout, objects)

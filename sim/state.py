@@ -190,7 +190,7 @@ class _Cell(Generic[T]):
 
     __slots__ = ("compute", "entity", "readers", "sources", "stale_cells", "status", "value")
 
-    compute: Final[Callable[[Any], T]]
+    compute: Final[Callable[[Any], Any]]
     readers: AppendOnly[dict[Reader, None]]
     sources: AppendOnly[list[_Cell[Any]]]
     stale_cells: Final[list[_Cell[Any]]]
@@ -415,7 +415,7 @@ class Entity(metaclass=EntityType):
 class Derived(Entity, Generic[T]):
     """A `computed` value outside a class, such as one term of a sum over many entities."""
 
-    function: Final[Callable[[], T]]
+    function: Final[Callable[[], Any]]
 
     def __init__(self, kernel: Kernel, path: str, function: Callable[[], T]) -> None:
         super().__init__(kernel, path)
@@ -424,4 +424,5 @@ class Derived(Entity, Generic[T]):
     @computed
     def value(self) -> T:
         """The function's result, cached until state that it read changes."""
-        return self.function()
+        value: T = self.function()
+        return value

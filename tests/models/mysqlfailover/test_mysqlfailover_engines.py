@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from itertools import product
 
 import pytest
 
@@ -121,8 +122,14 @@ def test_engines_agree_on_a_lost_slave(seed: int, daemon: bool) -> None:
     assert trace_random_faults(seed, "audit", daemon=daemon, slaves=1) == fast
 
 
-@pytest.mark.parametrize("far", [False, True])
-@pytest.mark.parametrize(("daemon", "interval"), [(False, "60s"), (True, "60s"), (False, "5s")])
+@pytest.mark.parametrize(
+    ("far", "daemon", "interval"),
+    [
+        *product([False, True], [False, True], ["60s"]),
+        (True, False, "5s"),
+        pytest.param(False, False, "5s", marks=pytest.mark.slow),
+    ],
+)
 def test_skipping_probes_does_not_change_when_a_slave_is_found(
     far: bool, daemon: bool, interval: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -154,7 +161,8 @@ def test_skipping_probes_does_not_change_when_a_slave_is_found(
         world.run(heal_s + 200.0)
         return seen_s
 
-    heal_times_s = [600.0 + 0.7 * number for number in range(130)]
+    # Never at the instant of a probe: the order of simultaneous events is arbitrary.
+    heal_times_s = [600.0001 + 0.7 * number for number in range(130)]
     skipping = [found_at_s(heal_s) for heal_s in heal_times_s]
     assert all(len(seen_s) == 2 for seen_s in skipping)
     monkeypatch.setattr(MysqlFailover, "stays_silent", lambda tool, slave: False)

@@ -130,6 +130,7 @@ class _StubServer(Entity):
     failover_console: str = state("")
     refuses_logins: Final[bool]
     is_eligible: Final[bool]
+    blocks_status_queries: Final[bool]
 
     def __init__(self, host: Host) -> None:
         super().__init__(host.kernel, f"server/{host.name}")
@@ -137,6 +138,7 @@ class _StubServer(Entity):
         self.process.start()
         self.refuses_logins = False
         self.is_eligible = True
+        self.blocks_status_queries = False
 
     @property
     def errant_check_state(self) -> None:
