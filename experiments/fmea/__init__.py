@@ -13,7 +13,7 @@ placements.py        where the master runs after a failover
 candidates.py        the changes that may fix a finding; options.py: those of single options
 screening.py         finds the changes that help against a finding's fault
 evaluator.py         simulates a change against all single faults, for every command
-annual_effect.py     what a change gains and costs in a year
+annual_effect.py     what a change gains and costs in a year, and whether it is worth making
 remedies.py          selects the fix of a finding; attribution.py: the settings that cause it
 changes.py           the differences between the tables of two designs
 counterparts.py      matches faults across designs

@@ -2,7 +2,7 @@
 
 Every command that recommends a change gets its costs from here. The design is simulated with and
 without the change on the same seeds, so a fault that the change does not affect has the same
-consequences; it is not simulated if the change lies outside its scope. Each fault is screened with
+consequences; it is not simulated if it touches only other data stores. Each fault is screened with
 one seed, and replayed with all seeds if that trial is worse or ends differently, or if the outcome
 depends on the phases of timers.
 """
@@ -31,11 +31,11 @@ from sengu.experiments.fmea.failure_modes import (
     possible_faults,
     quick_restarts,
 )
-from sengu.experiments.fmea.placements import INITIAL, Placement
+from sengu.experiments.fmea.placements import INITIAL, PLACEMENT_FAULTS, Placement
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with
-from sengu.experiments.fmea.symmetry import FaultScopes
 from sengu.experiments.fmea.wording import LONG, fault_row
 from sengu.experiments.results.formatting import short_number
+from sengu.experiments.spec.parts import SHARED, DesignParts
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.changes import combine
@@ -151,7 +151,6 @@ class FixEvaluator:
         self.seeds = outcomes[0].seeds if outcomes else range(seed, seed + TRIALS)
         self._designs: dict[Scenario, DesignSpec | None] = {BASELINE: design.spec}
         self._modes: dict[Scenario, dict[str, FailureMode]] = {}
-        self._scopes: dict[Scenario, FaultScopes] = {}
         self._outcomes = {(BASELINE, outcome.fault, self.seeds): outcome for outcome in outcomes}
 
     @cached_property
@@ -248,8 +247,8 @@ class FixEvaluator:
         missing = [name for name in names if (scenario, name, seeds) not in cache]
         if missing and (design := self.build(scenario)):
             origin = Scenario((), scenario.placement) if scenario.settings else BASELINE
-            same = [name for name in missing if self._has_same_scope(modes[name], scenario, origin)]
-            known = self.replay(origin, same, seeds) if same else {}
+            same = self._list_untouched(scenario, origin).intersection(missing)
+            known = self.replay(origin, sorted(same), seeds) if same else {}
             others = [modes[name] for name in missing if name not in known]
             for outcome in (*known.values(), *survey_with(self.map_over, design, others, seeds)):
                 cache[scenario, outcome.fault, seeds] = outcome
@@ -262,15 +261,18 @@ class FixEvaluator:
         assert after is not None
         return list_steps(before, after)
 
-    def _has_same_scope(self, fault: FailureMode, scenario: Scenario, origin: Scenario) -> bool:
-        """Return whether two scenarios differ only in parts that cannot notice a fault."""
-        if scenario == origin or fault.name not in self.faults(origin):
-            return False
-        for each in {scenario, origin} - self._scopes.keys():
-            design = self.build(each)
-            assert design is not None
-            self._scopes[each] = FaultScopes(design)
-        return self._scopes[scenario].design_for(fault) == self._scopes[origin].design_for(fault)
+    def _list_untouched(self, scenario: Scenario, origin: Scenario) -> set[str]:
+        """Return the faults that touch only data stores in which two scenarios do not differ."""
+        design, before = self.build(scenario), self.build(origin)
+        if scenario == origin or design is None or before is None or len(design.stores) < 2:
+            return set()
+        parts = DesignParts(design)
+        changed = parts.changed_from(before) | {SHARED}
+        return {
+            name
+            for name, fault in self.faults(origin).items()
+            if not any(parts.touched_by(command.target) & changed for command in fault.script)
+        }
 
     def regressions(
         self, change: ProposedChange, placement: Placement = INITIAL
@@ -280,10 +282,13 @@ class FixEvaluator:
         changed, unchanged = map(self.build, scenarios)
         if changed is None or unchanged is None:
             return []
-        screens = [
-            self.replay(scenario, self.faults(scenario), self.seeds[:1]).values()
-            for scenario in scenarios
-        ]
+        kinds = ("",) if placement == INITIAL else PLACEMENT_FAULTS
+        untouched = self._list_untouched(*scenarios)
+        screens = []
+        for scenario in scenarios:
+            faults = [name for name in self.faults(scenario) if name.startswith(kinds)]
+            touched = (name for name in faults if name not in untouched)
+            screens.append(self.replay(scenario, touched, self.seeds[:1]).values())
         suspects = [
             (after.fault, before.fault if before else "")
             for _, (after, before) in match_faults([(changed, screens[0]), (unchanged, screens[1])])

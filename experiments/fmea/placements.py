@@ -13,6 +13,9 @@ if TYPE_CHECKING:
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.models.assembly.design.design import DesignSpec
 
+PLACEMENT_FAULTS: Final = ("down ", "cut ", "partition ")
+"""The fault kinds whose effect depends on the site and the host of the master."""
+
 
 class Placement(NamedTuple):
     """A store whose master has moved to another host; both are empty for the design as written."""

@@ -13,6 +13,7 @@ from sengu.experiments.fmea.annual_effect import is_negligible
 from sengu.experiments.fmea.attribution import find_responsible_options, verify_options
 from sengu.experiments.fmea.candidates import (
     are_disjoint,
+    changes_topology,
     measure_change,
 )
 from sengu.experiments.fmea.changes import MANY_WRITES
@@ -39,7 +40,12 @@ from sengu.experiments.fmea.findings import (
     rank_findings,
     weaknesses_of,
 )
-from sengu.experiments.fmea.placements import INITIAL, host_signature, reached_placements
+from sengu.experiments.fmea.placements import (
+    INITIAL,
+    PLACEMENT_FAULTS,
+    host_signature,
+    reached_placements,
+)
 from sengu.experiments.fmea.screening import (
     ENOUGH,
     TARGETED_HARMS,
@@ -71,9 +77,6 @@ MAX_PLACEMENTS: Final = 4
 
 MAJOR_S: Final = 300.0
 """Heuristic: the fix of a shorter outage must have no serious cost."""
-
-PLACEMENT_FAULTS: Final = ("down ", "cut ", "partition ")
-"""The fault kinds whose effect depends on the site and the host of the master."""
 
 
 class _Demerits(NamedTuple):
@@ -232,21 +235,38 @@ class _Contest:
         self.moves: list[Remedy] = []
 
     def enter(self, changes: Iterable[ProposedChange]) -> Remedy | None:
-        """Evaluate the most promising of some changes, and return the best remedy so far."""
-        helpful = select_helpful(self._finding, self._evaluator, changes)
-        contenders = sorted(
-            islice(helpful, MAX_CONTENDERS),
+        """Evaluate the most promising of some changes, and return the best remedy so far.
+
+        The search ends at the first flawless change that no later one could outrank: one that has
+        no price, and needs no other topology.
+        """
+        deferred, evaluated = list["ProposedChange"](), 0
+        for change in islice(
+            select_helpful(self._finding, self._evaluator, changes), MAX_CONTENDERS
+        ):
+            if change.price or changes_topology(change):
+                deferred.append(change)
+                continue
+            evaluated += 1
+            if self._enter_one(change) or evaluated == MAX_EVALUATED:
+                return next(iter(self.rank()), None)
+        deferred.sort(
             key=lambda change: (
                 not addresses_cause(self._finding, change.settings),
                 bool(change.price),
                 measure_change(change),
             ),
         )
-        for change in contenders[:MAX_EVALUATED]:
-            remedy = self._evaluate(change)
-            if remedy and self.is_flawless(remedy):
+        for change in deferred[: MAX_EVALUATED - evaluated]:
+            if self._enter_one(change):
                 break
         return next(iter(self.rank()), None)
+
+    def _enter_one(self, change: ProposedChange) -> bool:
+        """Evaluate a change, and return whether it is flawless."""
+        known = (remedy for remedy in self.demerits if remedy.change == change)
+        remedy = next(known, None) or self._evaluate(change)
+        return remedy is not None and self.is_flawless(remedy)
 
     def rank(self) -> list[Remedy]:
         """Return the remedies, the best first.

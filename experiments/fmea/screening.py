@@ -39,7 +39,7 @@ MAX_SCREENED: Final = 24
 """Heuristic: the changes that are tried against the worst trial of one finding."""
 
 MAX_UNCOVERING: Final = 2
-MAX_SECOND_CHANGES: Final = 8
+MAX_SECOND_CHANGES: Final = 10
 """Heuristic: the changes that begin a pair, and those that are tried with each of them."""
 
 ENOUGH: Final = 0.5

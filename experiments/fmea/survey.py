@@ -43,7 +43,7 @@ MAX_WORLDS: Final = 16
 """Heuristic: limits memory. Ten hosts take megabytes, and a run may have 1,000 trials."""
 
 BATCH_SEEDS: Final = MAX_WORLDS // 2
-"""The seeds of one batch. Their worlds stay cached when the older half is evicted."""
+"""The seeds of one batch. The worlds of two designs fit the cache."""
 
 PAIR_MARGIN_S: Final = 60.0
 """Heuristic: a pair is worse than its two faults if its harm lasts this much longer."""
@@ -386,9 +386,7 @@ class _RunnerCache:
                 _, _, runner, recorder = self._entries.pop(index)
                 break
         else:
-            if len(self._entries) == MAX_WORLDS:
-                del self._entries[MAX_WORLDS // 2 :]
-                collect_after_run()
+            del self._entries[MAX_WORLDS - 1 :]
             recorder = ConsequenceRecorder()
             runner = TrialRunner(TrialConfig(design, (), 0, seed), recorder.attach)
         self._entries.insert(0, (design, seed, runner, recorder))

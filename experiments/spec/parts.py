@@ -19,6 +19,7 @@ from sengu.models.base.system import PlacedProgram
 
 SHARED: Final = ""
 
+_DESCRIPTIVE: Final = frozenset({"title", "description", "provenance"})
 _FLOATING: Final = ("keepalived", "vip_manager")
 _NOT_NAMED_BY_STORE: Final = ("applications", "haproxy", "scripts", *_FLOATING)
 _CONSUL_SERVERS: Final = ("consul", "servers")
@@ -70,6 +71,23 @@ class DesignParts:
             if character == "-" and {target[:place], target[place + 1 :]} <= self._touched.keys()
         )
         return frozenset().union(*links) or frozenset(self.names)
+
+    def changed_from(self, before: DesignSpec) -> frozenset[str]:
+        """Return the parts that differ from an earlier design; all of them if that is unclear."""
+        design, owners = self._design, defaultdict[object, set[str]](set)
+        for program, parts in self._programs.items():
+            owners[program.place[:2]] |= parts or {SHARED}
+        changed = set[str]()
+        for key in type(design).model_fields.keys() - _DESCRIPTIVE:
+            new, old = getattr(design, key), getattr(before, key)
+            if new == old or (key == "hosts" and old.items() <= new.items()):
+                continue
+            if not isinstance(new, dict):
+                return frozenset(self.names)
+            for name in new.keys() | old.keys():
+                if new.get(name) != old.get(name):
+                    changed |= owners.get((key, name), {SHARED})
+        return frozenset(self.names if SHARED in changed else changed)
 
     def subjects_of(self, part: str) -> frozenset[str] | None:
         """Return the stores, addresses, hosts and processes whose state belongs to a part.
