@@ -8,6 +8,7 @@ from functools import cache
 import pytest
 
 import sengu
+from sengu.experiments.fmea import clauses
 from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.models.assembly.faults import effects
 from tests.support.generated_designs import SYSTEMS, generate_design, generate_document
@@ -84,3 +85,11 @@ def test_shrinking_keeps_only_what_a_failure_needs() -> None:
         return {"b", *(["a"] if "redis" in smaller else [])} <= {*smaller.get("hosts", ())}
 
     assert shrink_document(design, still_fails, cpu_s=60) == {"hosts": ["b"]}
+
+
+@pytest.mark.slow
+def test_a_sentence_about_another_fault_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
+    """If this fails, the campaign would accept a finding that names a fault with another effect."""
+    monkeypatch.setitem(clauses._CLAUSES, "down", "the disk of {} is slow")
+    design = {"hosts": ["a", "b"], "redis": {"db": ["a"]}, "applications": {"web": ["b"]}}
+    assert run_check("claims", Case(1, design)).problem == "a claim does not replay"

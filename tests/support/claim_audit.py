@@ -160,7 +160,7 @@ class Audit:
             yield from self._check_cause(command, harm, chain["harm"], chain["cause"])
             if remedy:
                 changed, text = tuple(remedy["settings"]), f"{command}: {remedy}"
-                harms, limit = _replay(command, *changed), result.json()["threshold"]
+                harms, limit = replay_command(command, *changed), result.json()["threshold"]
                 is_fixed = harms is not None and harms[harm] <= max(limit, 1.01 * remedy["harm"])
                 yield Claim("version", self._has_options(changed), text)
                 yield Claim("effect", is_fixed, text)
@@ -189,7 +189,7 @@ class Audit:
 
     def _check_cause(self, command: str, harm: str, stated: float, cause: str) -> Iterator[Claim]:
         """Check that a replay shows the stated harm, and that each named setting matters."""
-        harms = _replay(command)
+        harms = replay_command(command)
         yield Claim("replay", harms is not None and harms[harm] >= 0.9 * stated, command)
         for alternatives in self._list_alternatives(cause):
             yield Claim("setting matters", _matters(command, harm, alternatives), cause)
@@ -268,7 +268,7 @@ def _list_choices(annotation: object) -> list[str]:
     return [word for argument in get_args(annotation) for word in _list_choices(argument)]
 
 
-def _replay(command: str, *settings: str) -> dict[str, float] | None:
+def replay_command(command: str, *settings: str) -> dict[str, float] | None:
     """Run a replay command with overrides, and return its harms, or None if the command fails."""
     words = [word for word in shlex.split(command)[1:] if word not in ("--timeline", "fault.png")]
     overrides = [word for setting in settings for word in ("--set", setting)]
@@ -286,10 +286,10 @@ def _replay(command: str, *settings: str) -> dict[str, float] | None:
 
 def _matters(command: str, harm: str, alternatives: Iterable[str]) -> bool:
     """Return whether another value of a setting changes the harm of a replay by over 10 %."""
-    before = _replay(command)
+    before = replay_command(command)
     assert before is not None
     for setting in alternatives:
-        after = _replay(command, setting)
+        after = replay_command(command, setting)
         if after and abs(after[harm] - before[harm]) > before[harm] / 10:
             return True
     return False

@@ -160,7 +160,7 @@ def test_semi_sync_gets_a_timeout_and_stays_on():
     """A blocked master would be fixed by giving up durability, with no mention of the cost."""
     options = ("master-enabled=master", "slave-enabled=yes", "master-timeout=infinite")
     design = Design.of(MYSQL, [f"mysql.orders.rpl-semi-sync-{option}" for option in options])
-    (change,) = (each for each in candidate_fixes(design.spec, ()) if "semi-sync" in each.text)
+    (change,) = (each for each in candidate_fixes(design.spec, ()) if "semi_sync" in each.text)
     assert change.settings == ("mysql.orders.rpl-semi-sync-master-timeout=10s",) and change.price
 
 

@@ -16,6 +16,7 @@ from tests.support.generated_designs import Block, generate_document, to_yaml
 from tests.support.shrinking import cpu_limit, shrink_document
 from tests.validation.campaign.annual import check_annual
 from tests.validation.campaign.cases import Case, Disagreement, Figures, forget_incidents
+from tests.validation.campaign.claims import check_claims
 from tests.validation.campaign.commands import check_commands
 from tests.validation.campaign.invariance import check_rewritten, check_workers
 from tests.validation.campaign.paired import check_paired
@@ -55,6 +56,7 @@ ROWS: Final[Mapping[str, Row]] = {
     "paired": Row(check_paired, small_samples=True),
     "rewritten": Row(check_rewritten, small_samples=True),
     "workers": Row(check_workers, designs=40),
+    "claims": Row(check_claims, small_samples=True),
     "commands": Row(check_commands, small_samples=True),
 }
 

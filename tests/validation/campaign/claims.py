@@ -1,0 +1,122 @@
+"""Each printed finding, fix and cost must be true when its words are typed into `sengu inject`.
+
+The words are read back by a grammar of their own, so a sentence that names another fault than the
+simulated one is caught.
+"""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import product
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import Final
+
+import sengu
+from sengu.experiments.fmea.findings import SHOWN, Finding
+from tests.support.claim_audit import replay_command
+from tests.support.generated_designs import to_yaml
+from tests.validation.campaign.cases import Case, Disagreement, Figures
+
+_TARGET: Final = r"(?:the \w+'s (?:host|pod) \(|host |pod |the site )?([\w@.-]+)\)?"
+_LASTING: Final = "at {at}s for 30min"
+
+_FAULTS: Final = {
+    f"{_TARGET} (?:dies|is lost)": f"down {{0}} {_LASTING}",
+    f"{_TARGET} crashes": "kill {0} at {at}s",
+    f"a backend of {_TARGET} crashes": "kill-backend {0} at {at}s",
+    f"{_TARGET} hangs": f"hang {{0}} {_LASTING}",
+    f"{_TARGET} is partitioned from all other hosts": f"isolate {{0}} {_LASTING}",
+    f"{_TARGET} is partitioned from the rest": f"partition {{0}} {_LASTING}",
+    f"{_TARGET} and {_TARGET} are partitioned": f"cut {{0}}-{{1}} {_LASTING}",
+    f"the disk of {_TARGET} is slow": f"slow {{0}} {_LASTING} fsync 3s",
+    f"the disk of {_TARGET} stalls": f"disk-stall {{0}} {_LASTING}",
+    f"the disk of {_TARGET} is full": f"disk-full {{0}} {_LASTING}",
+    f"{_TARGET} accepts no logins": f"logins {{0}} {_LASTING}",
+    f"{_TARGET} is restarted": "restart {0} at {at}s after 5s",
+    f"{_TARGET} is restarted within 1 s at a bad moment": "restart {0} at {at}s after 1s",
+    f"the node of {_TARGET} is drained": "drain {0} at {at}s for 2min",
+    f"the pod {_TARGET} is deleted": "evict {0} at {at}s for 2min",
+}
+"""The command that a reader would type for each clause. Operations on whole stores are left out."""
+
+_UNITS_S: Final = {"s": 1, "min": 60, "h": 3600}
+_LASTING_S: Final = 300.0
+"""A harm that lasts until the repair, or to the end of the trial, is at least this long."""
+
+
+def check_claims(case: Case) -> Figures:
+    """Replay what `sengu faults` prints about its first findings."""
+    with TemporaryDirectory() as directory:
+        path = Path(directory, "design.yaml")
+        path.write_text(to_yaml(case.document))
+        faults, counts = sengu.faults(path, workers=1), {"claims": 0, "skipped": 0}
+        for finding in faults.findings[:SHOWN]:
+            for when, effect, variants in _list_claims(finding, faults.design):
+                if not (orders := _read_fault(when)):
+                    counts["skipped"] += 1
+                    continue
+                counts["claims"] += 1
+                seeds = finding.outcome.seeds
+                worst = [_replay_worst(path, settings, orders, seeds) for settings in variants]
+                if not any(_is_true(effect, harms) for harms in worst):
+                    raise Disagreement("a claim does not replay", f"{when}, {effect}: {worst}")
+    return counts
+
+
+def _list_claims(
+    finding: Finding, design: sengu.Design
+) -> Iterator[tuple[str, str, list[Sequence[str]]]]:
+    """Yield the fault and effect of each claim, and the overrides under which it may be meant."""
+    when = finding.when.partition("hen ")[2]
+    yield when, finding.effect, [finding.settings]
+    if remedy := finding.remedy:
+        changed = remedy.change.settings
+        moved = (*changed, *finding.placement.settings(sengu.Design.of(design, changed).spec))
+        yield when, remedy.result, [moved]
+        for cost in remedy.regressions[:1]:
+            yield cost.when, cost.effect, [*dict.fromkeys((changed, moved))]
+
+
+def _read_fault(clause: str) -> list[str]:
+    """Return the commands that a clause may mean; none if it is not about one host or process."""
+    clause = re.sub(r"the process on (\S+)", r"\1@\1", clause).replace(" on ", "@")
+    moments_s = (60, 61.9, 63.8) if clause.endswith("moment") else (60,)
+    for pattern, order in _FAULTS.items():
+        if match := re.fullmatch(pattern, clause):
+            return [order.format(*match.groups(), at=at_s) for at_s in moments_s]
+    return []
+
+
+def _replay_worst(
+    path: Path, settings: Sequence[str], orders: Sequence[str], seeds: range
+) -> dict[str, float]:
+    """Return the greatest amount of each harm; nothing if `inject` refuses the fault."""
+    worst: dict[str, float] = {}
+    for order, seed in product(orders, seeds):
+        words = ["sengu", "inject", str(path), "--fault", order, "--seed", str(seed)]
+        harms = replay_command(shlex.join([*words, "--until", "41min"]), *settings) or {}
+        worst = {harm: max(amount, worst.get(harm, 0.0)) for harm, amount in harms.items()}
+    return worst
+
+
+def _is_true(effect: str, harms: Mapping[str, float]) -> bool:
+    """Return whether everything that a clause says about the worst trial has happened."""
+    if not harms:
+        return False
+    down_s, split_s, lost = harms["outage"], harms["split brain"], harms["lost writes"]
+    facts = {
+        "(are down|nobody can write) until": down_s >= _LASTING_S,
+        "no request fails": down_s < 1,
+        "two masters .*(until|for)": split_s >= 0.5,
+        "two masters [^,]* until": split_s >= _LASTING_S,
+        "only one master": split_s < 0.5,
+        "no write is lost": lost < 1,
+        "writes are lost|loses its writes|all data is lost": lost >= 1,
+    }
+    if wait := re.search(r"users wait (?:.*up to )?([\d.]+) (s|min|h)", effect):
+        unit_s = _UNITS_S[wait[2]]
+        facts["users wait"] = abs(float(wait[1]) * unit_s - down_s) <= unit_s
+    return all(is_true for words, is_true in facts.items() if re.search(words, effect))
