@@ -126,10 +126,10 @@ class ManagedFailover(Entity):
         ]
 
     def _is_reachable(self, server: Server) -> bool:
+        """Return whether any peer reaches the server; partitions affect no other hosts' paths."""
         own_host = server.process.host.name
-        return any(
-            self.network.route(host, own_host).open for host in self.hosts if host != own_host
-        )
+        peers = (host for host in self.network.find_peers(own_host) if host in self.hosts)
+        return any(self.network.route(host, own_host).open for host in peers if host != own_host)
 
     def _on_master_lost(self, lost: bool) -> None:
         if lost:

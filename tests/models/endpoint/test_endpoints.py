@@ -48,6 +48,18 @@ def test_a_master_that_recovers_in_time_is_not_replaced() -> None:
     assert down_s({"failover": "60s"}, "kill postgresql@a at 60s") < 15.0
 
 
+def test_an_idle_host_does_not_prevent_a_failover() -> None:
+    """If this fails, a host that talks to nobody makes an isolated master look reachable."""
+    design = {
+        "hosts": HOSTS | {"zone3": ["idle"]},
+        "postgresql": {"pg": ["a", "b"]},
+        "endpoint": {"pg": {"failover": "20s", "ttl": "0s"}},
+        "applications": {"app": {"instances": ["web"], "stores": ["pg"]}},
+    }
+    (row,) = sengu.inject(sengu.design(design), "isolate a at 60s for 10min").rows
+    assert row["down_s"] == pytest.approx(20.0, abs=3.0)
+
+
 def test_no_failover_to_an_isolated_replica() -> None:
     """A master that is waiting for its isolated replica is not replaced by that replica."""
     design = {
