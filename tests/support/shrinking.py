@@ -13,6 +13,10 @@ from typing import Any
 Block = dict[str, Any]
 
 
+class CpuLimitError(Exception):
+    """A check took too long. Commands would report a TimeoutError as a failure of their output."""
+
+
 def shrink_document(design: Block, still_fails: Callable[[Block], bool], cpu_s: float) -> Block:
     """Remove the parts of a design that a failure does not need, for at most ``cpu_s``."""
     until_s, before = process_time() + cpu_s, None
@@ -57,10 +61,10 @@ def _list_paths(node: Any) -> Iterator[tuple[Any, ...]]:
 
 @contextmanager
 def cpu_limit(cpu_s: float) -> Iterator[None]:
-    """Raise TimeoutError in the block after ``cpu_s`` of CPU time, if the platform supports it."""
+    """Raise CpuLimitError in the block after ``cpu_s`` of CPU time, if the platform supports it."""
 
     def stop(number: int, frame: FrameType | None) -> None:
-        raise TimeoutError(f"more than {cpu_s:g} s")
+        raise CpuLimitError(f"more than {cpu_s:g} s")
 
     if not hasattr(signal, "setitimer"):
         yield

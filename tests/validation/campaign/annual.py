@@ -147,7 +147,7 @@ def _contrast(case: Case, model: dict[str, float], years: Years) -> Iterator[tup
     risk = lives.pop(_RISK)
     total = sum(lives.values(), np.zeros_like(risk))
     yield "downtime", _contrast_mean(model["downtime"], total, _Z, CAP_S)
-    picks = case.random("bootstrap").integers(len(total), size=(_RESAMPLES, len(total)))
+    picks = case.stream("bootstrap").generator().integers(len(total), size=(_RESAMPLES, len(total)))
     low, high = np.quantile(np.median(total[picks], axis=(1, 2)), [0.005, 0.995]).tolist()
     yield "median year", Contrast(model["median year"], float(np.median(total)), low, high)
     yield _RISK, _contrast_mean(model[_RISK], risk, _Z_OF_CAUSES, 1.0)

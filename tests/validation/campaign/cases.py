@@ -8,14 +8,15 @@ from copy import deepcopy
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, TypeVar
 
-import numpy as np
 from ruamel.yaml import YAML
 
 import sengu
-from sengu.sim.streams import Streams
+from sengu.sim.streams import Stream, Streams
 from tests.support.generated_designs import Block, to_yaml
+
+T = TypeVar("T")
 
 PROFILES: Final = (
     *("evidence-2026", "own-rooms", "two-regions", "cloud-2026"),
@@ -61,9 +62,13 @@ class Case:
         """Load the design or a variant of it; raises SpecError if that is invalid."""
         return sengu.parse_design(to_yaml(document or self.document), name).require_service()
 
-    def random(self, purpose: str) -> np.random.Generator:
+    def stream(self, purpose: str) -> Stream:
         """Return random numbers that depend only on the seed and the purpose."""
-        return Streams(self.seed, 0).stream("campaign", purpose).generator()
+        return Streams(self.seed, 0).stream("campaign", purpose)
+
+    def shuffled(self, purpose: str, items: Sequence[T]) -> list[T]:
+        """Return the items in random order."""
+        return [items[index] for index in self.stream(purpose).generator().permutation(len(items))]
 
     def profile(self) -> sengu.Profile:
         """Return one of `PROFILES`."""
@@ -79,7 +84,7 @@ class Case:
             faults = profile["faults"]
             targets = ("hosts", "sites", "site-paths", "stores", "applications")
             others = [name for name in faults if faults[name]["on"] in targets]
-            kept = {"host-crash", *self.random("causes").permutation(others)[: FEW_CAUSES - 1]}
+            kept = {"host-crash", *self.shuffled("causes", others)[: FEW_CAUSES - 1]}
             profile["faults"] = {name: faults[name] for name in faults if name in kept}
         return sengu.profile(profile)
 

@@ -22,7 +22,7 @@ _QUICK: Final = (
 )
 _SLOW: Final = (
     f"design.yaml {_STUDY}",
-    "faults design.yaml --workers 1",
+    "faults design.yaml --against alternative.yaml --workers 1",
     f"run design.yaml {_STUDY} --slo 99.95%",
     f"compare design.yaml alternative.yaml {_STUDY}",
     f"sweep design.yaml {_STUDY} --vary applications.web.restart=1s,1min",
@@ -35,6 +35,9 @@ _SLOW: Final = (
 )
 """Each design gets one of these in turn, or all if the case is thorough."""
 
+_SLOWEST: Final = "faults design.yaml --workers 1"
+"""Only for a thorough case: it ranks the fixes of ``sengu FILE`` under a whole profile."""
+
 _MAY_REFUSE: Final = ("tune", "plan")
 _HIDDEN_ERROR: Final = re.compile(r"internal error|Traceback|failed with \w+Error|runs? failed")
 
@@ -42,7 +45,7 @@ _HIDDEN_ERROR: Final = re.compile(r"internal error|Traceback|failed with \w+Erro
 def check_commands(case: Case) -> Figures:
     """Run commands on the design. Those in `_MAY_REFUSE` may find nothing to work on."""
     design = case.load()
-    slow = _SLOW if case.thorough else [_SLOW[case.seed % len(_SLOW)]]
+    slow = [*_SLOW, _SLOWEST] if case.thorough else [_SLOW[case.seed % len(_SLOW)]]
     hosts = sorted(design.spec.hosts)
     host, refused = hosts[case.seed % len(hosts)], {}
     with TemporaryDirectory() as directory, chdir(directory):
@@ -58,7 +61,7 @@ def check_commands(case: Case) -> Figures:
                 refused[command] = output.strip().splitlines()[-1]
                 if not command.startswith(_MAY_REFUSE):
                     raise Disagreement("a command refuses a valid design", str(refused))
-    return {"commands": [*slow], "refused": refused}
+    return {"commands": slow, "refused": refused}
 
 
 def _run(command: str) -> tuple[int, str]:

@@ -19,12 +19,11 @@ _YEARS: Final = 20
 
 def check_rewritten(case: Case) -> Figures:
     """Compare single faults and the annual estimate of a renamed copy with shuffled keys."""
-    random = case.random("keys")
 
     def shuffle(node: Any) -> Any:
         if not isinstance(node, dict):
             return node
-        return {key: shuffle(node[key]) for key in random.permutation([*node]).tolist()}
+        return {key: shuffle(node[key]) for key in case.shuffled(" ".join(node), [*node])}
 
     original, copy = case.load(), case.load(shuffle(case.document), f"copy-{case.seed}")
     faults = one_of_each_kind(case, possible_faults(original.spec, REPAIRED_NS))

@@ -60,10 +60,9 @@ def _check_difference(
 
 def choose_alternative(case: Case) -> sengu.Design:
     """Return a design that a user might compare with the case's."""
-    documents = [*_list_alternatives(case)]
-    for index in case.random("alternative").permutation(len(documents)):
+    for document in case.shuffled("alternative", [*_list_alternatives(case)]):
         with suppress(sengu.SpecError):
-            return case.load(documents[index], "alternative")
+            return case.load(document, "alternative")
     raise AssertionError("the generator's design is invalid")
 
 

@@ -26,7 +26,7 @@ def check_parts(case: Case) -> Figures:
     design, profile = case.load().spec, case.profile().spec
     whole, parts = Setup(design, profile, case.seed), DesignParts(design)
     sources, trials = list_sources(design, profile), 0
-    shuffled = [sources[index] for index in case.random("sources").permutation(len(sources))]
+    shuffled = case.shuffled("sources", sources)
     for part in parts.names:
         own = [s for s in shuffled if not s.planned and parts.touched_by(s.target) == {part}]
         if not own or (smaller := parts.design_of(part)) is design:

@@ -43,9 +43,9 @@ def check_restored(case: Case) -> Figures:
 
 def one_of_each_kind(case: Case, faults: Sequence[FailureMode]) -> list[FailureMode]:
     """Return a random fault of each kind, such as ``down`` or ``cut``; all if ``thorough``."""
-    shuffled = [faults[index] for index in case.random("faults").permutation(len(faults))]
+    shuffled = case.shuffled("faults", faults)
     by_kind = {fault.name.split()[0]: fault for fault in shuffled}
-    kinds = case.random("kinds").permutation([*by_kind]).tolist()
+    kinds = case.shuffled("kinds", [*by_kind])
     return shuffled if case.thorough else [by_kind[kind] for kind in kinds]
 
 
@@ -78,9 +78,9 @@ def _check_incidents(case: Case, design: DesignSpec, profile: ProfileSpec) -> in
     config = RunConfig("", design, "", profile, case.seed)
     build = partial(build_run, config, traced=True, driven=True)
     sources = build().world.sources
-    order = case.random("incidents").permutation(len(sources)).tolist()
+    order = case.shuffled("incidents", range(len(sources)))
     by_cause = {sources[number].cause: number for number in order}
-    earlier, *others = case.random("causes").permutation([*by_cause.values()]).tolist()
+    earlier, *others = case.shuffled("causes", [*by_cause.values()])
     # Links are created on first use, so faults of the network add the most to a world.
     network = [n for n in order if profile.faults[sources[n].cause].fault in _NETWORK_KINDS]
     numbers = order if case.thorough else [*network[:_PARTITIONS], *others[:_OTHER_INCIDENTS]]
@@ -116,7 +116,7 @@ def _compare(
 ) -> int:
     """Run each trial twice in one world, in random order; return the number of comparisons."""
     expected = {name: in_fresh(trial) for name, trial in trials.items()}
-    names = case.random("order").permutation([*trials, *trials]).tolist()
+    names = case.shuffled("order", [*trials, *trials])
     for name in names:
         for restored, fresh in zip_longest(in_restored(trials[name]), expected[name]):
             if restored != fresh:

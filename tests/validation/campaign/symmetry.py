@@ -9,7 +9,7 @@ from copy import deepcopy
 from sengu.experiments.fmea.consequences import Consequences, simulate_consequences
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, FailureMode, possible_faults
 from sengu.experiments.fmea.survey import AFTER_NS, survey_faults
-from sengu.experiments.fmea.symmetry import FaultScopes, equivalence_key
+from sengu.experiments.fmea.symmetry import equivalence_key
 from sengu.experiments.simulation.trials.trial import TrialConfig
 from sengu.experiments.spec.symmetry import MANY_SHARDS, HostSymmetry
 from sengu.models.assembly.design.design import DesignSpec
@@ -22,13 +22,14 @@ from tests.validation.campaign.sampling import CONFIRMING_TRIALS, describe_diffe
 def check_symmetry(case: Case) -> Figures:
     """Compare the faults that a survey derives from other faults with their own simulation."""
     design = case.load(_add_twins(case)).spec
-    symmetry, parts = HostSymmetry(design, shards=True), FaultScopes(design)
+    symmetry = HostSymmetry(design, shards=True)
     classes = defaultdict[object, list[FailureMode]](list)
     for fault in possible_faults(design, REPAIRED_NS):
         classes[equivalence_key(symmetry, fault)].append(fault)
     simulated = {fault: members[0] for members in classes.values() for fault in members}
     twins = [fault for fault, first in simulated.items() if fault is not first]
-    reduced = [fault for fault in simulated if parts.design_for(fault) != design]
+    # With several stores or applications, a survey simulates a fault in a part of the design.
+    reduced = [*simulated] if max(len(design.stores), len(design.applications)) > 1 else []
     faults = [*one_of_each_kind(case, twins), *one_of_each_kind(case, reduced)]
     for fault in faults:
         pair = [*dict.fromkeys([simulated[fault], fault])]

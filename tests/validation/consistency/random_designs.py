@@ -26,7 +26,7 @@ from sengu.experiments.study.workers import map_in_order, process_pool
 from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import NS_PER_S
 from tests.support.random_designs import Block, drawn
-from tests.support.shrinking import cpu_limit, shrink_document
+from tests.support.shrinking import CpuLimitError, cpu_limit, shrink_document
 from tests.validation.consistency.engines import COST_COLUMN, compare_engines, stress
 from tests.validation.report import Fact, Report
 
@@ -86,7 +86,7 @@ def check_invariants(design: Block, profile_block: Block, days: float) -> Outcom
         return Outcome(refused=True)
     except Exception as error:
         last = traceback.extract_tb(error.__traceback__)[-1]
-        location = "" if isinstance(error, TimeoutError) else f" in {last.name}"
+        location = "" if isinstance(error, CpuLimitError) else f" in {last.name}"
         fault = f"{type(error).__name__}{location}", traceback.format_exc()
     return Outcome(*fault, cpu_s=process_time() - began_s)
 
