@@ -49,7 +49,7 @@ def stall(
 ) -> tuple[Trial, str]:
     """Stall a host's disk at 60 s. Return the trial and the cause of its outage."""
     design, recorders = parse_design(HOSTS + DESIGNS[name], sets), list[CauseRecorder]()
-    script = parse_script(design, [f"disk-stall {host} at 60s for {lasts_s}s", *also])
+    script = parse_script(design, (f"disk-stall {host} at 60s for {lasts_s}s", *also))
     config = TrialConfig(design, script, from_seconds(lasts_s + 360), engine=engine, people=people)
     trial = run_trial(config, lambda trial: recorders.append(CauseRecorder(trial)))
     return trial, recorders[0].causes(trial).get("outage", NO_CAUSE).text

@@ -61,7 +61,7 @@ def predict(name: str) -> Samples:
     design = parse_spec(file.read_text(encoding="utf-8"), file.name, DesignSpec, sets)
     fault = f"disk-stall {scenario['host']} at {BEGINS_S}s for {scenario['stall_s']}s"
     until_ns = from_seconds(BEGINS_S + scenario["stall_s"] + OBSERVED_AFTER_S)
-    script = parse_script(design, [fault])
+    script = parse_script(design, (fault,))
     rows = [_simulate(TrialConfig(design, script, until_ns, 0, seed)) for seed in range(SEEDS)]
     return dict(zip(QUANTITIES, zip(*rows, strict=True), strict=True))
 
