@@ -18,7 +18,8 @@ class EventLoop(Entity):
     """The thread that sends and receives messages. Messages are delayed while it is busy.
 
     ``on_blocked(until_ns)`` is called at each configuration write. ``waits_for_disk`` is true
-    while such a write waits for a stalled disk, so that clients get no answer.
+    while such a write waits for a stalled disk, so that clients get no answer. ``unread`` then
+    identifies the hellos that have arrived; further copies of them are not simulated.
     """
 
     process: Final[Process]
@@ -27,6 +28,7 @@ class EventLoop(Entity):
     on_blocked: Final[Callable[[int], object]]
     busy_until_ns: int = hidden(0)
     waits_for_disk: bool = state(False)
+    unread: frozenset[tuple[str, int, int]] = state(frozenset())
     rank: int = hidden(0)
 
     def __init__(
@@ -50,7 +52,7 @@ class EventLoop(Entity):
             self._call_when_idle(self._end_disk_wait)
 
     def _end_disk_wait(self) -> None:
-        self.waits_for_disk = False
+        self.waits_for_disk, self.unread = False, frozenset()
 
     def send(self, target_host: str, rank: int, deliver: Callable[[], object]) -> None:
         """Send a message as soon as the thread is free."""

@@ -73,6 +73,9 @@ class HelloChannel(Entity):
 
     def _send(self, listener: Sentinel, hello: tuple[str, int, str, int], via_host: str) -> None:
         def deliver() -> None:
+            if listener.event_loop.waits_for_disk:
+                name, current_epoch, _, config_epoch = hello
+                listener.event_loop.unread |= {(name, current_epoch, config_epoch)}
             listener.event_loop.receive(lambda: listener.process_hello(*hello))
 
         def relay() -> None:

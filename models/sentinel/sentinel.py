@@ -249,11 +249,13 @@ class Sentinel(Entity):
 
     def _would_be_updated_by(self, other: Sentinel) -> bool:
         """Return whether a hello from ``other`` would contain new information."""
-        return (
+        is_new = (
             other.current_epoch > self.current_epoch
             or other.config_epoch > self.config_epoch
             or other.name not in self.peer_names
-        ) and self.process.running
+        )
+        news = other.name, other.current_epoch, other.config_epoch
+        return is_new and self.process.running and news not in self.event_loop.unread
 
     @computed
     def peer_names(self) -> frozenset[str]:

@@ -145,3 +145,10 @@ def test_the_engines_agree_on_a_stall(name: str) -> None:
         for engine in ("fast", "naive", "audit")
     )
     assert fast.world.trace.records == naive.world.trace.records == audit.world.trace.records
+
+
+def test_a_stalled_sentinel_costs_no_events_while_it_waits() -> None:
+    """If this fails, a stall of hours costs ten events a second, for hellos that nobody reads."""
+    short, long = (stall("redis", "a", *ALWAYS, lasts_s=lasts_s)[0] for lasts_s in (200, 700))
+    assert writers(long) != ["a"]
+    assert long.world.kernel.events < short.world.kernel.events + 100
