@@ -8,7 +8,7 @@ from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.survey import survey_faults
 
-_CRASH = {"fault": "down", "on": "hosts", "every": "10y", "lasts": "5min", "source": "assumed"}
+_CRASH = {"fault": "down", "on": "hosts", "every": "5y", "lasts": "5min", "source": "assumed"}
 HOST_CRASHES = sengu.profile({"title": "Host crashes", "faults": {"crash": _CRASH}}).spec
 """A profile whose annual estimate is quick."""
 
