@@ -20,13 +20,18 @@ export OPENBLAS_NUM_THREADS := 1
 unexport PYTHONDONTWRITEBYTECODE
 
 .DELETE_ON_ERROR:
-.PHONY: help demo lint check test slow coverage validate campaign bench bench-peers docs clean
+.PHONY: help demo notebooks lint check test slow coverage validate campaign bench bench-peers docs clean
 
 help:
 	@sed -n 's/^\([a-z-]*\):.*## /\1|/p' Makefile | awk -F'|' '{ printf "make %-12s %s\n", $$1, $$2 }'
 
 demo: .venv/.sengu ## a tour of sengu (2 minutes)
 	@$(BIN)/sengu demo
+
+# With the Agg backend, a notebook would not show the figures of pandas and pyplot.
+notebooks: .venv/.lab ## open the notebooks in JupyterLab; its options: JUPYTER="--no-browser --port 8890"
+	@env -u MPLBACKEND PATH="$(CURDIR)/$(BIN):$$PATH" jupyter lab --ip 127.0.0.1 \
+		--LabApp.default_url=/lab/tree/notebooks/01-failure-distributions.ipynb $(JUPYTER)
 
 lint: .venv/.dev ## style, types and import contracts
 	@test -d sengu/sim || { \
@@ -100,6 +105,11 @@ clean: ## remove .venv, caches and output
 .venv/.dev: .venv/.sengu
 	@echo "Installing the development tools into .venv ..."
 	@$(BIN)/pip install -q --no-compile -c constraints.txt -e ".[dev]"
+	@touch $@
+
+.venv/.lab: .venv/.sengu
+	@echo "Installing JupyterLab into .venv ..."
+	@$(BIN)/pip install -q --no-compile -c constraints.txt -e ".[lab]"
 	@touch $@
 
 # The other simulators have their own dependencies, so they get a separate environment.
