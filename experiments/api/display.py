@@ -16,6 +16,7 @@ from html import escape
 from io import StringIO
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.api.hints import reword_hints
 from sengu.experiments.results.wrapping import fill
 from sengu.models.base.aliases import unlisted
 from sengu.sim.process_lock import Exclusive
@@ -53,13 +54,23 @@ class Renderable(Exclusive, ABC):
         """Return the tables, and the paragraphs between them."""
 
     def __str__(self) -> str:
-        return render_text(self.parts())
+        return render_text(self._reword_parts())
 
     def _repr_html_(self) -> str | None:
         return "\n".join(
             f"<p>{_escape_lines(part)}</p>" if isinstance(part, str) else render_html(part)
-            for part in self.parts()
+            for part in self._reword_parts()
         )
+
+    def _reword_parts(self) -> Iterator[Table | str]:
+        """Yield the parts, with hints that name Python arguments instead of options."""
+        for part in self.parts():
+            if isinstance(part, str):
+                yield type(part)(reword_hints(part))
+            else:
+                texts = map(_get_cell_text, (part.title, part.caption))
+                part.title, part.caption = map(reword_hints, texts)
+                yield part
 
 
 class Verbatim(str):
@@ -84,7 +95,10 @@ def render_text(parts: Iterable[Table | str], width: int = WIDTH) -> str:
     from rich.console import Console
 
     out = StringIO()
-    console = Console(file=out, width=width, color_system=None, legacy_windows=False)
+    # In a kernel, rich would display the text instead of writing it.
+    console = Console(
+        file=out, width=width, color_system=None, legacy_windows=False, force_jupyter=False
+    )
     for part in fit_parts(parts, width):
         print_part(console, part)
     return "\n".join(line.rstrip() for line in out.getvalue().rstrip().split("\n"))

@@ -14,6 +14,7 @@ import pytest
 
 import sengu
 from sengu.experiments.api import progress
+from sengu.experiments.api.hints import reword_hints
 
 SHORT: Any = {"horizon": "5d", "workers": 1}
 ARGUMENTS: Any = {"designs": "deck-redis", "profiles": "cloud-2015", "years": 6, **SHORT}
@@ -141,3 +142,32 @@ def test_figure_accepts_one_design_as_a_string(results: sengu.Results) -> None:
         results.figure("waterfall", by="causes")
     with pytest.raises(ValueError, match="did you mean 'ccdf'"):
         results.figure("cdf")
+
+
+def test_str_returns_the_text_in_a_kernel(monkeypatch: pytest.MonkeyPatch) -> None:
+    """If this fails, `print(results)` would display fragments and print nothing."""
+    trials = sengu.inject("sentinel-3-hosts", "down a at 60s", workers=1)
+    in_script = str(trials)
+    monkeypatch.setattr("rich.console._is_jupyter", lambda: True)
+    assert str(trials) == in_script != ""
+
+
+@pytest.mark.parametrize(
+    ("hint", "python"),
+    [
+        (
+            "Your rate: --set profile.faults.a.mtbf=1y",
+            'Your rate: profile.set("faults.a.mtbf", "1y")',
+        ),
+        ("If so: --set a.b=yes, and likewise.", 'If so: design.set("a.b", "yes"), and likewise.'),
+        ("(--set a=0.5 --set\n 'b=[c, d]').", '(design.set("a", "0.5").set("b", "[c, d]")).'),
+        ("For a WAN: --profile two-regions.", 'For a WAN: profile="two-regions".'),
+        ("Without --years, use --json.", "Without years=, use .json()."),
+        ("Run sengu inject a --until 5m --set a=b", None),
+        ("     patronictl edit-config --set ttl=20", None),
+        ("mysqlfailover's --ping has no effect", None),
+    ],
+)
+def test_hints_name_python_arguments(hint: str, python: str | None) -> None:
+    """If this fails, a notebook would suggest an option, or garble a command."""
+    assert reword_hints(hint) == (python or hint)

@@ -266,8 +266,8 @@ def test_the_fallback_does_not_advise_leaving_out_years() -> None:
         "flood": {"fault": "down", "on": ["web"], "mtbf": "1000y", "mttr": "30d"},
     }
     text = words(sengu.run(SHOP, {"faults": faults}, workers=1))
-    assert "100 years are too few" in text and "To simulate more years, use --years." in text
-    assert "ithout --years" not in text
+    assert "100 years are too few" in text and "To simulate more years, use years=." in text
+    assert "ithout years=" not in text
 
 
 def test_json_has_the_verdicts_that_are_printed(released) -> None:

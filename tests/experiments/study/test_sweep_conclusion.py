@@ -224,4 +224,4 @@ def test_stuck_clients_are_named_with_their_assumption(leaves: str) -> None:
     flaps = ["profile.faults.vpn-flap.mtbf=2d", f"{key}={leaves}"]
     printed = words(sengu.run("deck-redis", "cloud-2015", years=1, settings=flaps, **SHORT))
     assert ("clients stuck on the old master. Assumed" in printed) == (leaves == "no")
-    assert (f"--set {key}=yes" in printed) == (leaves == "no")
+    assert (f'design.set("{key}", "yes")' in printed) == (leaves == "no")
