@@ -13,6 +13,7 @@ from sengu.experiments.figures.labels import (
     fit_xlim_to_labels,
     wrap_name,
 )
+from sengu.experiments.figures.palette import INK
 from sengu.experiments.figures.size import em, is_print
 from sengu.experiments.figures.style import series_style
 
@@ -27,12 +28,21 @@ _BAR_EMS: Final = 1.45
 
 
 class Bar(NamedTuple):
-    """A bar from ``start`` to ``start + length``; ``colour`` applies only to a single design."""
+    """A bar from ``start`` to ``start + length``; ``colour`` applies only to a single design.
+
+    ``interval`` holds the ends of its error bar, if it has one.
+    """
 
     start: float
     length: float
     label: str
     colour: str
+    interval: tuple[float, float] | None = None
+
+    @property
+    def end(self) -> float:
+        """The position at which the label begins."""
+        return max((self.start + self.length, *(self.interval or ())))
 
 
 Rows = Mapping[str, Sequence[Bar]]
@@ -64,8 +74,10 @@ def draw_bars(ax: Axes, rows: Rows, *, grow: bool) -> None:
     if grow:
         ensure_height(ax, _BAR_EMS * max(len(bars), 1.6 * len(rows)))
     apply_layout(ax)
-    ends = [bar.start + bar.length for bar in bars]
-    ax.set_xlim(0, fit_xlim_to_labels(ends, [bar.label for bar in bars], 1.04 * max(ends), ax))
+    left = 1.1 * min((0.0, *(bar.interval[0] for bar in bars if bar.interval)))
+    ends = [bar.end - left for bar in bars]
+    width = fit_xlim_to_labels(ends, [bar.label for bar in bars], 1.04 * max(ends) or 1.0, ax)
+    ax.set_xlim(left, left + width)
     for position, (name, row) in enumerate(rows.items()):
         height = _BAR_SHARE / max(len(row), 1.3)
         for number, bar in enumerate(row):
@@ -74,9 +86,17 @@ def draw_bars(ax: Axes, rows: Rows, *, grow: bool) -> None:
             ax.barh(y, bar.length, 0.92 * height, left=bar.start, color=colour, linewidth=0,
                     edgecolor="white", hatch=choose_hatch(ax, number),
                     gid=f"{name}/{number}")  # fmt: skip
-            ax.annotate(bar.label, (bar.start + bar.length, y), xytext=(PADDING_EMS * em(ax), 0),
-                        textcoords="offset points", va="center", fontsize="small",
-                        in_layout=False)  # fmt: skip
+            if bar.interval:
+                ax.plot(bar.interval, (y, y), color=INK, marker="|", markersize=em(ax),
+                        gid=f"{name}/interval")  # fmt: skip
+            label_bar(ax, bar.label, bar.end, y)
+
+
+def label_bar(ax: Axes, label: str, x: float, y: float) -> None:
+    """Write a label to the right of a bar; its background hides the grid lines."""
+    ax.annotate(label, (x, y), xytext=(PADDING_EMS * em(ax), 0), textcoords="offset points",
+                va="center", fontsize="small", in_layout=False,
+                bbox={"facecolor": ax.get_facecolor(), "linewidth": 0, "pad": 1})  # fmt: skip
 
 
 def choose_hatch(ax: Axes, number: int) -> str | None:

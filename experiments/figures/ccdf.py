@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from math import ceil
 from types import MappingProxyType
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -10,14 +11,18 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.experiments.figures.labels import (
+    SECONDARY_TEXT,
     add_legend_below,
+    apply_layout,
     ensure_height,
     set_heading,
     set_log_ticks,
+    space_px,
     summary_names,
+    text_width_px,
 )
 from sengu.experiments.figures.palette import MUTED
-from sengu.experiments.figures.size import em, is_narrow
+from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.results.formatting import format_minutes, format_percent
 from sengu.experiments.results.metrics import WORST_YEAR
@@ -140,7 +145,7 @@ def _format_axes(ax: Axes, downtime: DowntimeSample, left: float, right: float) 
         set_log_ticks(ax.yaxis)
     ax.yaxis.set_major_formatter(lambda share, _: format_percent(share))
     ax.set_xlabel(f"downtime in a {downtime.period}")
-    ax.set_ylabel(f"share of {downtime.period}s with more downtime")
+    ax.set_ylabel(f"{downtime.period}s with more")
     ax.grid(True, which="major")
     _draw_guides(ax, downtime.length_min, largest_n)
     add_legend_below(ax, ax.get_legend_handles_labels()[0], columns=2)
@@ -154,14 +159,18 @@ def _draw_guides(ax: Axes, length_min: float, largest_n: int) -> None:
             symbol = {"o": "●", "s": "■", "^": "▲"}[marker]
             ax.annotate(f"{symbol} {name}", (1.005, 1 - p), xycoords=("axes fraction", "data"),
                         va="center", fontsize="small", annotation_clip=False)  # fmt: skip
+    apply_layout(ax)
     left, right = ax.get_xlim()
-    for unavailability, availability in NINES:
-        minutes = unavailability * length_min
-        if left < minutes < right:
-            ax.axvline(minutes, color=MUTED, linewidth=0.8, linestyle=":", zorder=1)
-            text = availability if is_narrow(ax) else f"{availability} uptime"
-            ax.annotate(text, (minutes, 1.01), xycoords=("data", "axes fraction"), ha="center",
-                        va="bottom", fontsize="small", color="#595959")  # fmt: skip
+    levels = {
+        share * length_min: text for share, text in NINES if left < share * length_min < right
+    }
+    decade_px = ax.bbox.width / np.log10(right / left) - 2 * space_px(ax)
+    suffix = " uptime" * bool(text_width_px("99.9999 % uptime", ax) < decade_px)
+    step = ceil(text_width_px("99.9999 %", ax) / max(decade_px, 1))
+    for minutes, text in [*levels.items()][::step]:
+        ax.axvline(minutes, color=MUTED, linewidth=0.8, linestyle=":", zorder=1)
+        ax.annotate(text + suffix, (minutes, 1.01), xycoords=("data", "axes fraction"), ha="center",
+                    va="bottom", fontsize="small", color=SECONDARY_TEXT)  # fmt: skip
 
 
 def downtime_title(downtime: DowntimeSample) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -27,6 +28,7 @@ from sengu.experiments.spec.phrases import join_words
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.axis import Axis
+    from matplotlib.text import Annotation
     from matplotlib.transforms import Bbox
 
     from sengu.experiments.results.summary import DesignSummary
@@ -76,7 +78,7 @@ def plot_pareto(
         hosts: the number of hosts, by design name.
         ax: the axes to draw on, which are also returned.
         dominated: the (design, profile) pairs that another design significantly dominates.
-        title: the title; by default it says that no design is best.
+        title: the title; by default it says whether one design is left undominated.
         seed: the seed of the study, for the subtitle.
 
     Raises:
@@ -103,10 +105,10 @@ def plot_pareto(
             _set_ticks(axis, metric, any(getattr(design, name)[0] == 0 for design in designs))
         ax.grid(True)
         set_heading(ax, title or _default_title(designs), describe_summaries(summaries, seed))
-        set_footnote(ax, _footnote(designs, ax))
         if is_narrow(ax):
             add_legend_below(ax, ax.get_legend_handles_labels()[0])
-        else:
+        set_footnote(ax, _footnote(designs, ax))
+        if not is_narrow(ax):
             _label_markers(ax, designs, limits)
     return ax
 
@@ -204,34 +206,46 @@ def _label_markers(
     if has_key:
         _add_key(ax, designs)
     apply_layout(ax)
-    occupied = [_marker_box(ax, marker_position(design, limits)) for design in designs]
+    markers = [_marker_box(ax, marker_position(design, limits)) for design in designs]
     error_bars = [
         line.get_window_extent() for line in ax.get_lines() if line.get_marker() == "None"
     ]
-    for design in sorted(designs, key=lambda design: marker_position(design, limits)):
-        position = marker_position(design, limits)
-        text = f"{wrap_name(design.name, ax)}\n{design.hosts} hosts"
-        if has_key:
-            text = str(designs.index(design) + 1)
-        candidates = [(offset, [*occupied, *error_bars]) for offset in _OFFSETS]
-        for offset, obstacles in [*candidates, *((offset, occupied) for offset in _OFFSETS)]:
-            label = ax.annotate(text, position, xytext=offset, textcoords="offset points",
-                                ha="left" if offset[0] > 0 else "right", linespacing=1.15,
-                                va="bottom" if offset[1] > 0 else "top", zorder=5,
-                                fontsize="small")  # fmt: skip
-            box = label.get_window_extent()
-            if _is_inside(box, ax) and not any(box.overlaps(other) for other in obstacles):
+    occupied = [*markers]
+    for number, design in enumerate(designs):
+        position, own = marker_position(design, limits), markers[number]
+        text = str(number + 1) if has_key else f"{wrap_name(design.name, ax)}\n{design.hosts} hosts"
+        label = ax.annotate(text, position, (0, 0), textcoords="offset points", linespacing=1.15,
+                            zorder=5, fontsize="small")  # fmt: skip
+        others = [marker for marker in markers if marker is not own]
+        faults = {}
+        for offset in _OFFSETS:
+            box = _move_label(label, offset)
+            faults[offset] = (
+                not _is_inside(box, ax),
+                box.padded(3).count_overlaps(occupied),
+                any(_distance(box, marker) < _distance(box, own) for marker in others),
+                box.count_overlaps(error_bars),
+            )
+            if not any(faults[offset]):
                 break
-            label.remove()
-        else:
-            # No free position exists. A label on top of a line is still legible.
-            offset = _OFFSETS[0]
-            label = ax.annotate(text, position, xytext=offset, textcoords="offset points", zorder=5)
-            box = label.get_window_extent()
-        if max(map(abs, offset)) > LEADER_POINTS:
+        offset = min(faults, key=faults.__getitem__)
+        occupied.append(box := _move_label(label, offset))
+        is_ambiguous = any(_distance(box, marker) <= _distance(box, own) for marker in others)
+        if is_ambiguous or max(map(abs, offset)) > LEADER_POINTS:
             line = {"arrowstyle": "-", "color": MUTED, "linewidth": 0.8}
             ax.annotate("", position, xytext=offset, textcoords="offset points", arrowprops=line)
-        occupied.append(box)
+
+
+def _move_label(label: Annotation, offset: tuple[float, float]) -> Bbox:
+    """Place a label so that it extends away from its marker, and return its box."""
+    label.set(position=offset, ha="left" if offset[0] > 0 else "right",
+              va="bottom" if offset[1] > 0 else "top")  # fmt: skip
+    return label.get_window_extent()
+
+
+def _distance(label: Bbox, marker: Bbox) -> float:
+    """Return the distance between the centres of a label and a marker."""
+    return math.dist(label.get_points().mean(axis=0), marker.get_points().mean(axis=0))
 
 
 def _add_key(ax: Axes, designs: Sequence[DesignPoint]) -> None:
@@ -273,6 +287,9 @@ def _marker_box(ax: Axes, position: tuple[float, float]) -> Bbox:
 
 
 def _default_title(designs: Sequence[DesignPoint]) -> str:
+    best, *others = [design.name for design in designs if not design.is_dominated] or [""]
+    if len(designs) > 1 and best and not others:
+        return f"{best} is the only design that no other one beats"
     if len(designs) > 1:
         return "No design clearly has the least downtime or split brain"
     downtime, split_brain = designs[0].downtime[0], designs[0].split_brain[0]
@@ -286,7 +303,7 @@ def _footnote(designs: Sequence[DesignPoint], ax: Axes) -> str:
         "Hollow: another design is significantly better.": any(
             design.is_dominated for design in designs
         ),
-        "None: not seen in the simulated years, which does not rule it out.": any(
+        "None: not seen, but not ruled out.": any(
             0 in (design.downtime[0], design.split_brain[0]) for design in designs
         ),
         "Arrow: the interval extends beyond the axis.": any(

@@ -94,6 +94,7 @@ class PlotTarget:
         with figure_style(em(self.ax)):
             self.ax.clear()
             _set_ticks(self.ax)
+            self.ax.set_axisbelow(True)
             self.ax.spines[["top", "right"]].set_visible(False)
         return self.ax
 

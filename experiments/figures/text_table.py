@@ -108,6 +108,16 @@ def draw_table(
             ax.barh(bottom - 1.75, -share * bar_ems, 0.45, end / em_px, color=colour)
             _draw_cell(ax, lines, end / em_px, bottom - 0.25)
         top += height + spare_ems / 2
+    _shrink_to_fit(ax, top)
+
+
+def _shrink_to_fit(ax: Axes, height_ems: float) -> None:
+    """Scale down a table that is higher than its axes, as the caller's own axes may be."""
+    if (scale := ax.get_ylim()[0] / height_ems) < 0.99:
+        ax.set_ylim(height_ems, 0)
+        for text in ax.texts:
+            if text.get_gid() is None:  # not the subtitle or the footnote
+                text.set_fontsize(scale * float(text.get_fontsize()))
 
 
 def _cell_lines(number: str, interval: str, *, wrapped: bool) -> Lines:

@@ -4,9 +4,15 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, Literal
 
-from sengu.experiments.figures.bars import Bar, Rows, choose_hatch, draw_bars, set_up_bar_axes
+from sengu.experiments.figures.bars import (
+    Bar,
+    Rows,
+    choose_hatch,
+    draw_bars,
+    label_bar,
+    set_up_bar_axes,
+)
 from sengu.experiments.figures.labels import (
-    PADDING_EMS,
     add_legend_below,
     apply_layout,
     ensure_height,
@@ -123,8 +129,7 @@ def _draw_stacks(ax: Axes, steps: Rows, styles: _Styles, *, grow: bool) -> None:
             ):
                 ax.text(bar.start + bar.length / 2, row, text, ha="center", va="center",
                         fontsize="small", color=text_colour(colour))  # fmt: skip
-        ax.annotate(labels[row], (ends[row], row), xytext=(PADDING_EMS * em(ax), 0), va="center",
-                    textcoords="offset points", fontsize="small", in_layout=False)  # fmt: skip
+        label_bar(ax, labels[row], ends[row], row)
 
 
 def _part_name(part: str) -> str:

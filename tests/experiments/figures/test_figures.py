@@ -28,7 +28,7 @@ from sengu.experiments.figures.metrics_table import METRICS, metrics_table
 from sengu.experiments.figures.nines import plot_nines
 from sengu.experiments.figures.paired import plot_paired, read_paired_values
 from sengu.experiments.figures.pareto import build_design_points, plot_pareto
-from sengu.experiments.figures.picture import NotDrawable, new_figure
+from sengu.experiments.figures.picture import NotDrawable, PlotTarget, new_figure
 from sengu.experiments.figures.size import parse_size
 from sengu.experiments.figures.tornado import plot_tornado
 from sengu.experiments.figures.waterfall import plot_waterfall
@@ -399,6 +399,29 @@ def test_one_or_eight_designs_with_long_names_fit(name: str, size: str, number: 
     assert size != "slide" or width / height == pytest.approx(16 / 9)
 
 
+@pytest.mark.parametrize("name", ["ccdf of many decades", "steps", "pareto"])
+def test_nothing_overlaps_in_a_panel_of_the_users_figure(name: str) -> None:
+    """If this fails, `ax=` overprints labels that fit on a slide."""
+    years = make_runs("deck", [0.05 * 1.13**n for n in range(100)])
+    figure = Figure(figsize=(10, 4.8))
+    ax = PlotTarget(ax=figure.subplots(1, 2)[0]).axes()
+    FIGURES.get(name, lambda ax: plot_years(years, ax))(ax)
+    require_readable(Drawn(figure, ax), SIZES["document"])
+
+
+@pytest.mark.parametrize("minutes", [(160, 150), (150, 160), (150, 152)])
+def test_a_pareto_label_is_nearest_to_its_own_marker(minutes: tuple[int, int]) -> None:
+    """If this fails, the names of two close designs would seem to be swapped."""
+    designs = dict(zip(("lone", "near"), minutes, strict=True))
+    table = metrics(*(row for item in designs.items() for row in make_harm_summaries(*item, 0)))
+    plot = drawn(lambda ax: plot_pareto(table, dict.fromkeys(designs, 2), ax, dominated()))
+    plot.figure.draw_without_rendering()
+    centres = {text.get_text(): text.get_window_extent().intervalx.mean() for text in plot.ax.texts}
+    assert sorted(designs, key=lambda name: centres[f"{name}\n2 hosts"]) == sorted(
+        designs, key=designs.__getitem__
+    )
+
+
 def test_stages_are_stacked_in_order() -> None:
     """If this fails, a stage's minutes are drawn under the name of another."""
     plot = drawn(lambda ax: plot_waterfall(stages(), ax))
@@ -492,7 +515,7 @@ def test_pareto_draws_intervals_and_marks_what_was_never_seen() -> None:
     table = metrics(*make_harm_summaries("good", 10, 100), *make_harm_summaries("calm", 40, 0))
     hosts = {"good": 3, "calm": 5}
     plot = drawn(lambda ax: plot_pareto(table, hosts, ax, dominated("calm")))
-    assert plot.title == "No design clearly has the least downtime or split brain"
+    assert plot.title == "good is the only design that no other one beats"
     assert [
         trade.is_dominated for trade in build_design_points(table, hosts, dominated("calm"))
     ] == [
