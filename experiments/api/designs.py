@@ -172,8 +172,8 @@ class Loaded(Exclusive, Generic[M]):
 class Design(Loaded[DesignSpec]):
     """A design: hosts, the programs on them, and their settings.
 
-    `set` returns a copy with one setting changed, and `named` one with another name. `yaml` shows
-    every setting, and `assumptions` those that the file leaves out.
+    `set` returns a copy with one setting changed, and `named` one with another name. `short_yaml`
+    is the changed file, `yaml` shows every setting, and `assumptions` those that the file omits.
     """
 
     kind = "design"
@@ -197,6 +197,21 @@ class Design(Loaded[DesignSpec]):
         """The "Read as" summary of ``spec.provenance``; empty unless the design was drafted."""
         return self.spec.provenance.summary_line if self.spec.provenance else ""
 
+    @property
+    def short_yaml(self) -> str:
+        """The YAML that was read, with the changes made by `set`; comments and order are kept."""
+        from sengu.experiments.spec.rewriting import apply_settings, format_document
+
+        text = self.text if self._document.has_lines else format_document(self._document.root())
+        changes = [change for change in self._overrides if change not in self._script_pins]
+        return apply_settings(text, changes) if changes else text
+
+    @property
+    def _script_pins(self) -> tuple[str, ...]:
+        """The overrides that name each script by digest, so that a copy runs the same code."""
+        codes = ((name, script.code) for name, script in self.spec.scripts.items())
+        return tuple(f"scripts.{name}.code={code.digest}" for name, code in codes if code)
+
     @classmethod
     def _draft(cls, source: str | Path) -> Self:
         from sengu.experiments.api.configs import draft
@@ -209,14 +224,9 @@ class Design(Loaded[DesignSpec]):
         from sengu.experiments.simulation.world.building import build_world
         from sengu.sim.engine import Kernel
 
-        scripts = self.spec.scripts
-        if not all(script.has_code for script in scripts.values()):
+        if not all(script.has_code for script in self.spec.scripts.values()):
             return  # Without its code, the design can be inspected but not run.
-        # Pin the scripts by digest, so that a copy with overrides runs the same code.
-        codes = {
-            name: script.code.digest for name, script in scripts.items() if script.code is not None
-        }
-        self._overrides += tuple(f"scripts.{name}.code={code}" for name, code in codes.items())
+        self._overrides += self._script_pins
         try:
             build_world(self.spec, ProfileSpec(title="nothing goes wrong"), Kernel(), traced=False)
         except ValueError as error:

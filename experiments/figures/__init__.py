@@ -1,7 +1,7 @@
 """Figures: one module for each kind, with a ``plot_*`` function that takes data and an `ax`.
 
 The kinds are nines, ccdf, waterfall, timeline, tornado, curve, heat, pareto, paired, convergence,
-dns_names and load. These modules are shared:
+differences, dns_names and load. These modules are shared:
 
     palette          the colours, each with one meaning; also used by the review page and the board
     style            the matplotlib style, and how each state is drawn

@@ -7,7 +7,6 @@ routes.py      the handlers of the page's requests
 state.py       the design file, its unsaved variants, the profile and the prices
 view.py        the drawing of a design, its editable parts and its problems
 edits.py       the page's edits (drag, add, rename, remove), applied to the design's text
-rewriting.py   round-trip YAML editing that preserves comments
 simulator.py   the worker processes and the cache of their results
 table.py       the table of faults, before and after a change
 year.py        yearly downtime, split brain, lost writes and costs

@@ -27,12 +27,12 @@ from sengu.experiments.api.design_input import DesignInput
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.progress import announce
 from sengu.experiments.commands.board.answer import Board
-from sengu.experiments.commands.board.rewriting import apply_settings
 from sengu.experiments.commands.board.routes import ROUTES, Route
 from sengu.experiments.commands.board.simulator import OutdatedError
 from sengu.experiments.commands.board.state import BoardState
 from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.spec.catalogue import is_path, split_overrides
+from sengu.experiments.spec.rewriting import apply_settings
 from sengu.experiments.study.interruption import raise_on_termination
 from sengu.models.base.files.contents import MAX_BYTES
 from sengu.models.base.files.errors import SpecError

@@ -7,6 +7,7 @@ from dataclasses import asdict
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.annual_results import AnnualResults
+from sengu.experiments.api.arguments import ArgumentError, expose_to_python, read_choice
 from sengu.experiments.api.display import format_notes, format_paragraph
 from sengu.experiments.api.progress import emit
 from sengu.experiments.api.studies import derive_exit_status
@@ -14,7 +15,7 @@ from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.figures.stored_study import count_hosts
 from sengu.experiments.fmea.contrast import contrast_designs
-from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK
+from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK
 from sengu.experiments.results.summary_table import replace_infinities
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.assumed_rates import describe_study_rates
@@ -36,8 +37,10 @@ from sengu.models.base.aliases import unlisted
 
 if TYPE_CHECKING:
     import pandas as pd
+    from matplotlib.axes import Axes
     from rich.table import Table
 
+    from sengu.experiments.figures.picture import Picture
     from sengu.experiments.results.summary import DesignSummary
 
 
@@ -172,7 +175,7 @@ class Comparison(AnnualResults):
 
     @property
     def frame(self) -> pd.DataFrame:
-        """A row for each design, metric and profile; `by_design` has a row for each design.
+        """A row for each design, metric and profile; see also `differences` and `by_design`.
 
         The columns are profile, metric (with its unit), rank, design, estimate and difference (the
         paired difference from the best design, which has none), each with ``_low`` and ``_high``
@@ -201,6 +204,60 @@ class Comparison(AnnualResults):
         numbers = ("estimate", "more_than_best", "low", "high", "estimate_low", "estimate_high")
         frame = pd.DataFrame(rows).astype(dict.fromkeys(numbers, "float64"))
         return frame.assign(**{name: frame[old] for name, old in _STANDARD_COLUMNS.items()})
+
+    @property
+    def differences(self) -> pd.DataFrame:
+        """How much more downtime, split brain and lost writes each design has than the best.
+
+        The columns are profile, metric (with its unit), design, best (in that metric), difference,
+        difference_low and difference_high (its 95 % CI), and significant.
+        """
+        frame = self.frame
+        frame = frame[frame["metric"].isin([metric.label for metric in HARM])]
+        best = frame.groupby(["profile", "metric"])["design"].transform("first")
+        columns = ["profile", "metric", "design", "best", *_STANDARD_COLUMNS]
+        return frame.assign(best=best).loc[frame["rank"] > 1, columns].reset_index(drop=True)
+
+    @expose_to_python
+    def figure(
+        self,
+        metric: str = "downtime",
+        *,
+        profile: str | None = None,
+        ax: Axes | None = None,
+        size: str | tuple[float, float] = "slide",
+    ) -> Picture:
+        """Draw each design's paired difference from the best, with its confidence interval.
+
+        ``metric`` is downtime, split-brain or writes-lost. ``profile`` is required if there are
+        several. ``ax`` and ``size`` are as in :meth:`sengu.Results.figure`.
+        """
+        from sengu.experiments.figures.differences import plot_differences
+        from sengu.experiments.figures.labels import describe_summaries
+        from sengu.experiments.figures.picture import make_target, to_picture
+
+        harms = {harm.word: harm for harm in HARM}
+        harm = harms[read_choice("metric", metric, [*harms])]
+        by_profile = {ranking.profile: ranking for ranking in self._shown if ranking.metric == harm}
+        if profile is None and len(by_profile) > 1:
+            raise ArgumentError("profile", f"choose {join_words([*by_profile], 'or')}")
+        profile = read_choice("profile", profile or next(iter(by_profile)), [*by_profile])
+        summaries = self._select_summaries(profile)
+        rivals = (
+            f"{ranking.standings[0].design} has the {ranking.metric.least}."
+            for ranking in self._shown
+            if ranking.profile == profile and ranking.metric in HARM and ranking.standings[1].sure
+            if ranking.standings[0].design != by_profile[profile].standings[0].design
+        )
+        target = make_target(ax, size)
+        drawn = plot_differences(
+            by_profile[profile],
+            target.axes(),
+            sample=describe_summaries(summaries) if summaries else "",
+            note=" ".join(rivals),
+            grow=target.is_resizable,
+        )
+        return to_picture(drawn, f"the differences in {harm.name} between the designs")
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the single faults, then each profile's recommendation and headline metrics."""

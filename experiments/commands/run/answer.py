@@ -30,6 +30,7 @@ from sengu.experiments.commands.run.data_frames import (
     add_swept_columns,
     add_total_downtime,
     convert_tables,
+    tabulate_drawn_years,
 )
 from sengu.experiments.commands.run.headline import headline
 from sengu.experiments.commands.run.promises import (
@@ -54,7 +55,7 @@ from sengu.experiments.study.analysis.periods import (
     exceedance_probabilities,
     split_by_period,
 )
-from sengu.experiments.study.analysis.promise import AT_MOST, Promise
+from sengu.experiments.study.analysis.promise import AT_MOST, PERIODS_A_YEAR, Promise
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
 from sengu.experiments.study.analysis.sweep import render_sweep, swept_values
 from sengu.experiments.study.analysis.sweep_conclusion import conclude
@@ -158,6 +159,29 @@ class Results(AnnualResults):
         return self._tabulate()
 
     @cached_property
+    def years(self) -> pd.DataFrame:
+        """A row for each year behind the printed percentiles, for your own histogram.
+
+        Columns: design, profile, method, total_downtime_s, split_brain_s, writes_lost, and swept
+        parameters. The method is "drawn" (from the annual model's sample of incidents) or
+        "simulated" (whole years). Drawn years reuse those incidents, so their number says nothing
+        about precision; take confidence intervals from `frame`.
+        """
+        if totals := self._stored.figures.totals:
+            return tabulate_drawn_years(totals)
+        simulated = self.by("year").assign(method="simulated")
+        return simulated.drop(columns=["replication", "year", "downtime_s", "unserved_s"])
+
+    def breakdown(self, by: str = "cause") -> pd.DataFrame:
+        """Return the printed downtime by "cause", or by "stage" of the outage.
+
+        Columns: design, profile, cause or stage, downtime_min_per_year, and swept parameters.
+        """
+        parts = self._stored.figures.split_downtime(read_choice("by", by, ("cause", "stage")))
+        designs = [*dict.fromkeys(summary.design for summary in self._stored.figures.summaries)]
+        return add_swept_columns(parts[["design", "profile", by, "downtime_min_per_year"]], designs)
+
+    @cached_property
     def tables(self) -> Tables:
         """The tables as data frames: ``tables.runs``, ``tables.incidents`` and others.
 
@@ -185,7 +209,7 @@ class Results(AnnualResults):
     def exceeds(
         self, amount: str | float, *, per: str = "month", metric: str = "downtime"
     ) -> pd.DataFrame:
-        """Return the probability that a month's downtime exceeds an amount.
+        """Return the probability that a month's downtime exceeds an amount, from whole years.
 
         There is one row per design and profile, with the columns chance (0 to 1), low and high (its
         95 % CI), seen (the number of months above the amount) and periods (the number of months).
@@ -211,20 +235,22 @@ class Results(AnnualResults):
             column = downtime_column(periods)
         return exceedance_probabilities(periods, column, more_than, per)
 
-    def check_slo(self, share: float, *, at_most: float = AT_MOST) -> Promises:
-        """Check a monthly availability SLO, such as 0.9995.
+    def check_slo(self, share: float, *, at_most: float = AT_MOST, per: str = "month") -> Promises:
+        """Check a monthly or annual availability SLO, such as 0.9995.
 
         The result is a list that prints as a table. Each item has ``answer``, ``text``, ``months``
         and ``causes``, among others; ``frame`` returns them all as a data frame.
 
         Args:
             share: the SLO, as the share of the time in which users must be served.
-            at_most: the share of months that may miss the SLO.
+            at_most: the share of periods that may miss the SLO.
+            per: the period of the SLO, month or year.
 
-        Raises ValueError if a share is not between 0 and 1, or if no run lasts a month.
+        Raises ValueError if a share is not between 0 and 1, or if no run lasts a period.
         """
         require_shares(share, at_most)
-        return Promises(self._stored.figures.check_slo(share, at_most))
+        period = read_choice("per", per, [*PERIODS_A_YEAR])
+        return Promises(self._stored.figures.check_slo(share, at_most, period))
 
     @cached_property
     def slo_results(self) -> Sequence[Promise]:

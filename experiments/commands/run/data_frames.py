@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from operator import itemgetter
 from typing import TYPE_CHECKING
 
+from sengu.experiments.annual.harm import DOWN, LOST, SPLIT
 from sengu.experiments.results.tables import Tables
 from sengu.experiments.study.analysis.sweep import parse_numeric_values, swept_values
 from sengu.sim.clock import YEAR_S
@@ -12,7 +14,12 @@ from sengu.sim.clock import YEAR_S
 if TYPE_CHECKING:
     import pandas as pd
 
+    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.results.summary import Point
+
 MONTHS_A_YEAR = 12
+
+_DRAWN_COLUMNS = {"total_downtime_s": DOWN, "split_brain_s": SPLIT, "writes_lost": LOST}
 
 
 def convert_tables(stored: Tables) -> Tables:
@@ -31,6 +38,25 @@ def convert_tables(stored: Tables) -> Tables:
     return tables._replace(
         runs=add_total_downtime(tables.runs), incidents=add_total_downtime(incidents)
     )
+
+
+def tabulate_drawn_years(totals: Mapping[Point, YearlyTotal]) -> pd.DataFrame:
+    """Return the harm in each drawn year of each point; see `sengu.Results.years`."""
+    import pandas as pd
+
+    tables = []
+    for (design, profile), total in totals.items():
+        assert total.distribution is not None
+        harms = {
+            # An overlap corrects the sum of two incidents, and can be negative.
+            column: total.distribution.totals(1, itemgetter((slice(None), index))).clip(0)
+            for column, index in _DRAWN_COLUMNS.items()
+        }
+        tables.append(
+            pd.DataFrame({"design": design, "profile": profile, "method": "drawn"} | harms)
+        )
+    designs = [*dict.fromkeys(design for design, _ in totals)]
+    return add_swept_columns(pd.concat(tables, ignore_index=True), designs)
 
 
 def add_total_downtime(table: pd.DataFrame) -> pd.DataFrame:

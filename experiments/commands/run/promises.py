@@ -98,6 +98,7 @@ class Promises(Renderable, list[Promise]):
         answer (yes, no or not sure yet), chance (the probability that a month misses the SLO), low
         and high (the 95 % CI of chance), seen (months that missed the SLO), periods (all months),
         and years_needed (the years needed for a verdict; missing if already decided or unknown).
+        For an annual SLO, read years for months.
         """
         import pandas as pd
 
@@ -108,11 +109,11 @@ class Promises(Renderable, list[Promise]):
                     for name in ("design", "profile", "share", "at_most")
                 },
                 "answer": verdict.answer,
-                "chance": verdict.months.share,
-                "low": verdict.months.low,
-                "high": verdict.months.high,
-                "seen": verdict.months.seen,
-                "periods": verdict.months.periods,
+                "chance": verdict.missed.share,
+                "low": verdict.missed.low,
+                "high": verdict.missed.high,
+                "seen": verdict.missed.seen,
+                "periods": verdict.missed.periods,
                 "years_needed": verdict.years_needed,
             }
             for verdict in self
@@ -124,9 +125,9 @@ class Promises(Renderable, list[Promise]):
         from rich.table import Table
 
         share, at_most = self[0].share, format_exact_percent(self[0].at_most)
-        allowed = format_elapsed(error_budget_s("month", share))
-        slo = format_exact_percent(share)
-        title = f"Monthly SLO of {slo}, which may be missed in {at_most} of months"
+        slo, per = format_exact_percent(share), self[0].per
+        allowed = format_elapsed(error_budget_s(per, share))
+        title = f"{per.capitalize()}ly SLO of {slo}, which may be missed in {at_most} of {per}s"
         table = Table(box=box.SIMPLE_HEAD, title=title)
         profiles = {verdict.profile for verdict in self}
         for heading in ("", "met", "missed in", "frequency", "main cause"):
@@ -142,7 +143,7 @@ class Promises(Renderable, list[Promise]):
             cells = (f"{verdict.answer}{needed}", verdict.rate, verdict.credit, verdict.worst)
             table.add_row(name, *cells)
         yield table
-        yield f"A month misses the SLO with more than {allowed} of downtime."
+        yield f"A {per} misses the SLO with more than {allowed} of downtime."
 
     def __repr__(self) -> str:
         answers = ", ".join(f"{verdict.design}: {verdict.answer}" for verdict in self)

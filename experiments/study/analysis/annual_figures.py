@@ -81,8 +81,8 @@ class AnnualFigures(ABC):
         return None
 
     @abstractmethod
-    def check_slo(self, share: float, at_most: float) -> list[Promise]:
-        """Return each point's verdict on a monthly SLO that ``at_most`` of the months may miss."""
+    def check_slo(self, share: float, at_most: float, per: str = "month") -> list[Promise]:
+        """Return each point's verdict on an SLO that ``at_most`` of the periods may miss."""
 
     @abstractmethod
     def sample_downtime(self, point: Point) -> Floats:

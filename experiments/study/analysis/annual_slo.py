@@ -13,7 +13,7 @@ from sengu.experiments.results.statistics.unknown_rates import (
 from sengu.experiments.results.summary import Point
 from sengu.experiments.results.wording import CAUSES
 from sengu.experiments.study.analysis.promise import (
-    MONTHS,
+    PERIODS_A_YEAR,
     Answer,
     Broken,
     Promise,
@@ -31,10 +31,11 @@ class EstimatedSlo(Promise):
     @property
     def text(self) -> str:
         """The frequency of misses and the verdict, in words."""
-        head = f"{format_exact_percent(self.share)} a month with {self.design} under {self.profile}"
-        allowed = format_elapsed(error_budget_s("month", self.share))
+        target = format_exact_percent(self.share)
+        head = f"{target} a {self.per} with {self.design} under {self.profile}"
+        allowed = format_elapsed(error_budget_s(self.per, self.share))
         misses = f"{self.rate} has more than {allowed} of downtime"
-        limit = f"{format_exact_percent(self.at_most)} of months"
+        limit = f"{format_exact_percent(self.at_most)} of {self.per}s"
         reason = (
             f"depends on the rate of {self.to_count}" if self.to_count else "is too close to call"
         )
@@ -44,16 +45,18 @@ class EstimatedSlo(Promise):
             "not sure yet": f"not sure yet; whether that is at most {limit} {reason}",
         }
         cause = f", {self.worst}" if self.worst else ""
-        verdict = f"Verdict: {verdicts[self.answer]}. Expect a missed month {self.credit}."
+        verdict = f"Verdict: {verdicts[self.answer]}. Expect a missed {self.per} {self.credit}."
         return f"{head}: {misses}{cause}. {verdict}{self.planned}"
 
     @property
     def rate(self) -> str:
         """The frequency of missed months, as text: ``1 month in 200``."""
-        if self.months.seen:
-            return format_odds(self.months.share, "month")
+        if self.missed.seen:
+            return format_odds(self.missed.share, self.per)
         return (
-            f"at most {format_odds(self.months.high, 'month')}" if self.months.high else "no month"
+            f"at most {format_odds(self.missed.high, self.per)}"
+            if self.missed.high
+            else f"no {self.per}"
         )
 
     @property
@@ -68,23 +71,28 @@ class EstimatedSlo(Promise):
         return {**super().to_json(), "drawn": True}
 
 
-def estimate_slo(point: Point, year: YearlyTotal, share: float, at_most: float) -> EstimatedSlo:
-    """Return the verdict on a monthly SLO; it allows for uncertain failure rates."""
+def estimate_slo(
+    point: Point, year: YearlyTotal, share: float, at_most: float, per: str
+) -> EstimatedSlo:
+    """Return the verdict on an SLO; it allows for uncertain failure rates."""
     assert isinstance(year.distribution, DrawnYears)
     drawn = year.distribution.without_excluded_work()
-    budget_s = error_budget_s("month", share)
+    shares = {
+        period: drawn.exceedance(error_budget_s(period, share), count)
+        for period, count in PERIODS_A_YEAR.items()
+    }
     planned = {source.cause: source.planned for source in drawn.model.sources if source.planned}
-    missed, causes = drawn.exceedance(budget_s, MONTHS), drawn.main_causes(budget_s, MONTHS)
+    missed, causes = shares[per], drawn.main_causes(error_budget_s(per, share), PERIODS_A_YEAR[per])
     answer, to_count = _decide(missed, at_most), ""
     if (unknown := year.rate_uncertainty(causes)) is not None:
         total = sum(causes.values())
         parts = {cause: missed.scaled(times / total) for cause, times in causes.items()}
         if _decide(add_rate_uncertainty(missed, parts, unknown), at_most) != answer:
             answer, to_count = "not sure yet", most_uncertain_cause(parts, unknown)
-    years = drawn.lives.years
+    months, years = (_count(shares[p], n * drawn.lives.years) for p, n in PERIODS_A_YEAR.items())
     return EstimatedSlo(
-        *(*point, share, _count(missed, MONTHS * years)),
-        *(_count(drawn.exceedance(error_budget_s("year", share)), years), causes, "", at_most),
+        *(*point, share, months, years, causes, "", at_most),
+        per=per,
         answer=answer,
         to_count=to_count,
         planned=describe_planned(planned),

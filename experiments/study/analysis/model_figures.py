@@ -73,8 +73,8 @@ class ModelFigures(AnnualFigures):
             standings.append(Standing(point[0], rank, means[point], excess, None))
         return Ranking(best[1], metric, 0, tuple(standings))
 
-    def check_slo(self, share: float, at_most: float) -> list[Promise]:
-        return [estimate_slo(point, year, share, at_most) for point, year in self.totals.items()]
+    def check_slo(self, share: float, at_most: float, per: str = "month") -> list[Promise]:
+        return [estimate_slo(*item, share, at_most, per) for item in self.totals.items()]
 
     def sample_downtime(self, point: Point) -> Floats:
         years = self.totals[point].distribution

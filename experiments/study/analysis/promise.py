@@ -59,7 +59,8 @@ the default of 100 years can resolve.
 VERDICT_CONFIDENCE: Final = 0.99
 """The confidence level of a verdict. The printed intervals are at 95 %."""
 
-MONTHS: Final = 12
+PERIODS_A_YEAR: Final = {"month": 12, "year": 1}
+"""The periods that an SLO can have."""
 
 Answer = Literal["yes", "no", "not sure yet"]
 
@@ -124,6 +125,7 @@ class Promise(NamedTuple):
         to_count: the cause whose uncertain rate leaves the verdict undecided, if any.
         planned: a sentence on whether the profile's planned work counts, if it has any.
         note: a sentence on the downtime that an old study did not record, if any.
+        per: the period of the SLO, month or year; ``causes`` and ``at_most`` refer to it.
     """
 
     design: str
@@ -139,11 +141,21 @@ class Promise(NamedTuple):
     to_count: str = ""
     planned: str = ""
     note: str = ""
+    per: str = "month"
+
+    @property
+    def missed(self) -> Broken:
+        """The counts that the verdict is about: ``months`` or ``years``."""
+        return self.years if self.per == "year" and self.years else self.months
+
+    def with_missed(self, missed: Broken) -> Promise:
+        """Return a copy with other counts in place of `missed`."""
+        return self._replace(years=missed) if self.per == "year" else self._replace(months=missed)
 
     @property
     def kept(self) -> bool:
         """Whether the SLO is met so far: the answer is yes, or no month has missed it."""
-        return self.answer == "yes" or not (self.months.seen or self.too_few)
+        return self.answer == "yes" or not (self.missed.seen or self.too_few)
 
     def to_json(self) -> dict[str, object]:
         """Return the verdict as plain data, including its text."""
@@ -156,19 +168,22 @@ class Promise(NamedTuple):
         """The verdict and the frequency of misses, in words."""
         target = format_exact_percent(self.share)
         head = f"{target} with {self.design} under {self.profile}: {self.answer}"
-        limit, needed = f"{format_exact_percent(self.at_most)} of months", self._describe_needed()
+        limit, needed = (
+            f"{format_exact_percent(self.at_most)} of {self.per}s",
+            self._describe_needed(),
+        )
         verdicts = {
             "yes": f", the SLO is missed in at most {limit}",
             "no": f", the SLO is missed in more than {limit}",
             "not sure yet": f" whether the SLO is missed in at most {limit}; {needed}",
         }
-        if not self.months.high:
+        if not self.missed.high:
             frequency = f", because nothing fails under {self.profile}"
-        elif self.too_few and not self.months.seen:
+        elif self.too_few and not self.missed.seen:
             frequency = ""  # No bound is valid while rare causes are missing from the sample.
         else:
-            frequency = f": expect a missed month {self.credit}"
-        years = self.years
+            frequency = f": expect a missed {self.per} {self.credit}"
+        years = self.years if self.per == "month" else None
         annual = "" if years is None else f" As an annual SLO, it is met in {years.kept} years."
         notes = f"{self.planned} {self.note}".rstrip()
         return f"{head}{verdicts[self.answer]}. {self._describe_rate()}{frequency}.{annual}{notes}"
@@ -176,18 +191,19 @@ class Promise(NamedTuple):
     @property
     def rate(self) -> str:
         """The frequency of missed months, as text: ``1 month in 200``."""
-        seen, number = self.months.seen, self.months.periods
+        seen, number = self.missed.seen, self.missed.periods
         if not seen:
-            return f"none of {number:,} months"
+            return f"none of {number:,} {self.per}s"
         if 2 * seen > number:
-            return f"{seen:,} of {number:,} months"
-        return f"1 month in {short_number(number / seen)}"
+            return f"{seen:,} of {number:,} {self.per}s"
+        return f"1 {self.per} in {short_number(number / seen)}"
 
     @property
     def credit(self) -> str:
         """The frequency of missed months per year, with its confidence interval, as text."""
         low, mean, high = (
-            MONTHS * share for share in (self.months.low, self.months.share, self.months.high)
+            PERIODS_A_YEAR[self.per] * share
+            for share in (self.missed.low, self.missed.share, self.missed.high)
         )
         if not high:
             return "never"
@@ -202,15 +218,15 @@ class Promise(NamedTuple):
     def worst(self) -> str:
         """The main cause of downtime in the months that miss the SLO; empty if there are none."""
         for cause, times in self.causes.items():
-            count = "all" if times == self.months.seen else f"{times:,} of {self.months.seen:,}"
+            count = "all" if times == self.missed.seen else f"{times:,} of {self.missed.seen:,}"
             return f"{count} from {CAUSES.get(cause, cause)}"
         return ""
 
     def _describe_rate(self) -> str:
         """Describe how many months exceed the error budget, and the main cause."""
         about = f"about {self.rate}" if self.rate.startswith("1 ") else self.rate
-        have = "have" if 2 * self.months.seen > self.months.periods else "has"
-        allowed = format_elapsed(error_budget_s("month", self.share))
+        have = "have" if 2 * self.missed.seen > self.missed.periods else "has"
+        allowed = format_elapsed(error_budget_s(self.per, self.share))
         cause_note = f", {self.worst}" if self.worst else ""
         return f"{capitalise_first(about)} {have} more than {allowed} of downtime{cause_note}"
 
@@ -231,12 +247,12 @@ def format_exact_percent(share: float) -> str:
 
 def _format_years(number: float) -> str:
     """Format a number of years, in months if it is below one."""
-    size, unit = (number, "year") if number >= 1 else (max(1, round(MONTHS * number)), "month")
+    size, unit = (number, "year") if number >= 1 else (max(1, round(12 * number)), "month")
     return f"{short_number(size)} {unit}{'s' * (size >= 1.05)}"
 
 
 def check_slo(
-    result: StudyResult, summaries: Sequence[DesignSummary], share: float, at_most: float
+    result: StudyResult, summaries: Sequence[DesignSummary], share: float, at_most: float, per: str
 ) -> list[Promise]:
     """Return the verdicts on an SLO for a finished study; see `evaluate_slo`."""
     runs = result.load_columns("runs", _NEEDED["runs"]).runs
@@ -247,7 +263,7 @@ def check_slo(
         excluded = [cause for cause, work in profile.planned.items() if not work.counts]
         is_excluded = (incidents["profile"] == name) & incidents["cause"].isin(excluded)
         incidents = incidents[~is_excluded]
-    verdicts = evaluate_slo(runs, incidents, summaries, share, at_most)
+    verdicts = evaluate_slo(runs, incidents, summaries, share, at_most, per)
     return [_apply_profile(profiles[verdict.profile], verdict) for verdict in verdicts]
 
 
@@ -255,8 +271,8 @@ def _apply_profile(profile: ProfileSpec, verdict: Promise) -> Promise:
     """Make the verdict exact if the profile has no faults, and add a note on planned work."""
     if not (verdict.months.seen or profile.faults or profile.planned):
         # Nothing ever fails, so the result is exact.
-        never = verdict.months._replace(high=0.0)
-        verdict = verdict._replace(months=never, answer="yes", years_needed=None)
+        never = verdict.missed._replace(high=0.0)
+        verdict = verdict.with_missed(never)._replace(answer="yes", years_needed=None)
     return verdict._replace(planned=describe_planned(profile.planned))
 
 
@@ -272,20 +288,21 @@ def evaluate_slo(
     summaries: Sequence[DesignSummary],
     share: float,
     at_most: float = AT_MOST,
+    per: str = "month",
 ) -> list[Promise]:
     """Return the verdict on an SLO for each design under each profile.
 
     ``runs`` and ``incidents`` need the columns in `_NEEDED`. Raises ValueError if no successful run
-    lasts a month.
+    lasts a period.
     """
     column = downtime_column(incidents)
     incidents = incidents.assign(unserved_s=incidents[column])
-    months, years = (split_by_period(runs, incidents, period) for period in ("month", "year"))
-    if months.empty:
-        raise ValueError("SLOs are checked per month, but every run is shorter than a month")
-    bad_years = dict(_count_misses(years, "year", share))
-    too_long = months["unserved_s"] > error_budget_s("month", share)
-    causes = _worst_causes(runs, incidents, months[too_long])
+    periods = {period: split_by_period(runs, incidents, period) for period in PERIODS_A_YEAR}
+    if periods[per].empty:
+        raise ValueError(f"SLOs are checked per {per}, but every run is shorter than a {per}")
+    misses = {name: dict(_count_misses(table, name, share)) for name, table in periods.items()}
+    too_long = periods[per]["unserved_s"] > error_budget_s(per, share)
+    causes = _worst_causes(runs, incidents, periods[per][too_long], per)
     too_few = {summary.point: summary.too_few for summary in summaries}
     unknown = {summary.point: summary.unknown for summary in summaries}
     return [
@@ -293,18 +310,19 @@ def evaluate_slo(
             Promise(
                 *point,
                 share,
-                Broken.of(bad),
-                Broken.of(bad_years[point]) if point in bad_years else None,
+                Broken.of(misses["month"][point]),
+                Broken.of(misses["year"][point]) if point in misses["year"] else None,
                 dict(Counter(causes.get(point, ())).most_common()),
                 too_few.get(point, ""),
                 at_most,
-                *_decide(bad, at_most, is_known=not too_few.get(point)),
+                *_decide(bad, at_most, per, is_known=not too_few.get(point)),
                 note="" if column == "unserved_s" else NOT_STORED,
+                per=per,
             ),
             bad,
             unknown.get(point),
         )
-        for point, bad in _count_misses(months, "month", share)
+        for point, bad in misses[per].items()
     ]
 
 
@@ -314,23 +332,22 @@ def _apply_rate_uncertainty(
     """Revise a verdict for the uncertainty of the failure rates."""
     if unknown is None:
         return verdict
-    months = verdict.months.periods
-    parts = {cause: proportion(times, months) for cause, times in verdict.causes.items()}
-    # In the worst case, every fault of an undersampled cause costs a month.
-    unmet = (replace(rare, most_per_year=rare.strikes / months) for rare in unknown.unmet)
+    periods = verdict.missed.periods
+    parts = {cause: proportion(times, periods) for cause, times in verdict.causes.items()}
+    # In the worst case, every fault of an undersampled cause costs a period.
+    unmet = (replace(rare, most_per_year=rare.strikes / periods) for rare in unknown.unmet)
     unknown = replace(unknown, unmet=tuple(unmet))
     printed, deciding = (
         add_rate_uncertainty(share_of_periods(*bad, confidence), parts, unknown)
         for confidence in (0.95, VERDICT_CONFIDENCE)
     )
-    answer, needed = _decide(bad, verdict.at_most, is_known=True)
+    answer, needed = _decide(bad, verdict.at_most, verdict.per, is_known=True)
     to_count = ""
     if answer != "not sure yet" and (deciding.low or 0.0) <= verdict.at_most < (
         deciding.high or 0.0
     ):
         answer, to_count = "not sure yet", most_uncertain_cause(parts, unknown)
-    return verdict._replace(
-        months=verdict.months.with_bounds(printed),
+    return verdict.with_missed(verdict.missed.with_bounds(printed))._replace(
         too_few="",
         answer=answer,
         years_needed=needed,
@@ -353,7 +370,9 @@ def _count_misses(
         yield (design, profile), bad
 
 
-def _decide(bad: BadPeriodCounts, at_most: float, *, is_known: bool) -> tuple[Answer, int | None]:
+def _decide(
+    bad: BadPeriodCounts, at_most: float, per: str, *, is_known: bool
+) -> tuple[Answer, int | None]:
     """Return whether the SLO is met, and the years needed if that is undecided.
 
     ``is_known`` says whether the sample includes the rare causes. Without them the answer is never
@@ -368,21 +387,21 @@ def _decide(bad: BadPeriodCounts, at_most: float, *, is_known: bool) -> tuple[An
     runs = estimate_runs_needed(*bad, at_most, VERDICT_CONFIDENCE)
     if runs is None:
         return "not sure yet", None
-    years = runs * bad.periods_per_run / MONTHS
+    years = runs * bad.periods_per_run / PERIODS_A_YEAR[per]
     size = int(10 ** math.floor(math.log10(max(years, 1))))
     return "not sure yet", math.ceil(years / size) * size
 
 
 def _worst_causes(
-    runs: pd.DataFrame, incidents: pd.DataFrame, bad: pd.DataFrame
+    runs: pd.DataFrame, incidents: pd.DataFrame, bad: pd.DataFrame, per: str
 ) -> dict[Point, list[str]]:
-    """Return the main cause of downtime in each month that misses the SLO, by point."""
-    keys = ["design", "profile", "replication", "month"]
+    """Return the main cause of downtime in each period that misses the SLO, by point."""
+    keys = ["design", "profile", "replication", per]
     costs = bad[keys]
     causes = sorted(map(str, incidents["cause"].unique()))
     for cause in causes:
-        cause_months = split_by_period(runs, incidents[incidents["cause"] == cause], "month")
-        cost = cause_months[[*keys, "unserved_s"]].rename(columns={"unserved_s": cause})
+        periods = split_by_period(runs, incidents[incidents["cause"] == cause], per)
+        cost = periods[[*keys, "unserved_s"]].rename(columns={"unserved_s": cause})
         costs = costs.merge(cost, on=keys)
     by_point: dict[Point, list[str]] = {}
     if not costs.empty:

@@ -92,8 +92,8 @@ class WholeYears(AnnualFigures):
         values, summaries = self.paired_years(points, metric), [self._by_point[p] for p in points]
         return rank_years(values, summaries, metric, confidence) if values else None
 
-    def check_slo(self, share: float, at_most: float) -> list[Promise]:
-        return check_slo(self.result, self.summaries, share, at_most)
+    def check_slo(self, share: float, at_most: float, per: str = "month") -> list[Promise]:
+        return check_slo(self.result, self.summaries, share, at_most, per)
 
     def sample_downtime(self, point: Point) -> Floats:
         summary = self._by_point[point]

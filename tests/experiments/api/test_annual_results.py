@@ -95,6 +95,10 @@ def test_whole_years_have_the_same_shape_and_keep_their_methods() -> None:
     assert runs["total_downtime_s"].mean() / 60 == pytest.approx(minutes, rel=0.01)
     assert results.split_brain_risk()["chance"].tolist() == [*results.split_brain_risk.estimate]
     assert results.split_brain_risk(longer_than="1d")["seen"].tolist() == [0, 0]
+    years = results.years.query("profile == 'profile' and method == 'simulated'")
+    assert years["total_downtime_s"].tolist() == pytest.approx(runs["total_downtime_s"].tolist())
+    annual = results.check_slo(0.9999999, per="year").frame.iloc[0]
+    assert (annual["seen"], annual["periods"]) == ((runs["total_downtime_s"] > 3.156).sum(), 10)
     assert results.promise(0.999) == results.check_slo(0.999)
     assert not {"promise", "promised", "parts", "ending", "every_number"} & {*dir(results)}
 
@@ -132,6 +136,52 @@ def test_the_python_guide_runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) 
         result = eval(call.replace("trials=100", "trials=2"), names)
         assert {*re.findall(r"`([a-z]\w*)`", described)} <= {*result.frame}, call
         assert all(hasattr(result, name) for name in re.findall(r"`\.(\w+)`", described))
+
+
+def test_differences_have_only_their_own_bounds(sweep: Any) -> None:
+    """If this fails, a bound would stand beside an estimate that it does not belong to."""
+    comparison, downtime = sweep.compare(), sweep.downtime.estimate
+    row = comparison.differences.set_index("metric").loc["downtime, min/year"]
+    assert (row["best"], row["design"]) == (downtime.idxmin(), downtime.idxmax())
+    assert row["difference"] == pytest.approx(downtime.max() - downtime.min())
+    assert row["difference_low"] < row["difference"] < row["difference_high"]
+    assert len(comparison.differences) == 3
+    ax = Figure().add_subplot()
+    assert comparison.figure(ax=ax).figure is ax.figure
+    (line,) = (line for line in ax.lines if line.get_gid() == f"{row['design']}/interval")
+    assert [*line.get_xdata()] == [row["difference_low"], row["difference_high"]]  # type: ignore[misc]
+
+
+def test_drawn_years_give_the_printed_figures_and_an_annual_slo(sweep: Any) -> None:
+    """If this fails, a user's histogram would contradict the percentiles or the SLO verdict."""
+    years = sweep.years.query("design == @FAST")
+    minutes, row = years["total_downtime_s"] / 60, sweep.frame.iloc[0]
+    assert {*years["method"]} == {"drawn"}
+    assert minutes.quantile(0.95) == pytest.approx(row["downtime_min_p95"], rel=0.01)
+    assert years["writes_lost"].mean() == pytest.approx(row["writes_lost_per_year"], rel=0.05)
+    annual, monthly = (sweep.check_slo(0.999999, per=per) for per in ("year", "month"))
+    chance = annual.frame["chance"][0]
+    assert chance == pytest.approx((minutes > 0.52596).mean(), abs=0.01)
+    assert 0 < chance < monthly.frame["chance"][0], "a year's budget covers one failover"
+    assert "month" not in str(annual) and "of years" in annual[0].text
+
+
+@pytest.mark.parametrize("by", ["cause", "stage"])
+def test_a_breakdown_adds_up_to_the_downtime(by: str, sweep: Any) -> None:
+    """If this fails, the parts of the downtime would contradict the headline."""
+    minutes = sweep.breakdown(by).groupby("design")["downtime_min_per_year"].sum()
+    assert minutes.to_dict() == pytest.approx(sweep.downtime.estimate.to_dict(), rel=0.01)
+
+
+def test_short_yaml_has_the_changes_and_the_users_comments() -> None:
+    """If this fails, an edited design could be saved only without its edits, or in full."""
+    text = "hosts: [a, b, c]  # one rack\nredis: {shop: [a, b]}\nsentinel: {shop: [a, b, c]}\n"
+    text += "applications: {web: [c]}\n"
+    for source in (DESIGN, text):
+        edited = sengu.design(source).set("redis.shop.replicas", ["b", "c"]).set(TIMEOUT, "5s")
+        assert sengu.design(edited.short_yaml).spec == edited.spec
+        assert 3 <= len(edited.short_yaml.splitlines()) <= 8
+    assert edited.short_yaml.startswith("hosts: [a, b, c]  # one rack\n")
 
 
 def test_unsaved_results_can_be_pickled(sweep: Any) -> None:

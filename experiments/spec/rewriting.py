@@ -49,6 +49,12 @@ def apply_settings(text: str, settings: Sequence[str]) -> str:
     return _rewrite(text, _expand(document), _expand(after))
 
 
+def format_document(document: MappingNode) -> str:
+    """Write a document that has no text of its own, with a line for each top-level block."""
+    blocks = {key: _to_flow_style(to_plain(entry.node)) for key, entry in document.entries.items()}
+    return _round_trip("{}", lambda _: CommentedMap(blocks))
+
+
 def edit_tree(text: str, change: Callable[[Tree], object]) -> str:
     """Apply a function that changes the expanded design in place.
 
