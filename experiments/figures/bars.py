@@ -42,7 +42,7 @@ class Bar(NamedTuple):
     @property
     def end(self) -> float:
         """The position at which the label begins."""
-        return max((self.start + self.length, *(self.interval or ())))
+        return max(self.start + self.length, self.interval[1] if self.interval else 0.0)
 
 
 Rows = Mapping[str, Sequence[Bar]]

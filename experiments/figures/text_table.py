@@ -88,9 +88,8 @@ def draw_table(
     if grow:
         ensure_height(ax, header_ems + sum(heights), exactly=True)
     # A slide has a fixed height, so distribute the rows over it.
-    spare_ems = min(
-        3.0, max(0.0, (ax.bbox.height / em_px - header_ems - sum(heights)) / len(heights))
-    )
+    free_ems = ax.bbox.height / em_px - header_ems - sum(heights)
+    spare_ems = min(3.0, max(0.0, free_ems / len(heights)))
     # From here on, coordinates are ems from the upper left corner.
     ax.set_xlim(0, width_px / em_px)
     ax.set_ylim(float(ax.bbox.height) / em_px, 0)
