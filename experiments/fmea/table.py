@@ -16,12 +16,11 @@ from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.wrapping import fill
 from sengu.experiments.spec.phrases import pluralise
 from sengu.models.assembly.instructions import format_steps
+from sengu.models.base.instructions import Step
 from sengu.models.script.code import available_files, format_script_args
 
 if TYPE_CHECKING:
     from rich.table import Table
-
-    from sengu.models.base.instructions import Step
 
 HEADS: Final = ("down", "2 masters", "writes lost", "service returns")
 
@@ -59,13 +58,14 @@ def format_fix(finding: Finding, earlier: Sequence[Finding] = ()) -> list[str]:
     remedy, label = finding.remedy, "Optional" if finding.inherent else "Fix"
     if finding.inherent and not remedy:
         return []
+    steps = remedy.steps if remedy else ()
     for number, other in enumerate(earlier, 1):
         if remedy and other.remedy and other.remedy.change == remedy.change:
             return [_wrap_item(f"   {label}: As for {number}. Then {remedy.result}.")]
-    return [
-        _wrap_item(f"   {label}: {finding.advice}"),
-        *indent_steps(remedy.steps if remedy else ()),
-    ]
+        if other.remedy and (printed := {*other.remedy.steps}) and printed < {*steps}:
+            own = (step for step in steps if step not in printed)
+            steps = (Step(f"apply fix {number} first"), *own)
+    return [_wrap_item(f"   {label}: {finding.advice}"), *indent_steps(steps)]
 
 
 def indent_steps(steps: Iterable[Step], indent: int = 5) -> list[str]:

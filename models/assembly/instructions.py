@@ -10,7 +10,6 @@ import textwrap
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import groupby
-from operator import attrgetter
 from pkgutil import resolve_name
 from typing import TYPE_CHECKING, Any, Final
 
@@ -85,8 +84,8 @@ def list_steps(before: DesignSpec, after: DesignSpec) -> tuple[Step, ...]:
         steps += _list_front_steps(after, block, change)
         steps += _list_risks(find_renderer(block), change)
     return tuple(
-        Step(text, tuple(line for step in same for line in step.lines), file)
-        for (text, file), same in groupby(dict.fromkeys(steps), attrgetter("text", "file"))
+        heading._replace(lines=tuple(line for step in same for line in step.lines))
+        for heading, same in groupby(dict.fromkeys(steps), lambda step: step._replace(lines=()))
     )
 
 
@@ -241,4 +240,5 @@ def _list_risks(renderer: Renderer, change: BlockChange) -> Iterator[Step]:
     for path, value in change.values.items():
         new_ns, old_ns = read_duration(value), read_duration(previous.get(path))
         if path[-1] in renderer.risks and new_ns and (not old_ns or new_ns < old_ns):
-            yield Step(f"not simulated: {renderer.risks[path[-1]].format(value=value)}")
+            harm = renderer.risks[path[-1]].format(value=value)
+            yield Step(f"not simulated: {harm}", is_risk=True)

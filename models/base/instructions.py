@@ -35,11 +35,13 @@ class Step(NamedTuple):
         text: where the lines go or, without lines, what to do or to know.
         lines: the lines to write into ``file``, or the shell commands to run.
         file: the usual name of the file; empty for commands.
+        is_risk: whether the text states a harm that the simulation cannot show.
     """
 
     text: str
     lines: tuple[str, ...] = ()
     file: str = ""
+    is_risk: bool = False
 
     @property
     def comment(self) -> str:

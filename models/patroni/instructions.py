@@ -79,7 +79,10 @@ class _ServerRenderer(PostgresqlRenderer):
     leaving = "stop Patroni on {hosts} while it is a replica"
 
     def apply(self, change: BlockChange) -> Iterator[Step]:
-        return _edit_config(change, "-p", self.spell(change))
+        # patronictl reads a value as YAML, in which a bare on is true.
+        options = self.spell(change).items()
+        quoted = {name: f'"{value}"' if value in self.switch else value for name, value in options}
+        return _edit_config(change, "-p", quoted)
 
 
 RENDERER: Final = _PatroniRenderer()

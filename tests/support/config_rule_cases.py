@@ -300,6 +300,11 @@ CASES = {
         "gtid_mode OFF (default)",
         files(server=f"[mysqld]\n{GTIDS}", monitor=MONITOR),
     ),
+    "fail-check-with-retry": Case(
+        files(monitor=f"{MONITOR.strip()} --exec-fail-check=check --master-fail-retry=9"),
+        "--exec-fail-check and --master-fail-retry=9",
+        files(monitor=f"{MONITOR.strip()} --exec-fail-check=check"),
+    ),
     "promoted-slave-stays-read-only": Case(
         files(server="[mysqld]\nread_only", monitor=MONITOR),
         "read_only = ON",

@@ -88,7 +88,7 @@ def test_files_are_checked_drafted_and_simulated(capsys: pytest.CaptureFixture[s
 
 
 def test_a_design_is_simulated_as_it_is(capsys: pytest.CaptureFixture[str]) -> None:
-    """A design needs no options, causes no second file to be written, and fits one screen."""
+    """A design needs no options, writes no second file, and fits one screen but for the steps."""
     assert main(["sentinel-2-hosts"]) == 0
     out = capsys.readouterr().out
     assert out.startswith("design sentinel-2-hosts, ")
@@ -97,7 +97,10 @@ def test_a_design_is_simulated_as_it_is(capsys: pytest.CaptureFixture[str]) -> N
     assert out.index("The design ") < out.index("Cause: ") < out.index("Fix: ")
     assert out.count("Cause: ") == 3
     assert "Next: sengu review sentinel-2-hosts" in out
-    assert len(out.splitlines()) <= 40
+    steps = [line for line in out.splitlines() if line.startswith(" " * 5)]
+    assert "     redis-cli CONFIG SET min-replicas-to-write 1" in steps
+    assert len(steps) <= 10
+    assert len(out.splitlines()) - len(steps) <= 40
     assert [path.name for path in Path().iterdir()] == ["sentinel.conf"]
 
 

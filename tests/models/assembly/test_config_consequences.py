@@ -233,6 +233,7 @@ ELSEWHERE = {
 
 NOT_SIMULATED = {
     "a program that does not start, or finds no other": {
+        "fail-check-with-retry",
         *("refused-line", "number-cut-off", "listens-at-localhost", "master-at-localhost"),
         *("server-at-localhost", "same-name", "same-server-id", "sentinels-disagree"),
         *("master-cannot-log-in", "sentinel-cannot-log-in", "both-have-the-address"),
