@@ -70,7 +70,9 @@ def test_every_option_and_proposal_is_in_the_table() -> None:
 def test_the_fixes_of_sentinel_survive_the_round_trip() -> None:
     """If this fails, a timeout of 5 s could be printed as 5, which Sentinel reads as 5 ms."""
     table = read_table()
-    for fix in list_fixes(["sentinel"]):
+    fixes = [fix for fix in list_fixes(["sentinel"]) if fix.kind.startswith("sentinel")]
+    assert fixes
+    for fix in fixes:
         check(fix, table)
 
 
@@ -155,7 +157,8 @@ def test_the_printed_hook_spares_a_healthy_master(
 def test_a_shorter_timeout_states_the_harm_that_is_not_simulated() -> None:
     """If this fails, a fix would look free although it cuts slow queries."""
     shorter, longer = (
-        steps_of("patroni-haproxy", f"haproxy.web.timeout-server={value}") for value in ("5s", "2h")
+        steps_of("patroni-haproxy", f"haproxy.local.timeout-server={value}")
+        for value in ("5s", "2h")
     )
     assert shorter[-1].text.startswith("not simulated: a query that takes 5s")
     assert [step.lines for step in longer] == [("timeout server 2h",)]

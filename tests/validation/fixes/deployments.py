@@ -191,6 +191,7 @@ DESIGNS: Final[Mapping[str, tuple[object, tuple[str, ...]]]] = {
     "no-rejoin": ("innodb-cluster", ("group-replication.db.group-replication-autorejoin-tries=0",)),
     "one-proxy": ("galera-haproxy", ("haproxy.proxy.hosts=[a]",)),
     "new-consul": ("deck-redis", ("consul.version=1.19.2",)),
+    "ready": ("aurora", ("applications.shop.readiness-check={}",)),
     "nscd": ("deck-names", ("names.resolver.nscd=yes",)),
     "two-sentinels": (_SENTINELS, ()),
     "one-redis": (_REDIS_ALONE, ()),

@@ -333,7 +333,7 @@ _OUT_OF_REACH: Final = {
     "pause": "needs a running member; see `sengu validate advice`",
     "watchdog": "needs a running member and a watchdog device",
     "/usr/local/bin/": "needs the user's script",
-    "readiness_check": "has placeholders; measured in tests/fidelity/data/readiness",
+    "readiness": "has placeholders; measured in tests/fidelity/data/readiness",
     "[Service]": "needs systemd",
     "MASTER_ADDRESS": "has a placeholder",
 }
