@@ -192,6 +192,7 @@ DESIGNS: Final[Mapping[str, tuple[object, tuple[str, ...]]]] = {
     "one-proxy": ("galera-haproxy", ("haproxy.proxy.hosts=[a]",)),
     "new-consul": ("deck-redis", ("consul.version=1.19.2",)),
     "ready": ("aurora", ("applications.shop.readiness-check={}",)),
+    "synchronous": ("patroni-3-sites", ("patroni.pg.synchronous-mode=yes",)),
     "nscd": ("deck-names", ("names.resolver.nscd=yes",)),
     "two-sentinels": (_SENTINELS, ()),
     "one-redis": (_REDIS_ALONE, ()),
