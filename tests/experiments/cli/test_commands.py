@@ -176,7 +176,8 @@ def test_run_prints_json(capsys: pytest.CaptureFixture[str]) -> None:
     captured = capsys.readouterr()
     document = json.loads(captured.out)
     assert document["summaries"][0]["runs"] == 3
-    assert captured.err == ""
+    (note,) = captured.err.splitlines()
+    assert note.startswith("sengu: note: in deck-redis, the figures omit the effect of packet loss")
 
 
 @pytest.mark.parametrize("command", ["run", "compare"])
