@@ -16,7 +16,7 @@ from typing import Final
 
 import sengu
 from sengu.experiments.fmea.findings import SHOWN, Finding
-from tests.support.claim_audit import replay_command
+from tests.support import claim_audit
 from tests.support.generated_designs import to_yaml
 from tests.validation.campaign.cases import Case, Disagreement, Figures
 
@@ -97,7 +97,8 @@ def _replay_worst(
     worst: dict[str, float] = {}
     for order, seed in product(orders, seeds):
         words = ["sengu", "inject", str(path), "--fault", order, "--seed", str(seed)]
-        harms = replay_command(shlex.join([*words, "--until", "41min"]), *settings) or {}
+        command = shlex.join([*words, "--until", "41min"])
+        harms = claim_audit.replay_command(command, *settings) or {}
         worst = {harm: max(amount, worst.get(harm, 0.0)) for harm, amount in harms.items()}
     return worst
 
