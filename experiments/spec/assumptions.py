@@ -167,6 +167,13 @@ def _relies_on_read_only(context: BlockContext) -> bool:
     return any(context.name in context.block_at(key) for key in ("orchestrator", "proxysql"))
 
 
+def _default_read_only(context: BlockContext) -> str | None:
+    """Return "yes" where a program relies on it; nothing would make a lone server writable."""
+    is_managed = context.name in context.block_at("orchestrator")
+    has_replicas = len({*context.store_hosts(context.name)}) > 1
+    return "yes" if _relies_on_read_only(context) and (is_managed or has_replicas) else None
+
+
 def _default_gtid_mode(context: BlockContext) -> str | None:
     return (
         "yes"
@@ -430,7 +437,7 @@ TYPICAL: Final[Rules] = {
     MySqlSpec: {
         "version": Rule(_mysql_version, shown="`8.4` with Orchestrator or ProxySQL, else `5.7`"),
         "read-only": Rule(
-            lambda context: "yes" if _relies_on_read_only(context) else None,
+            _default_read_only,
             "so that only the source writes",
             "`yes` with Orchestrator or ProxySQL",
         ),

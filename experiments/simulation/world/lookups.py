@@ -273,9 +273,8 @@ class Directory:
         healthy servers behind its proxy.
         """
         if proxy := self._routing_proxy(store, use, process):
-            return [
-                (store.servers[name], proxy.lines[name], None) for name in proxy.target_addresses
-            ]
+            names = proxy.target_addresses or (store.first_master.address,)
+            return [(store.servers[name], proxy.lines[name], None) for name in names]
         relay, address = self._initial_route(store, use, process)
         if use.haproxy is None or len(store.co_writers(store.first_master)) == 1:
             return [(store.first_master, relay, address)]

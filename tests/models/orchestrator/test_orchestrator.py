@@ -324,3 +324,12 @@ def test_check_warns_if_acknowledged_writes_would_be_discarded(guard: str) -> No
     rules = {finding.rule.name for finding in check_design(sengu.Design.of(SHORT, settings))}
     lost = run_faults("down a at 100s for 1h", *settings, lasts_s=300).writes_lost
     assert ("relay-log-discarded" in rules) == (lost > 100) == (not guard)
+
+
+def test_a_lone_server_behind_proxysql_serves_or_is_refused() -> None:
+    """If this fails, a proxy that starts without a writer is an internal error."""
+    lone = {key: block for key, block in SHORT.items() if key != "orchestrator"}
+    lone["mysql"] = {"db": ["a"]}
+    sengu.Design.of(lone).require_service()
+    with pytest.raises(sengu.SpecError, match="db"):
+        sengu.Design.of(lone, ["mysql.db.read-only=yes"]).require_service()
