@@ -2,7 +2,7 @@
 
 The states of a design are what incidents leave behind, such as a moved master. In each state, each
 fault is simulated over the range of its durations. The resulting table gives the means through a
-Markov reward model, and risks and percentiles through drawn years. ``study/annual_study.py``
+Markov reward model, and risks and percentiles through drawn years. ``study/annual_tables.py``
 runs the model. ``docs/concepts.md`` has the method, and ``docs/validation.md`` its accuracy.
 
 estimator.py     simulates a table of incidents, and summarises it

@@ -113,7 +113,7 @@ def load_figures(
     result: StudyResult, execution: Execution, directory: Path | None
 ) -> AnnualFigures:
     """Call `estimate_study` with workers, and show its progress."""
-    from sengu.experiments.study.annual_study import Workers, estimate_study, group_points
+    from sengu.experiments.study.annual_tables import Workers, estimate_study, group_points
 
     @contextmanager
     def start_workers() -> Iterator[Workers]:

@@ -113,7 +113,7 @@ class StudyResult:
     @cached_property
     def figures(self) -> AnnualFigures:
         """The figures to print, by the study's method. It may be set."""
-        from sengu.experiments.study.annual_study import estimate_study
+        from sengu.experiments.study.annual_tables import estimate_study
 
         return estimate_study(self, self.directory)
 

@@ -23,10 +23,11 @@ from sengu.experiments.study.analysis.annual_slo import estimate_slo
 from sengu.experiments.study.analysis.first_year import describe_escalation, describe_first_year
 from sengu.experiments.study.analysis.paired_comparison import Ranking, Standing
 from sengu.experiments.study.analysis.promise import Promise
-from sengu.experiments.study.result import StudyResult
 
 if TYPE_CHECKING:
     import pandas as pd
+
+    from sengu.experiments.study.result import StudyResult
 
 _QUANTILES: Final = 1000
 """The number of evenly spaced quantiles that stand for the drawn years in a plot."""

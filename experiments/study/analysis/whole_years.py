@@ -26,10 +26,11 @@ from sengu.experiments.study.analysis.paired_comparison import (
 )
 from sengu.experiments.study.analysis.promise import Promise, check_slo
 from sengu.experiments.study.analysis.stages import measure_stuck_shares
-from sengu.experiments.study.result import StudyResult
 
 if TYPE_CHECKING:
     import pandas as pd
+
+    from sengu.experiments.study.result import StudyResult
 
 PAIRED_BY: Final = ("design", "profile", "replication", "status", "horizon_s")
 """The columns of ``runs`` that pair the years of two points."""

@@ -12,7 +12,7 @@ import sengu
 from sengu.experiments.annual import estimator
 from sengu.experiments.api import studies
 from sengu.experiments.api.planning import StudyRequest, build_varied_study
-from sengu.experiments.study import annual_study
+from sengu.experiments.study import annual_tables
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.storage import read_document
 from tests.experiments.annual.small_cases import ALONE
@@ -101,7 +101,7 @@ def test_a_sweep_of_a_rate_shares_its_incidents() -> None:
     """Each rate would cost a table of its own, and add noise to the curve."""
     points = [(mtbf, [f"profile.faults.crash.mtbf={mtbf}"]) for mtbf in ("500y", "1000y")]
     study = build_varied_study(SHOP, CRASHES, points, StudyRequest(method="annual"))
-    assert annual_study.group_points(study.points) == [[0, 1]]
+    assert annual_tables.group_points(study.points) == [[0, 1]]
     often, rarely = studies.simulate_study(study, Execution()).figures.totals.values()
     assert often.mean_of("down_s") == pytest.approx(2 * rarely.mean_of("down_s"), rel=0.01)
 
@@ -240,7 +240,7 @@ def test_a_read_only_study_answers_without_its_table(released, monkeypatch, code
         raise OSError(code, "")
 
     shutil.rmtree(released / "annual")
-    monkeypatch.setattr(annual_study, "atomic_write", refuse)
+    monkeypatch.setattr(annual_tables, "atomic_write", refuse)
     monkeypatch.setattr(estimator, "FULL", estimator.ROUGH)
     if code == errno.ENOSPC:
         with pytest.raises(sengu.StudyError, match="no space left"):

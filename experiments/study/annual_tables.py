@@ -1,0 +1,292 @@
+"""`estimate_study`, the source of all annual figures, and the files in ``annual/``.
+
+Points that differ only in their failure rates share a table of incidents. Each table is one file,
+and depends neither on the executor nor on interruptions.
+"""
+
+from __future__ import annotations
+
+import errno
+import gzip
+import json
+import zlib
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager, nullcontext
+from dataclasses import asdict
+from functools import partial
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
+
+import numpy as np
+
+from sengu.experiments.annual.batches import MapTasks
+from sengu.experiments.annual.estimate import YearlyTotal
+from sengu.experiments.annual.estimator import (
+    OnProgress,
+    build_table,
+    require_integrable,
+    summarise_table,
+)
+from sengu.experiments.annual.harm import harm_names
+from sengu.experiments.annual.incidents import NotIntegrable
+from sengu.experiments.annual.sources import IncidentSource, list_sources
+from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample
+from sengu.experiments.results.atomic_write import atomic_write
+from sengu.experiments.results.checksums import digest
+from sengu.experiments.study.analysis.annual_figures import AnnualFigures
+from sengu.experiments.study.analysis.model_figures import ModelFigures
+from sengu.experiments.study.errors import StudyRefused
+from sengu.experiments.study.pace import TaskProgress
+from sengu.experiments.study.plan import Study, StudyPoint
+from sengu.experiments.study.spec_json import SPEC
+from sengu.experiments.study.storage import ANNUAL, read_json_object, translate_disk_errors
+from sengu.experiments.study.workers import MapInOrder
+
+if TYPE_CHECKING:
+    from sengu.experiments.study.result import StudyResult
+
+_LIMITS: Final = {"hosts": 500, "stores": 50}
+"""Heuristic: the largest design that is estimated. Each shard of a cluster is a store."""
+
+_SOURCE_FIELDS: Final = (
+    "cause",
+    "target",
+    "per_year",
+    "is_transient",
+    "exposed_hosts",
+    "p_affected",
+)
+"""The fields of a source that are stored; its uptimes or its schedule are in the profile."""
+
+
+class Workers(NamedTuple):
+    """How tables are simulated: several at once, or each with its incidents spread over workers."""
+
+    progress: TaskProgress
+    map_tables: MapInOrder = map
+    map_incidents: MapTasks = map
+
+
+class TableTask(NamedTuple):
+    """A table to simulate: its first point, and the sources of each point that shares it."""
+
+    point: StudyPoint
+    sources: Sequence[list[IncidentSource]]
+    seed: int
+    rough: bool
+
+
+class Tabulation(NamedTuple):
+    """A table of incidents with the sources of each point that shares it, or why there is none."""
+
+    table: IncidentTable | None
+    sources: Sequence[Sequence[IncidentSource]] = ()
+    fallback: str = ""
+
+
+def group_points(points: Sequence[StudyPoint]) -> list[list[int]]:
+    """Return the indices of the points that share each table."""
+    groups: list[tuple[object, list[int]]] = []
+    for number, point in enumerate(points):
+        faults = {
+            cause: (fault.model_copy(update={"every": None}), fault.every is None)
+            for cause, fault in point.profile.faults.items()
+        }
+        rest = point.profile.model_copy(update={"faults": {}})
+        key = point.profile_name, faults, rest, point.design
+        if (group := next((members for other, members in groups if other == key), None)) is None:
+            groups.append((key, group := []))
+        group.append(number)
+    return [members for _, members in groups]
+
+
+def estimate_study(
+    result: StudyResult,
+    directory: Path | None,
+    workers: AbstractContextManager[Workers] | None = None,
+    *,
+    rough: bool = False,
+    sources: Sequence[list[IncidentSource]] = (),
+) -> AnnualFigures:
+    """Return the figures of a study: the model's if it asks for them, else those of whole years.
+
+    Where the model does not apply, whole years take its place; this is the only fallback. Any other
+    error of the model is raised, and StudyError if a file cannot be written. Tables are read from
+    and saved in ``directory``. ``sources`` are those of each point, if they are known.
+    """
+    if (study := result.study) is None or study.estimator == "years":
+        return result.whole_years
+    try:
+        with workers or nullcontext(Workers(TaskProgress())) as started:
+            tasks = _plan_tables(study, directory, sources, rough=rough)
+            totals = _estimate_points(study, directory, tasks, started)
+    except NotIntegrable as error:
+        reason = str(error)
+    else:
+        names = ((point.design_name, point.profile_name) for point in study.points)
+        return ModelFigures(dict(zip(names, totals, strict=True)), result.long_split_brain_s)
+    result.whole_years.fallback = reason
+    return result.whole_years
+
+
+def _plan_tables(
+    study: Study, directory: Path | None, known: Sequence[list[IncidentSource]], *, rough: bool
+) -> dict[tuple[int, ...], Tabulation | TableTask]:
+    """Return the stored table of each group of points, or else the task that simulates it."""
+    tasks: dict[tuple[int, ...], Tabulation | TableTask] = {}
+    for group in map(tuple, group_points(study.points)):
+        points = [study.points[index] for index in group]
+        if stored := _load(directory, group[0], points):
+            tasks[group] = stored
+            continue
+        _refuse_large_design(points[0])
+        sources = [
+            known[index] if known else list_sources(point.design, point.profile)
+            for index, point in zip(group, points, strict=True)
+        ]
+        require_integrable(points[0].design, [source for listed in sources for source in listed])
+        tasks[group] = TableTask(points[0], sources, study.seed, rough)
+    return tasks
+
+
+def _refuse_large_design(point: StudyPoint) -> None:
+    """Raise StudyRefused if the model would need hours, or more than a few GB of memory."""
+    for what, limit in _LIMITS.items():
+        if (count := len(getattr(point.design, what))) > limit:
+            raise StudyRefused(
+                f"{point.design_name} has {count:,} {what}; annual estimates allow {limit}. "
+                "Simulate a part of it, or whole years with sengu run --years"
+            )
+
+
+def _estimate_points(
+    study: Study,
+    directory: Path | None,
+    tasks: Mapping[tuple[int, ...], Tabulation | TableTask],
+    workers: Workers,
+) -> list[YearlyTotal]:
+    missing = [task for task in tasks.values() if isinstance(task, TableTask)]
+    work = partial(tabulate, on_progress=workers.progress, map_over=workers.map_incidents)
+    new = iter(workers.map_tables(work, missing))
+    estimates: dict[int, YearlyTotal] = {}
+    for group, tabulation in workers.progress.track(tasks.items()):
+        if isinstance(tabulation, TableTask):
+            _save(directory, group[0], tabulation := next(new))
+        if tabulation.table is None:
+            raise NotIntegrable(tabulation.fallback)
+        for index, sources in zip(group, tabulation.sources, strict=True):
+            estimates[index] = summarise_table(tabulation.table, sources, study.seed)
+    return [estimates[index] for index in range(len(study.points))]
+
+
+def tabulate(task: TableTask, on_progress: OnProgress, map_over: MapTasks) -> Tabulation:
+    """Simulate the incidents that serve some points."""
+    inputs = task.point.design, task.point.profile, task.seed, task.sources
+    try:
+        table = build_table(*inputs, rough=task.rough, map_over=map_over, on_progress=on_progress)
+    except NotIntegrable as error:
+        return Tabulation(None, fallback=str(error))
+    return Tabulation(table, task.sources)
+
+
+def _save(directory: Path | None, first: int, tabulation: Tabulation) -> None:
+    if directory is None:
+        return
+    document: dict[str, Any] = {
+        "study": _identify(directory, first),
+        "fallback": tabulation.fallback,
+    }
+    if (table := tabulation.table) is not None:
+        document |= asdict(table) | {"harms": harm_names(table.stores)}
+        document["sources"] = [
+            [{name: getattr(source, name) for name in _SOURCE_FIELDS} for source in sources]
+            for sources in tabulation.sources
+        ]
+    content = gzip.compress(json.dumps(document, default=np.ndarray.tolist).encode(), mtime=0)
+    with translate_disk_errors(directory):
+        try:
+            (directory / ANNUAL).mkdir(exist_ok=True)
+            with atomic_write(_path_of(directory, first), synced=True) as path:
+                path.write_bytes(content)
+        except OSError as error:
+            # A read-only study still answers; it simulates the table again each time.
+            if error.errno not in (errno.EROFS, errno.EACCES, errno.EPERM):
+                raise
+
+
+def _identify(directory: Path, first: int) -> str:
+    """Return the label that ties a table to its study, and to its points there."""
+    return f"{digest((directory / SPEC).read_bytes())}/{first}"
+
+
+def _belongs(document: dict[str, Any], directory: Path, first: int, point: StudyPoint) -> bool:
+    """Return whether a stored table was simulated for this point.
+
+    The tables of format 6 may have no label; their data stores are all that can be checked.
+    """
+    if "study" in document or read_json_object(directory / SPEC)["format"] > 6:
+        return bool(document["study"] == _identify(directory, first))
+    return bool(document["fallback"]) or {*document["stores"]} == {*point.design.stores}
+
+
+def _path_of(directory: Path, first: int) -> Path:
+    return directory / ANNUAL / f"{first}.json.gz"
+
+
+def _load(directory: Path | None, first: int, points: Sequence[StudyPoint]) -> Tabulation | None:
+    """Read a table; None if it is missing, damaged or foreign, since it can be simulated again."""
+    if directory is None:
+        return None
+    try:
+        document = json.loads(gzip.decompress(_path_of(directory, first).read_bytes()))
+        if not _belongs(document, directory, first, points[0]):
+            return None
+        if document["fallback"]:
+            return Tabulation(None, fallback=document["fallback"])
+        sources = [
+            [*_read_sources(*pair)] for pair in zip(document["sources"], points, strict=True)
+        ]
+        return Tabulation(_read_table(document), sources)
+    except (OSError, EOFError, zlib.error, ValueError, LookupError, TypeError):
+        return None
+
+
+def _read_sources(stored: list[dict[str, Any]], point: StudyPoint) -> Iterator[IncidentSource]:
+    for fields in stored:
+        source = IncidentSource(**fields | {"exposed_hosts": tuple(fields["exposed_hosts"])})
+        if planned := point.profile.planned.get(source.cause):
+            yield source._replace(planned=planned)
+        else:
+            yield source._replace(every=point.profile.faults[source.cause].every)
+
+
+def _read_table(document: dict[str, Any]) -> IncidentTable:
+    """Build a stored table. A harm that its version did not measure is 0."""
+    stores = tuple(document["stores"])
+    to_current = np.equal.outer(document["harms"], harm_names(stores))
+
+    def read_harms(rows: list[list[float]]) -> Any:
+        return np.array(rows).reshape(-1, len(to_current)) @ to_current
+
+    cells = tuple(
+        CellSample(
+            *(cell["state"], cell["source"], tuple(cell["key"])),
+            *(np.array(cell["indices"], np.int64), np.array(cell["ratios"])),
+            *(read_harms(cell["harms"]), np.array(cell["targets"], np.int64)),
+            *(read_harms(cell["hidden_harms"]), np.array(cell["hidden_counts"])),
+        )
+        for cell in document["cells"]
+    )
+    pairs, weights, harms = document["overlaps"]
+    return IncidentTable(
+        stores,
+        tuple(map(tuple, document["masters"])),
+        tuple(document["representatives"]),
+        cells,
+        OverlapSample(
+            np.array(pairs, np.int64).reshape(-1, 2), np.array(weights), read_harms(harms)
+        ),
+        document["size"],
+        tuple(document.get("starts", [0])),  # Tables of format 6 have one part.
+        tuple(map(tuple, document.get("joint", []))),
+    )
