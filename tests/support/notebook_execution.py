@@ -29,6 +29,7 @@ def execute_notebook(path: Path) -> Any:
         timeout=TIMEOUT_S,
         kernel_name="python3",
         record_timing=False,
+        coalesce_streams=True,
         resources={"metadata": {"path": str(path.parent)}},
     ).execute(env={**os.environ, "MPLBACKEND": INLINE_BACKEND})
     for cell in notebook.cells:
