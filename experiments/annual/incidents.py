@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import gc
 from collections.abc import Iterator, Mapping, Sequence
 from hashlib import sha256
 from itertools import chain
@@ -219,11 +218,8 @@ def _find_stage(setup: Setup, history: History) -> _Stage:
 
 
 def _build_stage(setup: Setup, history: History) -> _Stage:
-    if sum(len(kept.design.hosts) + 10 for kept, _ in _stages) > _MAX_HOSTS:
-        for key in [*_stages][: len(_stages) // 4 + 1]:
-            del _stages[key]
-        gc.unfreeze()
-        gc.collect()  # Worlds have reference cycles.
+    while sum(len(kept.design.hosts) + 10 for kept, _ in _stages) > _MAX_HOSTS:
+        del _stages[next(iter(_stages))]
     sources: dict[str, IncidentSource] = {}
 
     def replay() -> DrivenWorld:
