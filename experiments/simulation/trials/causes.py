@@ -104,8 +104,10 @@ class CauseRecorder:
             meter.close()
         splits = sorted(self._split_brains(), key=itemgetter(0), reverse=True)
         (_, split), *others = splits or [(0, NO_CAUSE)]
-        if others and others[0][0] >= _LONG_NS:
-            split = Cause("{}; {}", (split, others[0][1]))
+        if long := [cause for duration_ns, cause in others if duration_ns >= _LONG_NS]:
+            # A second mechanism says more than the same one in another store.
+            second = min(long, key=lambda cause: cause.mechanism == split.mechanism)
+            split = Cause("{}; {}", (split, second))
         causes: dict[HarmKind, Cause] = {
             "split brain": split,
             "outage": self._outage_cause(trial),
