@@ -77,7 +77,9 @@ class Nscd(Entity):
 
     def _fill(self) -> None:
         answer, ttl_ns = self._entry()
-        self.cached = answer if ttl_ns else None
+        if not ttl_ns:
+            return
+        self.cached = answer
         # A run begins at a random point of the TTL.
         is_initial = not self.kernel.now and answer.status == "found"
         age_ns = self.kernel.stream(self.path).between(0, ttl_ns) if is_initial else 0
