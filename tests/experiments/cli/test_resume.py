@@ -15,6 +15,7 @@ import pytest
 
 from sengu.experiments.cli import main
 from sengu.experiments.simulation.recording import simulation
+from tests.support.notes import DECK_REDIS_NOTE
 
 POINT = ["deck-redis", "--profile", "cloud-2015", "--seed", "5"]
 STUDY = [*POINT, "--years", "24", "--horizon", "8d"]
@@ -124,7 +125,7 @@ def test_a_signal_leaves_a_resumable_study(
     expected = (
         f"sengu: {word}; {saved} runs are saved, and `sengu resume {out}` continues the study\n"
     )
-    assert (process.returncode, output, errors) == (code, "", expected)
+    assert (process.returncode, output, errors) == (code, "", DECK_REDIS_NOTE + expected)
     assert saved > 0
     assert not list((out / "chunks").glob(".*"))
 
@@ -141,7 +142,7 @@ def test_repeated_ctrl_c_does_not_hang(tmp_path: Path, in_terminal: Start) -> No
         time.sleep(0.1)
     _, errors = process.communicate(timeout=TIMEOUT_S)
     assert process.returncode == 130
-    assert errors.startswith("sengu: interrupted; ") and "Traceback" not in errors
+    assert errors.startswith(f"{DECK_REDIS_NOTE}sengu: interrupted; ") and "Traceback" not in errors
 
 
 @pytest.mark.slow
@@ -186,7 +187,7 @@ def test_an_interrupted_study_without_a_directory_leaves_nothing(
         time.sleep(0.02)
     process.send_signal(signal.SIGTERM)
     _, errors = process.communicate(timeout=TIMEOUT_S)
-    assert (process.returncode, errors) == (143, "sengu: terminated\n")
+    assert (process.returncode, errors) == (143, f"{DECK_REDIS_NOTE}sengu: terminated\n")
     assert list(tmp_path.iterdir()) == []
 
 
@@ -209,7 +210,7 @@ def test_the_first_failure_can_end_the_command(
         patch.setattr(simulation, "simulate", raise_in_run)
         assert main([*command, "--chunk-runs", "1"]) == 1
         assert main(["resume", out, "--workers", "1", "--on-error", "raise"]) == 1
-    first, _, second = capsys.readouterr().err.splitlines()
+    first, _, second = capsys.readouterr().err.removeprefix(DECK_REDIS_NOTE).splitlines()
     failed = "sengu: run deck-redis/cloud-2015/1 failed: RuntimeError: the second run is broken"
     assert first == f"{failed}; 1 runs are saved, and `sengu resume {tmp_path}` continues the study"
     assert second.startswith(failed)
@@ -282,7 +283,7 @@ def test_an_unfinished_study_is_not_overwritten(
     capsys.readouterr()
     command = ["run", *SHORT, "--workers", "1", "--out", str(out)]
     assert main(command) == 2
-    errors = capsys.readouterr().err
+    errors = capsys.readouterr().err.removeprefix(DECK_REDIS_NOTE)
     assert "contains another unfinished study" in errors and "years: was 24, now 3" in errors
     assert f"run `sengu resume {out}` to continue, or use `--force` to start over" in errors
     assert errors.count("\n") == 1

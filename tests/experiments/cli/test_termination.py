@@ -11,6 +11,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.notes import DECK_REDIS_NOTE
+
 STUDY = ["deck-redis", "--profile", "cloud-2015", "--workers", "2"]
 VARIED = ["--vary", "sentinel.foo.quorum=1,2"]
 SPLITTING = ["run", *STUDY, "--estimator", "splitting", "--years", "100000"]
@@ -66,7 +68,10 @@ def test_killed_worker_is_reported_in_one_line(words: list[str], in_terminal: St
             break
     output, errors = process.communicate(timeout=TIMEOUT_S)
     assert (process.returncode, output) == (1, "")
-    assert errors == "sengu: a worker process was killed (out of memory?)\n"
+    assert (
+        errors.removeprefix(DECK_REDIS_NOTE)
+        == "sengu: a worker process was killed (out of memory?)\n"
+    )
 
 
 @pytest.mark.skipif(not Path("/proc/self/task").exists(), reason="looks for workers in /proc")
@@ -82,4 +87,5 @@ def test_sigterm_ends_a_long_command_in_one_line(
     (os.killpg if whole_group else os.kill)(process.pid, signal.SIGTERM)
     # The pipes close only when the workers have exited too.
     output, errors = process.communicate(timeout=TIMEOUT_S)
+    errors = errors.removeprefix(DECK_REDIS_NOTE)
     assert (process.returncode, output, errors) == (143, "", "sengu: terminated\n")

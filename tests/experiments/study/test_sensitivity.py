@@ -19,6 +19,7 @@ from sengu.experiments.study.analysis.global_sensitivity import (
 )
 from sengu.experiments.study.analysis.ranges import Range, range_of
 from sengu.experiments.study.analysis.sweep import read_variation
+from tests.support.notes import DECK_REDIS_NOTE
 
 SHORT = ["--profile", "cloud-2015", "--horizon", "60d", "--workers", "1"]
 DOWN_AFTER = "sentinel.foo.down-after-milliseconds"
@@ -175,7 +176,8 @@ def test_invalid_options_are_reported_in_one_line(
     capsys.readouterr()
     assert main(["sensitivity", "deck-redis", *SHORT, "--years", "1", *words]) == 2
     printed = capsys.readouterr()
-    assert message in printed.err and printed.err.count("\n") == 1 and printed.out == ""
+    errors = printed.err.removeprefix(DECK_REDIS_NOTE)
+    assert message in errors and errors.count("\n") == 1 and printed.out == ""
 
 
 def test_interpolated_durations_are_valid_text() -> None:

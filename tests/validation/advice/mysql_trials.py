@@ -58,6 +58,9 @@ ORCHESTRATOR_FILES: Final = {
 }
 
 
+_DELAY: Final = '"DelayMasterPromotionIfSQLThreadNotUpToDate": true'
+
+
 def _orchestrator_trial(file: str, good: str, bad: str, *, in_words: bool = False) -> Trial:
     """Return a trial with the files of the measured Orchestrator clusters, and one bad setting."""
     files = {**ORCHESTRATOR_FILES, file: ORCHESTRATOR_FILES[file].replace(good, bad)}
@@ -90,6 +93,14 @@ TRIALS: Final[Mapping[str, Trial]] = {
     ),
     "old-source-starts-writable": _orchestrator_trial(
         "my.cnf", "read_only = ON", "read_only = OFF"
+    ),
+    "relay-log-discarded": Trial(
+        {
+            **ORCHESTRATOR_FILES,
+            "my.cnf": f"{ORCHESTRATOR_FILES['my.cnf']}rpl_semi_sync_master_enabled = 1\n",
+        },
+        (Change("orchestrator.conf.json", '"Debug": false', _DELAY),),
+        tried=NO_PROGRAM,
     ),
     "replicas-notice-late": _orchestrator_trial("my.cnf", "timeout = 4", "timeout = 60"),
     "even-number-of-orchestrators": Trial(
