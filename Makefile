@@ -25,7 +25,7 @@ unexport PYTHONDONTWRITEBYTECODE
 help:
 	@sed -n 's/^\([a-z-]*\):.*## /\1|/p' Makefile | awk -F'|' '{ printf "make %-12s %s\n", $$1, $$2 }'
 
-demo: .venv/.sengu ## a tour of sengu (2 minutes)
+demo: .venv/.sengu ## a first result: downtime, its cause and a fix
 	@$(BIN)/sengu demo
 
 # With the Agg backend, a notebook would not show the figures of pandas and pyplot.
@@ -53,7 +53,7 @@ ALWAYS := tests/project/test_source.py tests/project/test_architecture.py tests/
 check: lint ## lint, and the tests of what changed since the main branch (2 minutes)
 	$(BIN)/pytest -m "not slow" $(ALWAYS) $$($(BIN)/python -m tests.support.nearest)
 
-test: lint ## lint, and all tests but the slow ones; CI runs it on every merge (12 minutes)
+test: lint ## lint, and all tests but the slow ones; CI runs it on every merge
 	$(BIN)/pytest -m "not slow" --durations=25 --durations-min=3
 
 slow: .venv/.dev ## the slow tests; CI runs them every night (over an hour)

@@ -43,7 +43,7 @@ sengu shows how a high-availability design will fail, before you build it. Try:
 """
 _EXAMPLES: Final = {
     "patroni.yml haproxy.cfg": "check your configuration files and simulate each failure",
-    "demo": "get a first result in a minute, without any files",
+    "demo": "get a first result, without any files",
     "design --template patroni > my-design.yaml": "start from an example design",
 }
 

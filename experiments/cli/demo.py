@@ -1,14 +1,13 @@
 """``sengu demo``: a first result without any input, and the next commands to try.
 
-Two designs that differ in one setting are simulated with the same fault sequence (common random
-numbers). The conclusion is that of ``sengu compare``.
+The design is that of the README. Its finding and its fix are those of ``sengu FILE``.
 """
 
 from __future__ import annotations
 
 from pathlib import Path
 from shlex import quote
-from typing import Annotated, Final
+from typing import TYPE_CHECKING, Annotated, Final
 
 import typer
 
@@ -17,26 +16,25 @@ from sengu.experiments.cli.options import Workers, is_given
 from sengu.experiments.cli.output import show
 from sengu.experiments.cli.reporting import print_note, stream_output
 
-DESIGNS: Final = ("deck-redis", "deck-redis-never-moved")
-PROFILE: Final = "cloud-2015"
-MIN_YEARS: Final = 5
+if TYPE_CHECKING:
+    from sengu.experiments.api.designs import Design
+    from sengu.experiments.fmea.findings import Finding
 
-OUT: Final = Path("demo-output")
-FAULT: Final = "cut east-west at 60s for 45s"
-
-_INTRODUCTION: Final = f"""\
-Redis with a master and a replica at two sites, monitored by three Sentinels.
-Hosts and programs crash, and the link between the sites fails occasionally.
-
-  {DESIGNS[0]}
-      After each failover an operator moves a Sentinel to the other site.
-  {DESIGNS[1]}
-      The Sentinels are never moved. Otherwise the designs and their faults are identical.
-
-Is that manual step worth it?
-
-First, whole years are simulated and saved, so that you can replay their incidents.
+DESIGN: Final = """\
+hosts: {a: east, b: west, c: west}
+redis: {shop: {master: a, replicas: [b]}}
+sentinel: {shop: {processes: [a, b, c]}}
+applications: {web: {instances: [a, b], stores: [shop]}}
 """
+PROFILE: Final = "two-regions"
+FAULT: Final = "cut east-west at 60s for 45s"
+OUT: Final = Path("demo-output")
+
+MIN_YEARS: Final = 5
+SAVED_YEARS: Final = 10
+"""The whole years that are saved for ``sengu incidents``: one service life."""
+
+_INTRODUCTION: Final = "Redis in two regions: the master in east, a replica in west, 3 Sentinels."
 
 _Years = Annotated[
     int,
@@ -64,49 +62,71 @@ def demo(
         typer.Option("--out", metavar="DIR", help="The directory for the results and two figures."),
     ] = OUT,
 ) -> None:
-    """Compare two Redis designs, in about two minutes.
+    """Show a design's downtime, why it fails, and what a fix changes.
 
     Example: `sengu demo`
     """
+    from sengu.experiments.api.designs import Design, parse_design
     from sengu.experiments.api.planning import StudyRequest, build_study
     from sengu.experiments.api.studies import build_execution, derive_exit_status, simulate_designs
     from sengu.experiments.commands.inject.question import inject
     from sengu.experiments.commands.run.answer import Results
+    from sengu.experiments.results.metrics import SPLIT_BRAIN
+    from sengu.experiments.study.analysis.metric_table import render_metrics
+    from sengu.experiments.study.analysis.recommendation import HEADLINE
     from sengu.experiments.study.claiming import claim_directory
     from sengu.experiments.study.spec_json import SPEC
 
+    design, file = parse_design(DESIGN).named("original"), out / "demo-design.yaml"
     # The demo has no --force: it replaces its own earlier results, and never another study.
     force = out == OUT or (out / "incident.png").exists() or not (out / SPEC).exists()
-    request = StudyRequest(years, method="years" if is_given(context, "years") else "annual")
-    claim_directory(out, force=force, study=build_study(DESIGNS, PROFILE, request))
+    is_whole = is_given(context, "years")
+    request = StudyRequest(years) if is_whole else StudyRequest(SAVED_YEARS, method="annual")
+    claim_directory(out, force=force, study=build_study(design, PROFILE, request))
     execution = build_execution(workers)
     with stream_output():
-        show([_INTRODUCTION])
-        result, _ = simulate_designs(DESIGNS, PROFILE, request, execution, out, force=force)
-    results = Results(result)
-    is_comparable = all(summary.runs for summary in result.figures.summaries)
-    show([*results.parts(), "", results.compare().conclusion if is_comparable else "", ""])
-    downtime = results.figure("ccdf").save(out / "downtime.png")
-    incident = inject(DESIGNS[0], FAULT, until="300s").figure().save(out / "incident.png")
+        show([_INTRODUCTION, ""])
+        out.mkdir(parents=True, exist_ok=True)
+        file.write_text(DESIGN, encoding="utf-8")
+        inject(design, FAULT, until="300s").figure().save(out / "incident.png")
+        finding = _find_worst(design, execution.workers)
+        assert finding.remedy is not None
+        fix = finding.remedy._replace(annual=None)
+        designs = design, Design.of(design, fix.change.settings).named("fixed")
+        result, _ = simulate_designs(designs, PROFILE, request, execution, out, force=force)
+    Results(result).figure("ccdf").save(out / "downtime.png")
+    metrics = [metric for metric in HEADLINE if metric != SPLIT_BRAIN]
+    names = ["", *(each.name for each in designs)]
+    arguments = f"{quote(str(file))} --profile {PROFILE}"
     show(
         [
-            f"{downtime}: the distribution of annual downtime",
-            f"{incident}: what happens when the link fails for 45 s",
+            render_metrics(result.figures.summaries, metrics, f"under {PROFILE}", names),
+            f"Why it fails: {finding.title} {finding.cause}",
             "",
-            "Next steps",
-            f"  sengu compare {' '.join(DESIGNS)} --profile {PROFILE}",
-            "      the faults that distinguish the designs, and a recommendation",
+            f"The fix: {fix.text}",
+            "",
+            f"{out / 'incident.png'} shows that fault, and {out / 'downtime.png'} the bad years.",
+            "Next, edit the design, and run:",
+            f"  sengu {arguments}          # all findings",
+            f"  sengu review {arguments}   # a page to share",
             f"  sengu incidents {quote(str(out))}",
-            "      list the worst outages and their causes",
-            f'  sengu inject {DESIGNS[0]} --fault "kill redis@a01 at 60s"',
-            "      follow one crash of the master, second by second",
-            '  sengu inject patroni-3-hosts --fault "down a at 60s for 5min"',
-            "      the same for PostgreSQL with Patroni; sengu list shows all designs",
-            f"  sengu show {DESIGNS[0]} > my-design.yaml",
-            f"      edit this copy, then: sengu run my-design.yaml --profile {PROFILE}",
         ]
     )
     status = derive_exit_status(result)
     for line in status.why:
         print_note(line)
     raise typer.Exit(status.exit_code)
+
+
+def _find_worst(design: Design, workers: int) -> Finding:
+    """Return the first finding of a design, with its fix."""
+    from sengu.experiments.commands.faults.answer import analyse_design
+    from sengu.experiments.fmea.evaluator import FixEvaluator
+    from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
+    from sengu.experiments.spec.catalogue import load_profile
+    from sengu.experiments.study.worker_map import worker_map
+
+    outcomes = analyse_design(design, workers=workers).outcomes
+    with worker_map(workers, None, short=True) as map_over:
+        evaluator = FixEvaluator(design, map_over, outcomes, profile=load_profile(PROFILE)[1])
+        return next(complete_findings(find_weaknesses(evaluator, outcomes), evaluator))

@@ -1,0 +1,29 @@
+"""``sengu demo`` answers on one screen, and its next steps work."""
+
+import re
+import shlex
+from pathlib import Path
+
+import pytest
+
+from sengu.experiments.cli import demo, main
+from tests.support.paths import ROOT
+
+
+def test_the_demo_has_the_design_of_the_readme() -> None:
+    """If this fails, a newcomer's first two results would be of different designs."""
+    assert demo.DESIGN in (ROOT / "README.md").read_text(encoding="utf-8")
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("few_trials")
+def test_the_demo_fits_one_screen(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    """If this fails, the answer would scroll away, or a suggested command would be refused."""
+    assert main(["demo", "--workers", "1", "--out", str(tmp_path)]) == 0
+    printed = capsys.readouterr().out
+    assert re.search(r"(?s)split-brain risk.*original.*fixed.*Why it fails: .*The fix: ", printed)
+    assert len(printed.splitlines()) <= 30
+    assert {"downtime.png", "incident.png", "demo-design.yaml"} <= {
+        p.name for p in tmp_path.iterdir()
+    }
+    assert main(shlex.split(printed.splitlines()[-1])[1:]) == 0
