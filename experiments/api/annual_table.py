@@ -9,16 +9,15 @@ from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.results.formatting import (
     Formatter,
-    format_odds,
+    format_percent,
     format_rate,
     format_seconds,
     short_number,
 )
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.results.number_table import number_table
-from sengu.experiments.results.wording import is_informative
+from sengu.experiments.results.wording import cause_label, format_probability, is_informative
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
-from sengu.experiments.spec.phrases import capitalise_first
 from sengu.experiments.study.analysis.first_year import describe_escalation, describe_first_year
 
 if TYPE_CHECKING:
@@ -84,32 +83,34 @@ def describe_method(year: YearlyTotal) -> str:
     return f"{period}, from {year.sample_size:,} simulated incidents."
 
 
-def describe_spread(year: YearlyTotal, longer_than_s: float = LONG_SPLIT_BRAIN_S) -> str:
-    """Describe the split-brain risk, and the downtime of a typical and of a bad year."""
+def describe_spread(year: YearlyTotal) -> str:
+    """Describe the downtime of a typical and of a bad year."""
     if year.distribution is None or not year.in_trouble_s:
         return ""
     median_s, bad_s = (year.distribution.quantile(p).estimate for p in (0.5, 0.95))
-    clauses = [f"a typical year has {format_seconds(median_s) if median_s else 'no'}"]
-    clauses[0] += " of downtime" if median_s else " downtime"
-    if format_seconds(bad_s) != format_seconds(median_s):
-        clauses[0] += f", 1 year in 20 over {format_seconds(bad_s)}"
-    if risk := year.risk(longer_than_s).estimate:
-        length = f"over {longer_than_s:,.10g} s"
-        clauses.insert(0, f"a split brain {length} occurs in {format_odds(risk, 'year')}")
-    return f"{capitalise_first('; '.join(clauses))}."
+    text = f"A typical year has {f'{format_seconds(median_s)} of' if median_s else 'no'} downtime"
+    is_worse = format_seconds(bad_s) != format_seconds(median_s)
+    return f"{text}, 1 year in 20 over {format_seconds(bad_s)}." if is_worse else f"{text}."
 
 
 def describe_year(year: YearlyTotal, profile_name: str) -> Iterator[str]:
-    """Yield a line for each harm: the mean, its CI, and its range under uncertain rates."""
+    """Yield the headline: the harms with their CIs, the split-brain risk and the main cause."""
     yield f"An average year under {profile_name} (95 % CI in brackets):"
     cells = {harm: format_estimate(year, harm) for harm in HEADLINE}
     width = max(map(len, cells.values()))
+    rows = {}
     for harm, label in HEADLINE.items():
         rates = format_rate_range(year, harm)
-        uncertain = f"   with uncertain rates: {rates}" if rates else ""
-        yield Verbatim(f"  {label:<12} {cells[harm]:<{width}}{uncertain}".rstrip())
+        rows[label] = f"{cells[harm]:<{width}}" + f"   with uncertain rates: {rates}" * bool(rates)
+        if harm == "split_brain_s" and (risk := year.risk()).estimate:
+            length = f"of one over {LONG_SPLIT_BRAIN_S:g} s"
+            rows["split-brain risk"] = f"{format_probability(risk)} {length}"
+    for cause, down_s in [*year.downtime_by_cause.items()][:1]:
+        share = format_percent(round(down_s / year.mean_of("down_s"), 2))
+        rows["main cause"] = f"{cause_label(cause)}, with {share} of the downtime"
+    yield from (Verbatim(f"  {label:<17} {text}".rstrip()) for label, text in rows.items())
     describers = describe_spread, describe_method, describe_first_year, describe_escalation
-    yield from filter(None, (describe(year) for describe in describers))
+    yield " ".join(filter(None, (describe(year) for describe in describers)))
 
 
 def yearly_row(year: YearlyTotal, fault: YearlyFault) -> dict[str, object]:

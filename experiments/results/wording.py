@@ -211,8 +211,8 @@ def format_probability(value: Interval | None, gap: str = " ") -> str:
 
 
 def risk_label(long_split_brain_s: float, period: str = "year") -> str:
-    """Return the label of the split-brain risk: ``P(split brain > 60 s in a year)``."""
-    return f"P(split brain > {long_split_brain_s:,.10g} s in a {period})"
+    """Return the label of the split-brain risk: ``split-brain risk (> 60 s in a year)``."""
+    return f"split-brain risk (> {long_split_brain_s:,.10g} s in a {period})"
 
 
 def is_informative(low: float | None, high: float | None) -> bool:

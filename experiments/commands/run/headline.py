@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
@@ -21,7 +21,7 @@ from sengu.experiments.results.summary_table import (
     metric_by_store,
     small_sample_note,
 )
-from sengu.experiments.results.wording import CAUSES, format_probability, required_sample_size
+from sengu.experiments.results.wording import format_probability
 from sengu.experiments.spec.phrases import join_words
 
 if TYPE_CHECKING:
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 
     from sengu.experiments.results.summary import DesignSummary
 
-ROWS: Final = {SPLIT_BRAIN: "split brain", WRITES_LOST: "acknowledged writes lost"}
+ROWS: Final = {SPLIT_BRAIN: "split brain", WRITES_LOST: "lost writes"}
 """The rows below the downtime."""
 
 _PERCENTILE_ROWS: Final = {
@@ -55,17 +55,17 @@ def headline(
 ) -> Iterator[Table | str]:
     """Yield any warning about too few years with ``advice``, a table per profile, and the legend.
 
-    ``rates`` are sentences about the assumed failure rates. ``stores`` are the data stores of the
+    ``rates`` describe the failure rates and the main cause. ``stores`` are the data stores of the
     designs, or None if unknown. The impact on each store is reported separately, except in studies
     from earlier versions. Designs without a data store get no rows for split brain or lost writes.
     """
     if warnings := dict.fromkeys(f"{summary.too_few}." for summary in summaries if summary.too_few):
         yield from format_paragraph([*warnings, *filter(None, [advice])])
-    yield from format_paragraph(rates)
     for profile in dict.fromkeys(summary.profile for summary in summaries):
         yield _build_profile_table(
             profile, [summary for summary in summaries if summary.profile == profile], stores
         )
+    yield from rates
     omits_mistakes = any(
         summary.rate_range(DOWNTIME.number) and summary.profile != MISTAKES_PROFILE
         for summary in summaries
@@ -103,9 +103,6 @@ def _build_profile_table(
     )
     if any(ranges := [_format_rate_range(summary) for summary in summaries]):
         table.add_row("  with uncertain rates", *(text or "-" for text in ranges))
-    if _has_several_causes(summaries):
-        causes = (_format_worst_cause(summary, format_cell) for summary in summaries)
-        table.add_row("  main cause", *causes)
     bad_years = (summary.estimate(WORST_YEAR.number) for summary in summaries)
     if all(year and year.high is not None and year.period != "run" for year in bad_years):
         for label, name in _PERCENTILE_ROWS.items():
@@ -125,17 +122,6 @@ def _build_profile_table(
         if name == SPLIT_BRAIN.number:
             table.add_row(*build_risk_row(summaries))
     return table
-
-
-def _has_several_causes(summaries: Iterable[DesignSummary]) -> bool:
-    """Return whether more than one cause contributes to the downtime of these designs."""
-    causes = {
-        cause
-        for summary in summaries
-        for cause, mean in summary.unserved_minutes_by_cause.items()
-        if mean.estimate
-    }
-    return len(causes) > 1
 
 
 def _format_rate_range(summary: DesignSummary) -> str:
@@ -162,14 +148,3 @@ def _describe_sample(summaries: Sequence[DesignSummary]) -> str:
     if periods == {INCIDENT}:
         return f"{sum(summary.runs for summary in summaries):,} simulated incidents"
     return f"{runs} simulated {'years' if periods == {'year'} else 'runs'} of each design"
-
-
-def _format_worst_cause(summary: DesignSummary, format_cell: Callable[..., str]) -> str:
-    """Format the cause with the most downtime, and its annual downtime."""
-    causes = summary.unserved_minutes_by_cause
-    worst = max(causes, key=lambda name: causes[name].estimate, default="")
-    if not worst or not causes[worst].estimate:
-        return "-"
-    qualifier = "perhaps " if required_sample_size(causes[worst]) else ""
-    amount = format_cell(causes[worst], number=DOWNTIME.format)
-    return f"{qualifier}{CAUSES.get(worst, worst)}\n{amount}"

@@ -88,7 +88,7 @@ def _name(summary: DesignSummary, metric: Metric) -> str:
 
 def _heading(summary: DesignSummary, metric: Metric) -> str:
     if metric == SPLIT_BRAIN_RISK:
-        return re.sub(r" (?=>)", "\n", summary.label_of(metric.number))
+        return re.sub(r" (?=\()", "\n", summary.label_of(metric.number))
     if metric.number.endswith("_per_year"):
         return f"{metric.name}\na year"
     return metric.name.replace(" ", "\n", 1)

@@ -126,7 +126,7 @@ def test_run_writes_a_study(
     out = tmp_path / "results"
     assert main(["run", "deck-redis", "sentinel-2-hosts", *SHORT, "--out", str(out)]) == 0
     printed = capsys.readouterr().out
-    assert "acknowledged writes lost" in printed
+    assert "lost writes" in printed
     assert " ".join(printed.split()).endswith(f"All numbers: sengu resume {out} --all")
     assert main(["resume", str(out), "--all"]) == 0
     assert "downtime a year by cause" in capsys.readouterr().out

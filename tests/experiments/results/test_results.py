@@ -5,7 +5,6 @@ from __future__ import annotations
 import io
 import json
 import re
-from dataclasses import replace
 from pathlib import Path
 
 import numpy as np
@@ -383,26 +382,11 @@ def test_json_has_no_infinity_and_no_nan() -> None:
     assert calm["numbers"]["nines"]["low"] > 1
 
 
-@pytest.mark.parametrize("thin", [False, True])
-def test_an_uncertain_main_cause_is_qualified(thin: bool) -> None:
-    """If this fails, the main cause would be stated as a fact next to 'too few years'."""
-    weak = summarise(study())[0]
-    power = replace(weak.unserved_minutes_by_cause["power"], needed=155 if thin else None)
-    causes = weak.unserved_minutes_by_cause | {"power": power}
-    out = io.StringIO()
-    for part in headline([replace(weak, unserved_minutes_by_cause=causes)]):
-        Console(file=out, width=100).print(part)
-    assert ("perhaps" in out.getvalue()) == ("too few years" in out.getvalue()) == thin
-
-
 def test_the_headline_omits_uninformative_rows() -> None:
-    """If this fails, the only cause would repeat the downtime, and a stateless design would list
-    split brain.
-    """
+    """If this fails, the main cause would be repeated, or a stateless design list split brain."""
     weak = summarise(study())[0]
-    full = render_text([*headline([weak], stores=["db"])])
-    assert "main cause" in full and "split brain" in full and "writes lost" in full
-    only_power = {"power": weak.unserved_minutes_by_cause["power"]}
-    short = render_text([*headline([replace(weak, unserved_minutes_by_cause=only_power)], (), [])])
+    full = render_text([*headline([weak], ["Main cause: power."], ["db"])]).lower()
+    assert [full.count(row) for row in ("main cause", "split-brain risk", "lost writes")] == [1] * 3
+    short = render_text([*headline([weak], (), [])])
     assert "downtime" in short
-    assert not any(row in short for row in ("main cause", "split brain", "writes lost"))
+    assert not any(row in short for row in ("split brain", "lost writes"))
