@@ -1,15 +1,14 @@
-"""The annual figures of the review page, as tiles or as a table, and the effect of each fix."""
+"""The annual figures of the review page, and the effect of each fix."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import compress
 from typing import TYPE_CHECKING, NamedTuple
 
+from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.api.annual_table import (
     HEADLINE,
-    describe_method,
     format_mean,
     format_rate_range,
     formatter_for,
@@ -18,10 +17,9 @@ from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.results.formatting import format_percent, format_seconds
+from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, WORST_YEAR, Metric
 from sengu.experiments.results.wording import cause_label
-from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.spec.phrases import join_words, pluralise
-from sengu.experiments.study.analysis.first_year import describe_escalation, describe_first_year
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
@@ -60,7 +58,7 @@ def list_headline_numbers(review: Review, year: YearlyTotal) -> list[HeadlineNum
     """Return the availability, downtime, split-brain risk and lost writes of a design."""
     downtime, lost = (_build_mean(year, harm) for harm in ("down_s", "writes_lost"))
     risks = year.risk(review.plan.long_split_brain_s)
-    risk = _build_number("split-brain risk", risks, format_percent)
+    risk = build_number("split-brain risk", risks, format_percent)
     risk = risk._replace(estimate=format_risk(risks.estimate))
     if not risks.estimate:
         risk = risk._replace(estimate=f"none over {format_seconds(review.plan.long_split_brain_s)}")
@@ -72,13 +70,23 @@ def list_headline_numbers(review: Review, year: YearlyTotal) -> list[HeadlineNum
     return [_build_availability(year), downtime, risk, lost]
 
 
+def measure(review: Review, year: YearlyTotal, metric: Metric) -> float:
+    """Return the estimate of a headline metric, in its unit."""
+    if metric == SPLIT_BRAIN_RISK:
+        return year.risk(review.plan.long_split_brain_s).estimate
+    if metric == WORST_YEAR:
+        return year.distribution.quantile(0.95).estimate / 60 if year.distribution else 0.0
+    return year.mean_of(HARM_OF[metric]) / metric.scale
+
+
 def _build_mean(year: YearlyTotal, harm: str) -> HeadlineNumber:
-    number = _build_number(f"{HEADLINE[harm]} a year", year.interval_of(harm), formatter_for(harm))
+    number = build_number(f"{HEADLINE[harm]} a year", year.interval_of(harm), formatter_for(harm))
     rates = format_rate_range(year, harm)
     return number._replace(remark=rates and f"with uncertain rates: {rates}")
 
 
-def _build_number(label: str, value: Interval, formatter: Formatter) -> HeadlineNumber:
+def build_number(label: str, value: Interval, formatter: Formatter) -> HeadlineNumber:
+    """Format an estimate and its confidence interval."""
     if not value.estimate:
         bound = f"at most {formatter(value.high)}" if value.high else ""
         return HeadlineNumber(label, "none seen", bound)
@@ -97,36 +105,6 @@ def _build_availability(year: YearlyTotal) -> HeadlineNumber:
     )
     interval = f"{at_least.removesuffix(' %')} to {at_most}" * (at_least != at_most)
     return HeadlineNumber("availability", format_percent(year.availability), interval)
-
-
-def describe_sample(review: Review) -> str:
-    """Describe how a single estimate was made, and what qualifies it; or else its period."""
-    year, *others = review.annual.values()
-    if others:
-        period = f"Means over {SERVICE_LIFE_YEARS} years of service."
-        paired = " Stated gains are significant in paired tests, even where intervals overlap."
-        return period + paired * (len(review.designs) > 1)
-    describers = describe_method, describe_first_year, describe_escalation
-    return " ".join(filter(None, (describe(year) for describe in describers)))
-
-
-def describe_rate_ranges(review: Review) -> str:
-    """List each row's downtime under uncertain failure rates; empty if the rates are exact."""
-    has_several = len(review.designs) > 1, len(review.profiles) > 1
-    ranges = [
-        f"{text} ({', '.join(compress(names, has_several))})"
-        for names, year in review.annual.items()
-        if (text := format_rate_range(year, "down_s"))
-    ]
-    return f"With uncertain failure rates, the downtime is {join_words(ranges)}." * bool(ranges)
-
-
-def build_cost(year: YearlyTotal, hosts: int, prices: Prices) -> HeadlineNumber:
-    """Return the annual cost of downtime and hosts together, for the table."""
-    for_hosts = hosts * prices.host
-    total = for_hosts + prices.minute * year.mean_of("down_s") / 60
-    remark = f"hosts: {prices.format(for_hosts)}" if for_hosts and prices.minute else ""
-    return HeadlineNumber("cost a year", prices.format_cell(total), remark=remark)
 
 
 def describe_yearly_cost(year: YearlyTotal, hosts: int, prices: Prices) -> str:

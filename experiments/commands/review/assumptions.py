@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.api.annual_table import describe_method, format_rate_range
 from sengu.experiments.fmea.changes import MANY_WRITES
 from sengu.experiments.fmea.clauses import describe_effect, describe_fault
 from sengu.experiments.fmea.exposure import FaultRates
@@ -17,9 +18,12 @@ from sengu.experiments.results.formatting import (
     short_number,
 )
 from sengu.experiments.results.wording import cause_label
+from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.simulation.world.faults import resolve_targets
+from sengu.experiments.simulation.world.unmodelled import describe_unmodelled_faults
 from sengu.experiments.spec.phrases import capitalise_first, join_words, pluralise
 from sengu.experiments.study.analysis.assumed_rates import TARGET_LABELS, describe_assumed_sites
+from sengu.experiments.study.analysis.first_year import describe_escalation, describe_first_year
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
@@ -84,11 +88,28 @@ def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
             (label + suffix, text) for label, text in _list_provenance_caveats(review, name)
         )
     widest = max((design.spec for design in review.designs.values()), key=lambda d: len(d.sites))
+    subject = f"In “{review.subject}”: " * (len(review.designs) > 1)
     for name, profile in review.profiles.items():
-        yield "Failure rates", f"Profile {name}. {describe_assumed_sites(widest, name, profile)}"
-        if cause := main_cause(review.annual[review.subject, name], profile):
-            subject = f"In “{review.subject}”: " * (len(review.designs) > 1)
+        year, sites = (
+            review.annual[review.subject, name],
+            describe_assumed_sites(widest, name, profile),
+        )
+        if subject and (downtime := format_rate_range(year, "down_s")):
+            sites += f" Their uncertainty puts the downtime of “{review.subject}” at {downtime}."
+        yield "Failure rates", f"Profile {name}. {sites}"
+        if cause := main_cause(year, profile):
             yield "Main cause", capitalise_first(subject + cause)
+        if len(review.annual) == 1:
+            notes = (
+                describe_method(year) * bool(year.fallback),
+                describe_first_year(year),
+                describe_escalation(year),
+            )
+            yield from (("Service life", note) for note in notes if note)
+    for point in review.plan.study.points[:1] if review.plan.slo else ():
+        names = list_targets(point.design)
+        if text := describe_unmodelled_faults(point.design, point.profile, names):
+            yield "Not modelled", f"{capitalise_first(text)}."
     yield from _list_load_caveats(review)
     if any(0 < summary.years < FEW_YEARS - 0.5 for summary in review.summaries):
         yield "Small sample", "The appendix and any SLO are based on few simulated years."
@@ -110,7 +131,7 @@ def _list_load_caveats(review: Review) -> Iterator[tuple[str, str]]:
     has_planned = any(profile.planned for profile in review.profiles.values())
     if worst and worst.writes_lost >= MANY_WRITES and not has_planned:
         example = f"when {describe_fault(worst, design)}, {describe_effect(worst, 'lost writes')}"
-        yield "Not counted", f"Faults that have no rate in the profile. The costliest: {example}."
+        yield "Not counted", f"Faults without a rate. The costliest: {example}."
 
 
 def _list_provenance_caveats(review: Review, name: str) -> Iterator[tuple[str, str]]:
@@ -134,9 +155,11 @@ def _list_provenance_caveats(review: Review, name: str) -> Iterator[tuple[str, s
 
 
 def main_cause(year: YearlyTotal, profile: ProfileSpec) -> str:
-    """Describe the profile entry that causes the most downtime, with its share and its rate.
+    """Describe the profile entry that causes the most downtime, with its share.
 
-    Returns an empty string if no entry causes downtime.
+    Its rate is left to the appendix: beside the rate of a finding, which counts only long faults
+    and the loss of a whole site, it would look like a contradiction. Returns an empty string if
+    no entry causes downtime.
     """
     seconds = year.downtime_by_cause
     entries = [entry for entry in list_profile_entries(profile) if entry.name in seconds]
@@ -145,8 +168,8 @@ def main_cause(year: YearlyTotal, profile: ProfileSpec) -> str:
     entry = max(entries, key=lambda entry: seconds[entry.name])
     share = format_percent(round(seconds[entry.name] / year.mean_of("down_s"), 2))
     return (
-        f"{cause_label(entry.name)}, with {share} of the downtime: {entry.text}. "
-        f"This rate is {_RATE_STATUS.get(entry.status, entry.status)}."
+        f"{cause_label(entry.name)}, with {share} of the downtime. "
+        f"Its rate is {_RATE_STATUS.get(entry.status, entry.status)}."
     )
 
 
@@ -192,7 +215,9 @@ def _describe_fault(fault: FaultSpec) -> str:
         rate = format_rate(YEAR_S / fault.every.mean_s)
     lasts = f", typically for {_format_typical(fault.lasts)}" if fault.lasts is not None else ""
     ends = ", until an operator repairs it" if fault.repaired_by else lasts
-    return f"{target} {effect} {rate}{', all at once' * fault.together}{ends}"
+    share = fault.options.share if fault.on == "sites" else None
+    part = f", affecting {format_percent(share)} of its hosts" if share else ""
+    return f"{target} {effect} {rate}{', all at once' * fault.together}{part}{ends}"
 
 
 def _format_typical(distribution: Distribution) -> str:

@@ -1,4 +1,4 @@
-"""The fixes that the top of the review page recommends, and whether one settles a trade-off."""
+"""The fix that the top of the review page recommends, and whether it settles a trade-off."""
 
 from __future__ import annotations
 
@@ -21,11 +21,8 @@ class BestFix(NamedTuple):
     effect: AnnualEffect
 
 
-def list_best_fixes(review: Review) -> list[BestFix]:
-    """Return the fix that leaves the least annual harm under the first profile, if any helps.
-
-    It is followed by the fixes that reduce other harms, and increase none.
-    """
+def find_best_fix(review: Review) -> BestFix | None:
+    """Return the fix that leaves the least annual harm under the first profile, if any helps."""
     fixes = []
     for number, finding in enumerate(review.findings, 1):
         if remedy := finding.remedy:
@@ -33,18 +30,13 @@ def list_best_fixes(review: Review) -> list[BestFix]:
             effect = AnnualEffect(review.annual[review.subject, profile], after)
             fixes.append(BestFix(number, f"{review.subject} + fix", remedy, effect))
     helpful = (fix for fix in fixes if fix.effect.gains and fix.effect.net_gain_s > 0)
-    best: list[BestFix] = []
-    for fix in sorted(helpful, key=lambda fix: -fix.effect.net_gain_s):
-        reduced = {harm for earlier in best for harm in earlier.effect.gains}
-        if not best or ({*fix.effect.gains} - reduced and not fix.effect.losses):
-            best.append(fix)
-    return best
+    return max(helpful, key=lambda fix: fix.effect.net_gain_s, default=None)
 
 
 def find_deciding_fix(review: Review) -> BestFix | None:
     """Return the best fix if the designs are a trade-off, and the changed design beats them all."""
     outcomes = [advice.outcome for advice in review.recommendations.values()]
-    fix = next(iter(list_best_fixes(review)), None)
+    fix = find_best_fix(review)
     if outcomes != ["trade-off"] or review.results.decisions or not fix:
         return None
     years = {name: year for (name, _), year in review.annual.items()}

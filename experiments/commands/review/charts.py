@@ -118,7 +118,7 @@ def plot_exceedance(years: Mapping[str, YearlyTotal], slo: float | None) -> Char
         for index, curve in enumerate(curves)
     ]
     marks = {
-        x.locate(budget_s): format_exact_percent(share) + " SLO, as an annual budget" * bool(slo)
+        x.locate(budget_s): format_exact_percent(share) + " of a year" * bool(slo)
         for share, budget_s in budgets.items()
         if low_s < budget_s < high_s
     }

@@ -12,8 +12,8 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.base.system import System
 
-MAX_DIFFERENCES: Final = 4
-"""The maximum number of differences in a sentence; more are easier to see in the drawings."""
+MAX_OPTIONS: Final = 4
+"""Heuristic: designs that differ in more options have too little in common to list them."""
 
 _MAX_NAMED: Final = 4
 _ORDINALS: Final = ("", "", "second", "third", "fourth", "fifth")
@@ -39,16 +39,15 @@ def describe_layout(design: DesignSpec) -> str:
     return f"{'; '.join(programs)}. Sites: {'; '.join(sites)}."
 
 
-def describe_differences(first: DesignSpec, other: DesignSpec) -> str:
-    """Describe in one sentence how ``other`` differs from ``first``.
-
-    The result is empty if the designs are identical or have too many differences.
-    """
-    changes = list_differences(first, other)
-    if not 0 < len(changes) <= MAX_DIFFERENCES:
-        return ""
-    *leading, last = changes
-    return f"{', '.join(leading)}, and {last}" if leading else last
+def list_own_options(design: DesignSpec, others: Iterable[DesignSpec]) -> list[str]:
+    """List the options in which a design differs from others; none if there are too many."""
+    options = {
+        f"{name}:{_format_value(new) or (' no' if new is None else ' yes')}": None
+        for other in others
+        for path, name, old, new in _find_changed_options(other, design)
+        if len(path) > 1 and not isinstance(old or new, list)
+    }
+    return [*options] if len(options) <= MAX_OPTIONS else []
 
 
 def list_differences(first: DesignSpec, other: DesignSpec) -> list[str]:
@@ -86,7 +85,7 @@ def _compare_hosts(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
             ordinal = _format_ordinal(servers[system])
             yield f"a {ordinal} {system.singular} server ({name}) at {location}"
     if removed := [name for name in first.hosts if name not in other.hosts]:
-        yield f"no {' and no '.join(removed)}"
+        yield f"no host {join_words(removed, 'or')}"
 
 
 def _compare_programs(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
@@ -100,7 +99,7 @@ def _compare_programs(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
         )
         if len(old) != len(new):
             words = system.singular if len(new) == 1 else system.plural
-            yield f"{len(new) or 'no'} {words} in place of {len(old)}"
+            yield f"{len(new)} {words} in place of {len(old)}" if new else f"no {words}"
         elif sorted(old) != sorted(new):
             yield f"{system.plural} on {', '.join(new)}"
 
@@ -122,7 +121,17 @@ def _format_ordinal(number: int) -> str:
 
 
 def _compare_options(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
-    """Yield the changed options of programs and of the network."""
+    for _, name, old, new in _find_changed_options(first, other):
+        if old is None or new is None:
+            yield f"{'no ' if new is None else ''}{name}{_format_value(new)}"
+        else:
+            yield f"{name}{_format_value(new)} in place of{_format_value(old)}"
+
+
+def _find_changed_options(
+    first: DesignSpec, other: DesignSpec
+) -> Iterator[tuple[Path, str, Any, Any]]:
+    """Yield the changed options of programs and of the network: (path, name, old, new)."""
     placed = {tuple(map(str, program.place)) for program in (*first.programs(), *other.programs())}
     for path, old, new in _find_changed_values(resolved_tree(first), resolved_tree(other)):
         is_text = path[0] in ("title", "description", "provenance")
@@ -132,11 +141,7 @@ def _compare_options(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
             continue
         if any(place[: len(path)] == path for place in placed if len(place) > 2):
             continue
-        name = " ".join(path[-2:]) if path[-1] in _AMBIGUOUS_KEYS else path[-1]
-        if old is None or new is None:
-            yield f"{'no ' if new is None else ''}{name}{_format_value(new)}"
-        else:
-            yield f"{name}{_format_value(new)} in place of{_format_value(old)}"
+        yield path, " ".join(path[-2:]) if path[-1] in _AMBIGUOUS_KEYS else path[-1], old, new
 
 
 _AMBIGUOUS_KEYS: Final = ("version", "restart", "mode", "interval", "of", "check")

@@ -60,11 +60,8 @@ def build_fault_rows(review: Review, name: str) -> Iterator[list[Cell]]:
 
 
 def _describe_rate(group: Sequence[FaultOutcome], rates: FaultRates) -> str:
-    if per_year := sum(rates.frequency(outcome.fault).per_year for outcome in group):
-        return format_rate(per_year)
-    return (
-        "in a similar form" if any(rates.covers(outcome.fault) for outcome in group) else "no rate"
-    )
+    per_year = sum(rates.frequency(outcome.fault).per_year for outcome in group)
+    return format_rate(per_year) if per_year else "no rate"
 
 
 def _describe_group(group: Sequence[FaultOutcome], design: DesignSpec) -> str:

@@ -12,9 +12,15 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.api.designs import describe_assumptions
 from sengu.experiments.api.evidence import list_systems_used
 from sengu.experiments.api.prices import list_paid_hosts
-from sengu.experiments.commands.review import annual_figures, appendix, assumptions, charts, verdict
-from sengu.experiments.commands.review.best_fix import find_deciding_fix
-from sengu.experiments.commands.review.differences import describe_differences, describe_layout
+from sengu.experiments.commands.review import (
+    annual_figures,
+    appendix,
+    assumptions,
+    charts,
+    design_table,
+    verdict,
+)
+from sengu.experiments.commands.review.differences import describe_layout, list_own_options
 from sengu.experiments.commands.review.fault_table import build_fault_rows
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
@@ -23,7 +29,6 @@ from sengu.experiments.fmea.table import finding_command
 from sengu.experiments.results.formatting import format_odds, format_seconds
 from sengu.experiments.results.wrapping import keep_units_attached
 from sengu.experiments.spec.phrases import pluralise
-from sengu.experiments.study.analysis.promise import format_exact_percent
 from sengu.experiments.study.version import program_version, source_digest
 
 if TYPE_CHECKING:
@@ -35,14 +40,13 @@ _HELPERS: Final = {
     "annual_figures": annual_figures,
     "appendix": appendix,
     "charts": charts,
-    "format_exact_percent": format_exact_percent,
     "assumptions": assumptions,
     "verdict": verdict,
-    "describe_differences": describe_differences,
+    "list_own_options": list_own_options,
     "describe_layout": describe_layout,
     "draw": draw,
     "build_fault_rows": build_fault_rows,
-    "find_deciding_fix": find_deciding_fix,
+    "design_table": design_table,
     "format_odds": format_odds,
     "format_seconds": format_seconds,
     "describe_assumptions": describe_assumptions,

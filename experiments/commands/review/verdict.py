@@ -2,38 +2,47 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.annual.estimate import HARM_OF
-from sengu.experiments.api.annual_table import HEADLINE, format_mean
+from sengu.experiments.api.annual_table import format_mean
 from sengu.experiments.commands.review.annual_figures import (
-    describe_exposure,
     format_risk,
     list_effects,
+    measure,
 )
-from sengu.experiments.commands.review.best_fix import BestFix, find_deciding_fix, list_best_fixes
+from sengu.experiments.commands.review.best_fix import BestFix, find_best_fix, find_deciding_fix
 from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
+from sengu.experiments.fmea.verdict import MAX_NAMED
+from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import (
     format_elapsed,
     format_odds,
-    format_percent,
     format_range,
     format_seconds,
 )
-from sengu.experiments.results.metrics import DOWNTIME, HARM, SPLIT_BRAIN_RISK, Metric
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    HARM,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WORST_YEAR,
+    WRITES_LOST,
+    Metric,
+)
 from sengu.experiments.results.wording import cause_label
-from sengu.experiments.simulation.trials.trial import list_targets
-from sengu.experiments.simulation.world.unmodelled import describe_unmodelled_faults
 from sengu.experiments.spec.phrases import capitalise_first, join_words
 from sengu.experiments.study.analysis.promise import error_budget_s, format_exact_percent
 
 if TYPE_CHECKING:
-    from sengu.experiments.commands.review.review import Review
+    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.commands.review.review import DesignReview, Review
     from sengu.experiments.study.analysis.promise import Promise
 
 _NOTABLE_RISK: Final = 0.01
 """Heuristic: the title omits a smaller split-brain risk."""
+
+_BY_WEIGHT: Final = (DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST, WORST_YEAR, SPLIT_BRAIN)
+"""The headline metrics, in the order in which a title prefers them."""
 
 
 class Verdict(NamedTuple):
@@ -50,9 +59,9 @@ def build_verdict(review: Review) -> Verdict:
     if fix := find_deciding_fix(review):
         return _recommend_fixed_design(review, fix)
     title, lines = _compare_designs(review)
-    if len(review.recommendations) == 1 and (fixes := list_best_fixes(review)):
+    if len(review.recommendations) == 1 and (fix := find_best_fix(review)):
         subject = QUOTED.format(review.subject)
-        lines.append(("Best fix", f"For {subject}: {_describe_fix(review, fixes[0])}"))
+        lines.append(("Best fix", f"For {subject}: {_describe_fix(review, fix)}"))
     return Verdict(title, lines)
 
 
@@ -95,53 +104,34 @@ def _judge_design(review: Review) -> Verdict:
             title += f", and a split brain {format_odds(risk, 'year')}"
         elif not year.mean_of("down_s"):
             title = "No simulated fault of this profile causes downtime"
+    if hosts := _list_single_points(design):
+        named = join_words(hosts) if len(hosts) <= MAX_NAMED else f"{len(hosts)} hosts"
+        verb = "are single points" if len(hosts) > 1 else "is a single point"
+        title = f"{named} {verb} of failure. {title}"
     lines = [("SLO", describe_slo(slo)) for slo in review.results.slo_results if len(years) == 1]
-    lines += [
-        *_describe_unmodelled(review),
-        ("Redundancy", design.verdict.survives),
-        *_describe_weaknesses(review),
-    ]
-    for label, fix in zip(("Best fix", "Second fix"), list_best_fixes(review), strict=False):
-        lines.append((label, _describe_fix(review, fix)))
+    lines += [("Redundancy", design.verdict.survives), ("Weakness", design.verdict.worst)]
+    lines += [("Best fix", _describe_fix(review, fix))] if (fix := find_best_fix(review)) else []
     return Verdict(title, lines)
 
 
-def _describe_unmodelled(review: Review) -> Iterator[tuple[str, str]]:
-    """Qualify an SLO verdict by the faults that some program's model ignores."""
-    for point in review.plan.study.points[:1] if review.results.slo_results else ():
-        names = list_targets(point.design)
-        if text := describe_unmodelled_faults(point.design, point.profile, names):
-            yield "Limit", f"{capitalise_first(text)}."
-
-
-def _describe_weaknesses(review: Review) -> Iterator[tuple[str, str]]:
-    """Yield the first finding and the first outage, unless their faults are rare or unrated."""
-    findings = review.findings
-    outage = next((finding for finding in findings if finding.harm == "outage"), None)
-    for index, finding in enumerate(findings):
-        if (not index or finding is outage) and finding.per_year and not finding.is_rare:
-            label = "Main outage" if index else "Main weakness"
-            rate = f"The fault occurs {finding.frequency}. {describe_exposure(review, finding)}"
-            yield label, f"{finding.title} {rate}".rstrip()
+def _list_single_points(design: DesignReview) -> list[str]:
+    """Return the hosts whose loss keeps users down until a repair, or until an operator acts."""
+    lasting = {each.fault for each in design.outcomes if not fault_row(each).worst.is_brief}
+    return [host for host in design.spec.hosts if f"down {host}" in lasting]
 
 
 def _describe_fix(review: Review, fix: BestFix) -> str:
     effects = list_effects(fix.effect, review.plan.long_split_brain_s)
     figures = "; ".join(f"{label} {old}\xa0→\xa0{new}" for label, old, new in effects)
-    cost = f" Cost: {fix.remedy.cost}." * bool(fix.remedy.cost)
-    return f"{fix.remedy.change.text}. Per year: {figures}.{cost}"
+    cost = " has its cost" if fix.remedy.cost else " has the details"
+    return f"{fix.remedy.change.text}. Per year: {figures}. Finding {fix.number}{cost}."
 
 
 def _recommend_fixed_design(review: Review, fix: BestFix) -> Verdict:
     beaten, subject = _list_beaten(review), QUOTED.format(review.subject)
-    others = [name for name in map(QUOTED.format, review.designs) if name not in beaten]
-    sides = [
-        f"{name} has {join_words([metric.less for metric in metrics])}"
-        for name, metrics in _find_leads(review, others).items()
-    ]
     why = (
-        f"Unchanged, the designs are a trade-off{': ' * bool(sides)}{'; '.join(sides)}. "
-        f"With the fix, which was tried only on {subject}, no other design has a clear advantage."
+        f"Unchanged, the designs are a trade-off: {_describe_sides(review)}. "
+        f"The fix was tried only on {subject}."
     )
     defeats = [("Ruled out", _describe_defeat(review, name)) for name in beaten if name != subject]
     title = f"Take {subject} with one fix"
@@ -169,18 +159,13 @@ def _compare_designs(review: Review) -> Verdict:
         title = "The better design depends on the failure profile"
     elif any(recommended):
         title = f"Take {(name := recommended.pop())}{_describe_lead(review, name)}"
+    elif is_trade_off and len(recommendations) == 1:
+        defeats = [("Ruled out", _describe_defeat(review, name)) for name in beaten]
+        return Verdict(f"A trade-off: {_describe_sides(review)}", defeats)
     elif 0 < len(beaten) < len(names):
-        rest = "the others are a trade-off" if is_trade_off else "no other design is clearly best"
-        title = f"Rule out {join_words(beaten)}; {rest}"
-        others = [name for name in names if name not in beaten]
-        if len(leads := _find_leads(review, others)) == len(others) > 1:
-            reasons = [("Ruled out", _describe_defeat(review, name)) for name in beaten]
-            return Verdict(title, [*reasons, *_describe_choices(review, leads)])
+        title = f"Rule out {join_words(beaten)}; no other design is clearly best"
     elif is_trade_off:
-        leads = _find_leads(review, names)
-        title = f"A trade-off: {_describe_sides(review)}"
-        if len(leads) == len(names):
-            return Verdict(title, [*_describe_choices(review, leads)])
+        title = "A trade-off: no design is best in every respect"
     else:
         title = "The simulation does not show that one design is better"
     lines = [
@@ -193,88 +178,61 @@ def _compare_designs(review: Review) -> Verdict:
 
 
 def _describe_sides(review: Review) -> str:
-    """Name the main advantage of each of two designs."""
-    advice, *other_profiles = review.recommendations.values()
-    if other_profiles or len(review.designs) > 2:
-        return "no design is best in every respect"
-    sides = [wins[0].less for wins in advice.decisive.values() if wins]
-    open_sides = (wins for pair, wins in advice.possible.items() if not advice.decisive[pair])
-    return ", or ".join([*sides, *(f"perhaps {wins[0].less}" for wins in open_sides)])
+    """Name the two sides of a trade-off, each with its figure and that of the other side."""
+    (advice,) = review.recommendations.values()
+    years, beaten = _name_years(review), _list_beaten(review)
 
+    def rank(side: tuple[str, str, Metric]) -> tuple[bool, int, float, float]:
+        name, other, metric = side
+        own, others = (measure(review, years[each], metric) for each in (name, other))
+        return metric not in advice.decisive[name, other], _BY_WEIGHT.index(metric), own, -others
 
-def _find_leads(review: Review, names: Sequence[str]) -> dict[str, list[Metric]]:
-    """Return the metrics in which each design beats all others; nothing for several profiles."""
-    advice, *other_profiles = review.recommendations.values()
-    leads = {
-        name: [
-            metric
-            for metric in HARM
-            if all(metric in advice.decisive[name, other] for other in names if other != name)
-        ]
-        for name in names
-    }
-    return {name: metrics for name, metrics in leads.items() if metrics and not other_profiles}
+    def describe(name: str, other: str, metric: Metric) -> str:
+        verb = "has" if metric in advice.decisive[name, other] else "may have"
+        return f"{name} {verb} {metric.less} ({_contrast(review, name, other, metric)})"
 
-
-def _describe_choices(review: Review, leads: dict[str, list[Metric]]) -> Iterator[tuple[str, str]]:
-    """Say what speaks for each side of a trade-off."""
-    for name, metrics in leads.items():
-        priority = "availability" if DOWNTIME in metrics else "data integrity"
-        figures = _contrast_means(
-            review, name, [other for other in leads if other != name], metrics
-        )
-        yield f"For {priority}", f"Take {name}. Per year: {figures}."
+    sides = [
+        (*pair, metric)
+        for pair, wins in advice.decisive.items()
+        for metric in (*wins, *advice.possible[pair])
+        if pair[0] not in beaten and pair[1] not in beaten
+    ] or [(*pair, metric) for pair, wins in advice.decisive.items() for metric in wins]
+    leader, _, metric = first = min(sides, key=rank)
+    second = min((side for side in sides if side[1] == leader), key=rank, default=None)
+    if second and (leader, second[0], metric) in sides:
+        first = leader, second[0], metric
+    return "; ".join(describe(*side) for side in (first, second) if side)
 
 
 def _describe_defeat(review: Review, name: str) -> str:
     """Say which design beats another, and by how much."""
     (advice,) = review.recommendations.values()
     winner = advice.list_dominating(name)[0]
-    metrics = [metric for metric in HARM if metric in advice.decisive[winner, name]]
-    figures = _contrast_means(review, name, [winner], metrics)
-    leads = join_words([metric.less for metric in advice.decisive[winner, name]])
-    text = f"{name} is worse than {winner}" + (
-        f". Per year: {figures}." if figures else f", which has {leads}."
-    )
-    findings = {QUOTED.format(key): design.findings for key, design in review.designs.items()}
-    shared = {finding.title for finding in findings[winner]}
-    own = [
-        f"{finding.title[:-1]}: {finding.cause}"
-        for finding in findings[name][:1]
-        if finding.title not in shared
+    leads = [
+        f"{metric.less} ({_contrast(review, winner, name, metric)})"
+        for metric in sorted(advice.decisive[winner, name], key=_BY_WEIGHT.index)[:2]
     ]
-    return " ".join((text, *own))
-
-
-def _contrast_means(
-    review: Review, name: str, others: Sequence[str], metrics: Sequence[Metric]
-) -> str:
-    """Compare a design with the best of some others: ``downtime 27 s against 44 s``."""
-    years = {QUOTED.format(design): year for (design, _), year in review.annual.items()}
-
-    def contrast(harm: str) -> str:
-        best = min((years[other] for other in others), key=lambda year: year.mean_of(harm))
-        return (
-            f"{HEADLINE[harm]} {format_mean(years[name], harm)} against {format_mean(best, harm)}"
-        )
-
-    return "; ".join(contrast(HARM_OF[metric]) for metric in metrics)
+    return f"{name}, because {winner} has {join_words(leads)}."
 
 
 def _describe_lead(review: Review, name: str) -> str:
-    """Quantify the recommended design's lead over all others, if it has one under one profile."""
+    """Quantify the recommended design's lead over the next best, if it has one in one profile."""
     advice, *other_profiles = review.recommendations.values()
-    years = {QUOTED.format(design): year for (design, _), year in review.annual.items()}
-    own, long_s = years.pop(name), review.plan.long_split_brain_s
-    leads = set.intersection(*({*advice.decisive.get((name, other), ())} for other in years))
-    if SPLIT_BRAIN_RISK in leads and not other_profiles:
-        risks = [year.risk(long_s).estimate for year in years.values()]
-        others = format_range(min(risks), max(risks), format_percent)
-        risk = own.risk(long_s).estimate
-        own_text = f"a split-brain risk of {format_risk(risk)}" if risk else "no split brain seen"
-        return f": {own_text}, against {others}"
-    if DOWNTIME in leads and not other_profiles:
-        means_s = [year.mean_of("down_s") for year in years.values()]
-        others = format_range(min(means_s), max(means_s), format_seconds)
-        return f": {format_mean(own, 'down_s')} of downtime a year, against {others}"
+    others = {other: year for other, year in _name_years(review).items() if other != name}
+    for metric in () if other_profiles else _BY_WEIGHT:
+        if all(metric in advice.decisive.get((name, other), ()) for other in others):
+            _, rival = min((measure(review, year, metric), each) for each, year in others.items())
+            return f": it has {metric.less} ({_contrast(review, name, rival, metric)})"
     return ""
+
+
+def _name_years(review: Review) -> dict[str, YearlyTotal]:
+    return {QUOTED.format(design): year for (design, _), year in review.annual.items()}
+
+
+def _contrast(review: Review, name: str, other: str, metric: Metric) -> str:
+    """Format a metric of two designs: ``27 s against 44 s a year``."""
+    years = _name_years(review)
+    number = format_risk if metric == SPLIT_BRAIN_RISK else metric.format
+    own, others = (number(measure(review, years[each], metric)) for each in (name, other))
+    return f"{own} against {others}" + " a year" * (metric in HARM)

@@ -182,12 +182,12 @@ def profile_site_kind(name: str, profile: ProfileSpec) -> Sites | None:
 
 
 def describe_assumed_sites(design: DesignSpec, name: str, profile: ProfileSpec) -> str:
-    """Describe the sites and links that a result assumes, without command-line hints."""
+    """Describe the sites that a result assumes, without command-line hints."""
     profile_kind, guess = profile_site_kind(name, profile), infer_site_kind(design)
-    sentences = [f"The assumed failure rates are for {profile_kind.words}."] if profile_kind else []
+    sentences = [f"Its rates are for {profile_kind.words}."] if profile_kind else []
     if profile_kind and guess.is_stated and KINDS[guess.kind] != profile_kind:
         sentences.append(f"The sites of this design are {KINDS[guess.kind].words}.")
-    return " ".join([*sentences, _describe_links(design, profile)]).strip()
+    return " ".join(sentences)
 
 
 def _describe_sites(guess: SiteKindGuess, name: str, profile: ProfileSpec) -> str:

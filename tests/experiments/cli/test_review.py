@@ -15,7 +15,7 @@ from sengu.experiments.commands.review import appendix
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.catalogue import load_design, load_profile
 
-SECTIONS = ("numbers", "caveats", "findings", "faults", "appendix")
+SECTIONS = ("numbers", "findings", "caveats", "appendix")
 LARGEST_BYTES = 5_000_000
 EMPTY_ELEMENTS = {"meta", "br", "hr", "img", "col", "wbr", "link", "source"}
 """Elements of HTML that have neither content nor an end tag."""
@@ -131,19 +131,18 @@ def test_every_picture_has_alt_text(text: str) -> None:
     drawings = [attrs for tag, attrs in elements if tag == "svg" and attrs.get("role") == "img"]
     assert len(images) >= 3, "causes, stages, an incident"
     assert all(len(attrs["alt"]) > 20 for attrs in images)
-    assert len(drawings) == 2 + 3 * text.count("<article>") + 2, (
-        "two charts; three drawings of each finding; each design in full"
-    )
+    assert len(drawings) == 2 + 2 + 2, "two charts; each design as a sketch, and in full"
     assert all(attrs["aria-label"] for attrs in drawings)
 
 
 def test_several_designs_get_a_recommendation(text: str) -> None:
     """If this fails, the top of the page does not say which design to choose."""
     title = read(text).words("h1")
-    assert re.match(r"Take “|A trade-off: less .*, or |The simulation does not", title)
+    assert re.match(r"Take “|A trade-off: “.* against |The simulation does not", title)
     front = extract_main_text(text)
-    assert front.count("availability downtime a year split-brain risk lost writes a year") == 1
-    assert "deck-redis 5 hosts; Redis with Sentinel and Consul" in front
+    assert front.count("downtime a year in a bad year (1 in 20) split-brain risk lost writes") == 1
+    assert "deck-redis 5 hosts · move-sentinels: yes" in front
+    assert any(attrs.get("class") == "best" for _, attrs in read(text).elements)
     assert "Downtime against split-brain risk" in front and "good and bad years" in front
     assert "Where the designs differ" in front and "What breaks in “deck-redis" in front
 
@@ -183,6 +182,7 @@ def test_text_from_a_design_file_is_escaped(tmp_path: Path) -> None:
     assert not page.wrong
     assert not any(tag == "script" or "onerror" in attrs for tag, attrs in page.elements)
     assert markup in page.words("header")
+    assert page.words("h1").startswith("a is a single point of failure. ")
     assert "Small sample:" in extract_main_text(text)
 
 
@@ -224,12 +224,12 @@ applications: {web: [a, b]}
         r"\d+ months? in \d+ misses the monthly",
         front,
     )
-    assert "99.99 % SLO, as an annual budget" in " ".join(read(text).words("svg").split())
+    assert "99.99 % of a year" in " ".join(read(text).words("svg").split())
     assert "whole simulated" not in text
     assert "Design: Redis on a and b; Sentinels on a, b and c;" in front
     assert "Sites: a at east; b and c at west." in front
     assert "Write rate: 100 a second" in front
-    assert re.search(r"Main outage: .*The fault occurs about once in", front)
+    assert "Weakness: The worst case is a lasting split brain" in front
     assert re.search(r"Not counted: .*when redis on a is restarted", front)
     assert "east and west are partitioned once in 4 years" in front
     assert re.search(r"Why: Sentinel.* promote.* Fix: \w.* Then .* Cost: \w", front)
@@ -238,7 +238,8 @@ applications: {web: [a, b]}
     assert "web, shop in redis" not in front, "a generated title is not shown"
     assert "TWO MASTERS" in read(text).words("svg")
     assert "Cost a year: 300 EUR for hosts." in front
-    assert "Per year with this fix: " in front and "--set " in front
+    assert "Per year with this fix: " in front and "--set " not in front
+    assert "--set " in read(text).words("details") and "`" not in front
     # It is printed before the annual figures are estimated.
     (redundancy,) = re.findall(r"Redundancy: (The design survives .*?\.)", front)
     assert redundancy in " ".join(capsys.readouterr().err.split())

@@ -154,9 +154,7 @@ def test_patch_days_are_reported_separately(tmp_path: Path) -> None:
     assert left_out.months.seen == 0 and "Planned work (patch-day) is excluded." in left_out.text
     spec = parse_spec(PATCH_DAY % ("yes", "yes"), "patches.yaml", ProfileSpec)
     year = estimate_year(sengu.design("patroni-haproxy").spec, spec, rough=True)
-    assert main_cause(year, spec).startswith(
-        "patch-day, with 100 % of the downtime: planned work on hosts, every 30d at 3h"
-    )
+    assert main_cause(year, spec).startswith("patch-day, with 100 % of the downtime.")
 
 
 def test_a_patch_day_is_shrunk_to_the_relevant_reboots(tmp_path: Path) -> None:

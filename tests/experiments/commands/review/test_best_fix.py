@@ -10,7 +10,7 @@ import pytest
 
 from sengu.experiments.annual.estimate import REPLICATES, YearlyFault, YearlyTotal
 from sengu.experiments.annual.harm import coefficients_of
-from sengu.experiments.commands.review.best_fix import list_best_fixes
+from sengu.experiments.commands.review.best_fix import find_best_fix
 from sengu.experiments.commands.review.verdict import build_verdict
 from sengu.experiments.study.analysis.recommendation import recommend_by_year
 
@@ -49,16 +49,25 @@ def test_a_fix_decides_only_if_it_removes_the_disadvantage(lost: int, title: str
     """If this fails, the page would leave a settled choice open, or hide a real trade-off."""
     verdict = build_verdict(make_review(Fence=make_year(100, lost)))
     assert verdict.title.startswith(title)
-    fix = f"Fence. Per year: lost writes 500\xa0→\xa0{lost}. Cost: a host."
+    fix = f"Fence. Per year: lost writes 500\xa0→\xa0{lost}. Finding 1 has its cost."
     assert any(text.endswith(fix) for _, text in verdict.lines)
 
 
-def test_a_second_fix_must_reduce_another_harm_at_no_loss() -> None:
-    """If this fails, the summary would list alternatives, or trade-offs, as further steps."""
-    review = make_review(
-        weaker=make_year(50, 500),
-        best=make_year(10, 500),
-        costly=make_year(110, 0),
-        second=make_year(100, 400),
+def test_the_best_fix_leaves_the_least_harm() -> None:
+    """If this fails, the summary would lead with the fix of the first finding, however weak."""
+    fix = find_best_fix(make_review(weaker=make_year(50, 500), best=make_year(10, 500)))
+    assert fix is not None and (fix.number, fix.remedy.change.text) == (2, "best")
+
+
+def test_a_trade_off_is_named_with_both_figures() -> None:
+    """If this fails, the title would not say what the reader has to weigh."""
+    review = make_review()
+    years = {"fast": make_year(100, 500), "bad": make_year(900, 900), "safe": make_year(300, 50)}
+    review.designs, review.annual = years, {(name, "any"): year for name, year in years.items()}
+    review.recommendations = {"any": recommend_by_year({f"“{k}”": v for k, v in years.items()})}
+    title, ((label, text),) = build_verdict(review)
+    assert title == (
+        "A trade-off: “fast” has less downtime (100 s against 5 min a year); "
+        "“safe” has fewer writes lost (50 against 500 a year)"
     )
-    assert [fix.remedy.change.text for fix in list_best_fixes(review)] == ["best", "second"]
+    assert label == "Ruled out" and text.startswith("“bad”, because “fast” has less downtime (")

@@ -12,7 +12,7 @@ from sengu.experiments.commands.review.assumptions import (
     list_profile_entries,
     main_cause,
 )
-from sengu.experiments.commands.review.differences import describe_differences
+from sengu.experiments.commands.review.differences import list_differences, list_own_options
 from sengu.experiments.commands.review.plan import plan_page
 from sengu.experiments.results.formatting import format_clock, format_elapsed
 from sengu.experiments.spec.catalogue import load_design, load_profile
@@ -29,9 +29,11 @@ def test_the_page_names_the_rate_that_matters_most() -> None:
     design = parse_design("{hosts: [a], redis: {cache: [a]}, applications: {web: [a]}}").spec
     sources = [source for source in list_sources(design, profile) if source.cause == "host-crash"]
     assert main_cause(estimate_year(design, profile, sources=sources), profile).startswith(
-        "host crash, with 100 % of the downtime: each host goes down once in 2 years, "
-        "typically for 5 min"
+        "host crash, with 100 % of the downtime. Its rate is "
     )
+    _, zones = load_profile("evidence-2026", [])
+    texts = {entry.name: entry.text for entry in list_profile_entries(zones)}
+    assert "once in 39 years, affecting 24 % of its hosts" in texts["zone-outage"]
     *_, operators = list_profile_entries(profile)
     assert "fail over by hand in 32 min" in operators.text
     assert operators.status == "assumed"
@@ -44,14 +46,15 @@ def test_designs_that_look_the_same_list_their_differences() -> None:
     _, first = load_design("deck-redis", [])
     _, patient = load_design("deck-redis", ["sentinel.foo.down-after-milliseconds=60s"])
     _, other = load_design("patroni-2-sites", [])
-    assert describe_differences(first, first) == ""
-    assert describe_differences(first, patient) == "down-after-milliseconds 60s in place of 5s"
-    assert describe_differences(first, other) == ""
+    both = [first, patient]
+    assert list_own_options(first, [first]) == list_own_options(first, [other]) == []
+    assert list_own_options(first, both) == ["down-after-milliseconds: 5s"]
+    assert list_own_options(patient, both) == ["down-after-milliseconds: 60s"]
     two, three = TWO_ROOMS.spec, parse_design(THREE_ROOMS).spec
-    third = "a third PostgreSQL server (pg3) at a third site (room-c), and no witness"
-    assert describe_differences(two, three) == third
+    third = "a third PostgreSQL server (pg3) at a third site (room-c)"
+    assert list_differences(two, three) == [third, "no host witness"]
     moved = TWO_ROOMS.set("hosts.witness.site", "room-c").spec
-    assert describe_differences(two, moved) == "witness at a third site (room-c)"
+    assert list_differences(two, moved) == ["witness at a third site (room-c)"]
 
 
 def test_the_page_lists_the_same_omissions_as_the_model_cards() -> None:

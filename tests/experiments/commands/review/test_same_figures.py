@@ -70,7 +70,7 @@ def test_every_output_prints_the_same_annual_figures(
     shown = {label: format_with_interval(mean, bounds) for label, mean, bounds in tiles}
     assert shown == {label: expected[label] for label in ("downtime", "lost writes")}
     assert f"two masters for {format_mean(year, 'split_brain_s')} a year" in page
-    assert "Under the profile <b>crashes</b>" in page
+    assert "under <b>crashes</b>" in page
     availability = re.findall(r"availability <b>([\d.]+) %", page)
     assert 1 - float(*availability) / 100 == pytest.approx(1 - year.availability, rel=0.06)
 

@@ -1,0 +1,77 @@
+"""The table of the review page that has a row for each design and profile."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, NamedTuple
+
+from sengu.experiments.api.prices import list_paid_hosts
+from sengu.experiments.commands.review.annual_figures import (
+    HeadlineNumber,
+    build_number,
+    list_headline_numbers,
+    measure,
+)
+from sengu.experiments.commands.review.best_fix import find_deciding_fix
+from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WORST_YEAR, WRITES_LOST
+from sengu.experiments.study.analysis.promise import format_exact_percent
+
+if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.commands.review.review import Review
+    from sengu.models.assembly.design.design import DesignSpec
+
+
+class Row(NamedTuple):
+    """A design under a profile. Each cell has a value, of which less is better, and its text."""
+
+    design: str
+    profile: str
+    cells: list[tuple[float, HeadlineNumber]]
+
+
+def build_rows(review: Review) -> list[Row]:
+    """Return the rows, followed by one for a fix that settles a trade-off."""
+    points = [(*point, review.designs[point[0]].spec, y) for point, y in review.annual.items()]
+    if fix := find_deciding_fix(review):
+        spec = review.changed[fix.remedy.change.settings].spec
+        points.append((fix.name, points[0][1], spec, fix.effect.after))
+    return [Row(point[0], point[1], [*_list_cells(review, *point)]) for point in points]
+
+
+def is_best(rows: list[Row], row: Row, column: int) -> bool:
+    """Return whether a cell prints the least value under its profile, and another cell does not."""
+    cells = [other.cells[column] for other in rows if other.profile == row.profile]
+    known = [(value, number.estimate) for value, number in cells if value < math.inf]
+    return len({text for _, text in known}) > 1 and row.cells[column][1].estimate == min(known)[1]
+
+
+def _list_cells(
+    review: Review, name: str, profile: str, design: DesignSpec, year: YearlyTotal
+) -> Iterator[tuple[float, HeadlineNumber]]:
+    _, downtime, risk, lost = list_headline_numbers(review, year)
+    yield measure(review, year, DOWNTIME), downtime
+    label = "in a bad year (1 in 20)"
+    if year.distribution:
+        bad_year = build_number(label, year.distribution.quantile(0.95), format_seconds)
+        yield measure(review, year, WORST_YEAR), bad_year
+    else:
+        yield math.inf, HeadlineNumber(label, "-")
+    yield measure(review, year, SPLIT_BRAIN_RISK), risk
+    yield measure(review, year, WRITES_LOST), lost
+    if review.plan.slo:
+        label = f"misses the {format_exact_percent(review.plan.slo.share)} SLO"
+        cell = math.inf, HeadlineNumber(label, "-", "not checked")
+        for slo in review.results.slo_results:
+            if (slo.design, slo.profile) == (name, profile):
+                doubt = "undecided: uncertain rates" if slo.to_count else "undecided"
+                status = {"yes": "met", "no": "not met"}.get(slo.answer, doubt)
+                cell = slo.months.share, HeadlineNumber(label, slo.rate, status)
+        yield cell
+    if (prices := review.plan.prices).host or prices.minute:
+        for_hosts = len(list_paid_hosts(design)) * prices.host
+        total = for_hosts + prices.minute * year.mean_of("down_s") / 60
+        part = f"hosts: {prices.format(for_hosts)}" if for_hosts and prices.minute else ""
+        yield total, HeadlineNumber("cost a year", prices.format_cell(total), part)
