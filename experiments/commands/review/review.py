@@ -55,6 +55,7 @@ class DesignReview(NamedTuple):
     findings: Sequence[Finding]
     verdict: DesignVerdict
     chains: Preview
+    safeguards: Sequence[str] = ()
 
 
 class ChangedDesign(NamedTuple):
@@ -173,11 +174,10 @@ def _review_design(
     evaluator = FixEvaluator(design, map, outcomes, profile=profile)
     findings = find_weaknesses(evaluator, outcomes)
     verdict = design_verdict(spec, outcomes, findings)
-    survives = " ".join((verdict.survives, *describe_safeguards(evaluator)))
-    verdict = verdict._replace(survives=survives)
     print_status(f"{name}: {verdict.text}")
     chains = preview(spec, plan.design_arguments[name], study.seed)
-    return DesignReview(spec, outcomes, findings, verdict, chains), evaluator
+    safeguards = [*describe_safeguards(evaluator)]
+    return DesignReview(spec, outcomes, findings, verdict, chains, safeguards), evaluator
 
 
 def _estimate_years(
