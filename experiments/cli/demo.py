@@ -18,7 +18,8 @@ from sengu.experiments.cli.reporting import print_note, stream_output
 
 if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design
-    from sengu.experiments.fmea.findings import Finding
+    from sengu.experiments.fmea.findings import Finding, Remedy
+    from sengu.experiments.results.summary import DesignSummary
 
 DESIGN: Final = """\
 hosts: {a: east, b: west, c: west}
@@ -71,9 +72,6 @@ def demo(
     from sengu.experiments.api.studies import build_execution, derive_exit_status, simulate_designs
     from sengu.experiments.commands.inject.question import inject
     from sengu.experiments.commands.run.answer import Results
-    from sengu.experiments.results.metrics import SPLIT_BRAIN
-    from sengu.experiments.study.analysis.metric_table import render_metrics
-    from sengu.experiments.study.analysis.recommendation import HEADLINE
     from sengu.experiments.study.claiming import claim_directory
     from sengu.experiments.study.spec_json import SPEC
 
@@ -95,23 +93,7 @@ def demo(
         designs = design, Design.of(design, fix.change.settings).named("fixed")
         result, _ = simulate_designs(designs, PROFILE, request, execution, out, force=force)
     Results(result).figure("ccdf").save(out / "downtime.png")
-    metrics = [metric for metric in HEADLINE if metric != SPLIT_BRAIN]
-    names = ["", *(each.name for each in designs)]
-    arguments = f"{quote(str(file))} --profile {PROFILE}"
-    show(
-        [
-            render_metrics(result.figures.summaries, metrics, f"under {PROFILE}", names),
-            f"Why it fails: {finding.title} {finding.cause}",
-            "",
-            f"The fix: {fix.text}",
-            "",
-            f"{out / 'incident.png'} shows that fault, and {out / 'downtime.png'} the bad years.",
-            "Next, edit the design, and run:",
-            f"  sengu {arguments}          # all findings",
-            f"  sengu review {arguments}   # a page to share",
-            f"  sengu incidents {quote(str(out))}",
-        ]
-    )
+    _print_answer(result.figures.summaries, finding, fix, file)
     status = derive_exit_status(result)
     for line in status.why:
         print_note(line)
@@ -130,3 +112,30 @@ def _find_worst(design: Design, workers: int) -> Finding:
     with worker_map(workers, None, short=True) as map_over:
         evaluator = FixEvaluator(design, map_over, outcomes, profile=load_profile(PROFILE)[1])
         return next(complete_findings(find_weaknesses(evaluator, outcomes), evaluator))
+
+
+def _print_answer(
+    summaries: list[DesignSummary], finding: Finding, fix: Remedy, file: Path
+) -> None:
+    """Print the figures without and with the fix, the cause, the fix and the next commands."""
+    from sengu.experiments.results.metrics import SPLIT_BRAIN
+    from sengu.experiments.study.analysis.metric_table import render_metrics
+    from sengu.experiments.study.analysis.recommendation import HEADLINE
+
+    metrics = [metric for metric in HEADLINE if metric != SPLIT_BRAIN]
+    names = ["", *(summary.design for summary in summaries)]
+    out, arguments = file.parent, f"{quote(str(file))} --profile {PROFILE}"
+    show(
+        [
+            render_metrics(summaries, metrics, f"under {PROFILE}", names),
+            f"Why it fails: {finding.title} {finding.cause}",
+            "",
+            f"The fix: {fix.text}",
+            "",
+            f"{out / 'incident.png'} shows that fault, and {out / 'downtime.png'} the bad years.",
+            "Next, edit the design, and run:",
+            f"  sengu {arguments}          # all findings",
+            f"  sengu review {arguments}   # a page to share",
+            f"  sengu incidents {quote(str(out))}",
+        ]
+    )

@@ -40,10 +40,11 @@ def describe_layout(design: DesignSpec) -> str:
 
 
 def list_own_options(design: DesignSpec, others: Iterable[DesignSpec]) -> list[str]:
-    """List the options in which a design differs from others; none if there are too many."""
+    """List the options in which a design differs from others of the same programs, if few."""
     options = {
         f"{name}:{_format_value(new) or (' no' if new is None else ' yes')}": None
         for other in others
+        if _count_by_system(other).keys() == _count_by_system(design).keys()
         for path, name, old, new in _find_changed_options(other, design)
         if len(path) > 1 and not isinstance(old or new, list)
     }

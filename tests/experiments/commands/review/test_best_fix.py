@@ -67,7 +67,7 @@ def test_a_trade_off_is_named_with_both_figures() -> None:
     review.recommendations = {"any": recommend_by_year({f"“{k}”": v for k, v in years.items()})}
     title, ((label, text),) = build_verdict(review)
     assert title == (
-        "A trade-off: “fast” has less downtime (100 s against 5 min a year); "
+        "A trade-off: “fast” has less downtime (1.7 min against 5 min a year); "
         "“safe” has fewer writes lost (50 against 500 a year)"
     )
     assert label == "Ruled out" and text.startswith("“bad”, because “fast” has less downtime (")
