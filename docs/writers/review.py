@@ -21,7 +21,7 @@ sentinel: {shop: [a, b, c]}
 applications: {web: [a, b]}
 """
 
-_SIZE: Final = "1060,1028"
+_SIZE: Final = "1060,1130"
 """The window size in pixels; it shows the page down to its first finding."""
 
 

@@ -46,7 +46,7 @@ def list_own_options(design: DesignSpec, others: Iterable[DesignSpec]) -> list[s
         for other in others
         if _count_by_system(other).keys() == _count_by_system(design).keys()
         for path, name, old, new in _find_changed_options(other, design)
-        if len(path) > 1 and not isinstance(old or new, list)
+        if len(path) > 1 and path[0] != "network" and not isinstance(old or new, list)
     }
     return [*options] if len(options) <= MAX_OPTIONS else []
 

@@ -17,13 +17,16 @@ def test_the_demo_has_the_design_of_the_readme() -> None:
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("few_trials")
-def test_the_demo_fits_one_screen(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_demo_fits_one_screen(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
     """If this fails, the answer would scroll away, or a suggested command would be refused."""
-    assert main(["demo", "--workers", "1", "--out", str(tmp_path)]) == 0
+    monkeypatch.chdir(tmp_path)
+    assert main(["demo", "--workers", "1"]) == 0
     printed = capsys.readouterr().out
     assert re.search(r"(?s)split-brain risk.*original.*fixed.*Why it fails: .*The fix: ", printed)
     assert len(printed.splitlines()) <= 30
     assert {"downtime.png", "incident.png", "demo-design.yaml"} <= {
-        p.name for p in tmp_path.iterdir()
+        p.name for p in demo.OUT.iterdir()
     }
     assert main(shlex.split(printed.splitlines()[-1])[1:]) == 0
