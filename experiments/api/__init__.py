@@ -7,6 +7,7 @@ annual_table.py    an annual estimate as text
 answer.py          base classes of results; annual_results.py: of those with annual figures
 outputs.py         output files and directories, and the overwrite guard
 display.py         tables for a terminal, and as HTML for Jupyter
+hints.py           rewords command-line hints for Python
 markdown.py        escaping and tables for Markdown
 progress.py        progress bars, time estimates and early output
 

@@ -27,4 +27,4 @@ def describe_evidence(design: DesignSpec) -> str:
         for level in Level
         if (programs := [model.program for model in models if model.level is level])
     )
-    return f"Model evidence: {'; '.join(groups)}. See docs/validation.md."
+    return f"Model evidence: {'; '.join(groups)}."

@@ -69,7 +69,7 @@ class FirstLook:
         if everything:
             emit(*faults.table_parts(), CAPACITY)
         search = self._print_chain(everything)
-        emit(describe_evidence(self._design.spec))
+        emit(describe_evidence(self._design.spec) + " See docs/validation.md." * everything)
         review = f"sengu review {join([*self._called, '--profile', self._profile.word])}"
         emit(Verbatim(f"Next: {review}"))
         if everything:

@@ -194,7 +194,7 @@ def _describe_sides(review: Review) -> str:
     sides = [
         (*pair, metric)
         for pair, wins in advice.decisive.items()
-        for metric in (*wins, *advice.possible[pair])
+        for metric in (*wins, *advice.possible.get(pair, ()))
         if pair[0] not in beaten and pair[1] not in beaten
     ] or [(*pair, metric) for pair, wins in advice.decisive.items() for metric in wins]
     leader, _, metric = first = min(sides, key=rank)

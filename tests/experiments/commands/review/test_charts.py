@@ -64,7 +64,7 @@ def test_a_clipped_interval_ends_in_an_arrow() -> None:
     assert [len(series.lines) for series in chart.series] == [3, 2]
 
 
-def test_the_title_rules_out_a_design_that_another_beats() -> None:
+def test_the_verdict_rules_out_a_design_that_another_beats() -> None:
     """If this fails, a trade-off between two designs would hide that the third is worse."""
     a, b, c = "“a”", "“b”", "“c”"
     decisive = {(x, y): () for x in (a, b, c) for y in (a, b, c) if x != y}
@@ -79,11 +79,13 @@ def test_the_title_rules_out_a_design_that_another_beats() -> None:
         recommendations={"any": Recommendation("", "trade-off", "why.", {}, (), decisive)},
         results=SimpleNamespace(slo_results=[], decisions=()),
     )
-    assert verdict.build_verdict(review).title == "Rule out “c”; the others are a trade-off"
-    assert dict(verdict.build_verdict(review).lines) == {
-        "Ruled out": "“c” is worse than “a”. Per year: downtime 50 s against 20 s.",
-        "For availability": "Take “a”. Per year: downtime 20 s against 40 s.",
-        "For data integrity": "Take “b”. Per year: lost writes 2 against 9.",
+    title, lines = verdict.build_verdict(review)
+    assert title == (
+        "A trade-off: “a” has less downtime (20 s against 40 s a year); "
+        "“b” has fewer writes lost (2 against 9 a year)"
+    )
+    assert dict(lines) == {
+        "Ruled out": "“c”, because “a” has less downtime (20 s against 50 s a year)."
     }
 
 
