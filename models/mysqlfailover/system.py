@@ -38,11 +38,12 @@ def propose_tcp_timeouts(design: DesignSpec, system: System) -> Iterator[Propose
         if lower:
             sysctls = " and ".join(f"net.ipv4.{key} to {count}" for key, count in lower.items())
             yield ProposedChange(
-                f"Set {sysctls} on {monitor.host}",
+                # Another change may move the tool, so only the steps name the host.
+                f"Set {sysctls} on the host of mysqlfailover",
                 tuple(
                     f"mysqlfailover.{name}.{key.replace('_', '-')}={lower[key]}" for key in lower
                 ),
-                note=f"these sysctls apply to all connections of {monitor.host}",
+                note="these sysctls apply to all connections of that host",
             )
 
 

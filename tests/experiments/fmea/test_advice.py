@@ -14,6 +14,9 @@ from sengu.experiments.fmea.findings import build_finding, rank_findings
 from sengu.experiments.fmea.remedies import complete_findings, verify_cause
 from sengu.experiments.fmea.screening import list_candidates, select_helpful
 from sengu.experiments.fmea.verdict import design_verdict
+from sengu.models.assembly.instructions import list_steps
+from sengu.models.base.changes import combine
+from sengu.models.mysqlfailover import system as mysqlfailover
 from tests.support.single_faults import HOST_CRASHES, survey, year_with
 
 pytestmark = pytest.mark.usefixtures("few_trials")
@@ -274,3 +277,21 @@ def test_json_has_the_fixes():
     assert (fix["set"], others) == (["sentinel.shop.down-after-milliseconds=5s"], [])
     assert fix["annual"]["before"].keys() == fix["annual"]["after"].keys()
     assert sengu.Design.of(SLOW_SENTINEL, fix["set"]).spec.sentinel == SENTINEL.spec.sentinel
+
+
+def test_a_moved_monitor_gets_its_sysctls_on_the_new_host() -> None:
+    """If this fails, a combined fix would tell operators to tune the host that the tool leaves."""
+    design = sengu.Design.of(
+        {
+            "hosts": ["db1", "db2", "app"],
+            "mysql": {"shop": ["db1", "db2"]},
+            "mysqlfailover": {"monitor": {"host": "db1"}},
+            "applications": {"web": {"instances": ["app"], "stores": ["shop"]}},
+        }
+    )
+    (move,) = mysqlfailover.propose_own_host(design.spec, mysqlfailover.MYSQLFAILOVER)
+    (sysctls,) = mysqlfailover.propose_tcp_timeouts(design.spec, mysqlfailover.MYSQLFAILOVER)
+    both = combine(move, sysctls)
+    assert "db1" not in both.text.partition("net.ipv4")[2] + both.note
+    steps = list_steps(design.spec, sengu.Design.of(design, both.settings).spec)
+    assert any("sysctl.conf on app" in step.text for step in steps)
