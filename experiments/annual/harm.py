@@ -76,7 +76,7 @@ def to_vector(harms: dict[str, float], stores: tuple[str, ...]) -> Floats:
 
 
 class Columns(NamedTuple):
-    """How the harm vectors of a part's smaller design fit into those of the whole design.
+    """The mapping from the harm vectors of a part's smaller design to those of the whole.
 
     Attributes:
         stores: the data stores of the whole design.

@@ -119,7 +119,7 @@ class AnnualEffect(NamedTuple):
         } | {"trade_off": bool(self.losses), "rough": self.is_rough}
 
     def _reduction(self, harm: str) -> float:
-        """Return the paired estimate, which is more precise than the difference of the means."""
+        """Return how much less of a harm a year has with the change."""
         return self.after.reduction(harm, self.before).estimate
 
     def _is_far_worse(self, harm: str) -> bool:

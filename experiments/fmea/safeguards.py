@@ -1,4 +1,4 @@
-"""What a verdict owes to assumed safeguards: the single faults, simulated without each one."""
+"""The effect of assumed safeguards on a verdict: the single faults, simulated without each."""
 
 from __future__ import annotations
 

@@ -60,7 +60,7 @@ _SOURCE_FIELDS: Final = (
 
 
 class Workers(NamedTuple):
-    """How tables are simulated: several at once, or each with its incidents spread over workers."""
+    """The maps that simulate several tables at once, or spread the incidents of each table."""
 
     progress: TaskProgress
     map_tables: MapInOrder = map
