@@ -60,6 +60,7 @@ class Point(NamedTuple):
     position: float
     place: int
     likelihood_ratio: float
+    lasts_s: float
     outcome: Outcome
 
 
@@ -128,7 +129,7 @@ class Cell:
     def explore(self) -> Steps:
         """Simulate the probe and, unless it is harmless, the first sample."""
         injection = select_probe(self.source, self._sequence.nonce(-1))
-        self._probe_quantile = injection.quantile
+        self._probed_s = self._duration_of(injection)
         (self.probe,) = yield from self._simulate({-1: injection})
         if not self.is_harmless:
             yield from self.refine()
@@ -142,10 +143,15 @@ class Cell:
             injections[index], ratio = select_injection(
                 self.source, position, hosts, sequence.nonce(index)
             )
-            places.append((position, index, ratio))
+            places.append((position, index, ratio, self._duration_of(injections[index])))
         outcomes = yield from self._simulate(injections)
         self.points += (Point(*place, out) for place, out in zip(places, outcomes, strict=True))
         self.points.sort(key=lambda point: point.position)
+
+    def _duration_of(self, injection: Injection) -> float:
+        """Return how long a fault lasts, in seconds; 0 if that is constant."""
+        duration, quantile = self.source.duration, injection.quantile
+        return 0.0 if duration is None or quantile is None else duration.value_at(quantile)
 
     def _simulate(
         self, injections: dict[int, Injection]
@@ -177,12 +183,26 @@ class Cell:
         """The mean time from the fault until the world is at rest; a guess without a sample."""
         if self.points:
             return float(self.weights @ [point.outcome.duration_s for point in self.points])
-        duration, probed_s = self.source.duration, self.probe.duration_s
-        if duration is None or self._probe_quantile is None:
-            return probed_s
+        duration, rested_s = self.source.duration, self.probe.duration_s
+        if duration is None:
+            return rested_s
         # Timers that a long fault leaves running are not started by one that is over at once.
-        settling_s = max(0.0, probed_s - duration.value_at(self._probe_quantile))
-        return min(probed_s, duration.mean_s + min(settling_s, 10 * duration.mean_s))
+        settling_s = max(0.0, rested_s - self._probed_s)
+        return min(rested_s, duration.mean_s + min(settling_s, 10 * duration.mean_s))
+
+    @property
+    def duration_error(self) -> Floats:
+        """The error of the mean harm if that is proportional to the duration, as in the probe.
+
+        The variance of a small sample can miss it: two similar durations look like a constant harm.
+        """
+        duration = self.source.duration
+        if duration is None or self.moves_only or not (self.points and self._probed_s):
+            return np.zeros_like(self.probe.harm)
+        sampled_s = float(self.weights @ [point.lasts_s for point in self.points])
+        return (
+            self.probe.harm * (sampled_s - duration.mean_s) / max(self._probed_s, duration.mean_s)
+        )
 
     @property
     def refinement_cost(self) -> int:

@@ -258,6 +258,7 @@ class Integration:
         shifts = model.gradient @ model.state_rewards()[:, _TARGETED]
         for cell, sample in zip(self._cells(), model.table.cells, strict=True):
             variances = _cell_variances(model, sample, shifts[sample.state])
+            variances += (model.frequency_of(sample) * cell.duration_error[_TARGETED]) ** 2
             yield _Candidate(variances, cell.refinement_cost, cell.refine)
         if (overlaps := self._overlaps) is not None:
             pairs = slice(-overlaps.size, None)

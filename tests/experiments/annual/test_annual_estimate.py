@@ -52,6 +52,14 @@ def test_a_rare_fault_with_a_heavy_tail_is_integrated(seed: int) -> None:
     assert interval.high > exact_s
 
 
+@pytest.mark.parametrize("seed", range(8))
+def test_equal_durations_in_a_small_sample_do_not_pass_for_a_constant_harm(seed: int) -> None:
+    """Two partitions of the longest duration would give twice the downtime, as an exact figure."""
+    lasts = {"law": "empirical", "values": ["1min", "2min", "3min", "30min", "30min"]}
+    year = estimate(ALONE, profile(cut=fault("cut", "site-paths", "1y", lasts)), seed)
+    assert year.mean_of("down_s") == pytest.approx(66 * 60 / 5, rel=0.1)
+
+
 def test_a_master_that_never_fails_back_matches_the_exact_chain() -> None:
     """Every year would count as the first, in which the master is still where the file puts it."""
     year = estimate(ONE_WAY, profile(crash=fault("down", ["a", "b"], "2y", "2h")))
