@@ -148,7 +148,7 @@ class Walk:
             for source, share in kept.values()
         ]
         times, uniforms = np.concatenate([np.zeros((2, 0)), *arrivals], axis=1)
-        order = np.argsort(times, kind="stable")
+        order = np.argsort(times)  # No ties: times are random, or those of separate windows.
         counts = np.array([draws.shape[1] for draws in arrivals], np.int64)
         numbers = np.repeat(representatives[[*kept]], counts)
         self._faults = times[order], numbers[order], uniforms[order]
