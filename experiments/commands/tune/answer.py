@@ -29,7 +29,6 @@ from sengu.experiments.commands.tune.choices import (
     CURRENT,
     UnreachableRate,
     estimate_unreachable_rate,
-    remeasure_close_candidates,
     select_choices,
 )
 from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measured
@@ -117,8 +116,7 @@ def tune_timeouts(
         (baseline,) = evaluator.measure([current_values])
         emit(describe_baseline(baseline, choose_master_term(design.spec)))
         goal = Goal(baseline, bounds)
-        best, candidates = search_timeouts(evaluator, timeouts, goal)
-        tried = remeasure_close_candidates(evaluator, best, candidates)
+        best, tried = search_timeouts(evaluator, timeouts, goal)
         choices = select_choices(evaluator, best, tried)
         unreachable_rate = estimate_unreachable_rate(design.spec, evaluator, choices, goal)
     causes = [unreachable_rate.cause] if unreachable_rate else []

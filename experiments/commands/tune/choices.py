@@ -43,21 +43,6 @@ class UnreachableRate(NamedTuple):
     cause: str = ""
 
 
-def remeasure_close_candidates(
-    evaluator: CandidateEvaluator, best: Measured, candidates: Sequence[Measured]
-) -> list[Measured]:
-    """Return the candidates, re-measuring close rivals of ``best`` with a full sample."""
-
-    def is_rival(candidate: Measured) -> bool:
-        fewer = candidate.mean_of("needless_failovers") <= best.mean_of("needless_failovers")
-        return fewer and candidate.wait_s <= best.wait_s
-
-    return [
-        evaluator.measure([candidate.values])[0] if is_rival(candidate) else candidate
-        for candidate in candidates
-    ]
-
-
 def select_choices(
     evaluator: CandidateEvaluator, best: Measured, candidates: Sequence[Measured]
 ) -> dict[str, Measured]:
@@ -78,7 +63,8 @@ def select_choices(
     ]
     calmest = min(calm, key=sort_key, default=best)
     chosen = {CURRENT: evaluator.current_values, BEST: best.values}
-    if fastest.wait_s < _FASTER_SHARE * best.wait_s:
+    limit_s = _FASTER_SHARE * best.wait_s
+    if fastest.wait_s < limit_s and evaluator.measure([fastest.values])[0].wait_s < limit_s:
         chosen[FASTEST] = fastest.values
     chosen[CALMEST] = calmest.values
     choices: dict[str, Measured] = {}

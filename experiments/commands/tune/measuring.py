@@ -147,7 +147,10 @@ class CandidateEvaluator:
         ]
         measure_task = partial(_measure_candidate, self._profile, self.sensitive, self._seed)
         constant = {source.name for source in self.sources if source not in self.sensitive}
-        for task, result in zip(new, self._map_over(measure_task, work), strict=True):
+        # The workers share the candidates, or the incidents and trials of a single one.
+        spread = map(partial(measure_task, map_over=self._map_over), work)
+        results = self._map_over(measure_task, work) if len(work) > 1 else spread
+        for task, result in zip(new, results, strict=True):
             baseline = self._results.get((self.current_values, task[1]), result)
             copied = (fault for fault in baseline.faults if fault.name in constant)
             own = (fault for fault in result.faults if fault.name not in constant)
@@ -175,9 +178,10 @@ def _measure_candidate(
     sources: list[IncidentSource],
     seed: int,
     task: tuple[DesignSpec, Values, bool],
+    map_over: MapOver = map,
 ) -> Measured:
     design, values, rough = task
-    year = estimate_year(design, profile, seed, rough=rough, sources=sources)
+    year = estimate_year(design, profile, seed, rough=rough, sources=sources, map_over=map_over)
     trials = range(_ROUGH_TRIALS if rough else _TRIALS)
-    waits_s = tuple(measure_wait_s(design, profile, seed, trial) for trial in trials)
+    waits_s = tuple(map_over(partial(measure_wait_s, design, profile, seed), trials))
     return Measured(values=values, waits_s=waits_s, **vars(year))

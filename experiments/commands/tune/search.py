@@ -1,9 +1,9 @@
 """Coordinate search from the current timeouts to the best ones.
 
-One timeout is varied at a time, and its best value is kept if it is significantly better. The
-first round tries widely spaced values. Later rounds try the neighbours of the best value, until
-nothing changes. If a program rejects a combination, the program's other timeouts are adjusted as
-little as possible.
+One timeout is varied at a time. Its values are screened with a small sample, and the best one is
+kept if a full sample confirms a gain. The first round tries widely spaced values. Later rounds try
+the neighbours of the best value, until nothing changes. If a program rejects a combination, the
+program's other timeouts are adjusted as little as possible.
 """
 
 from __future__ import annotations
@@ -65,6 +65,11 @@ class Goal:
             candidate.waits_s
         ) if self.at_most else candidate.trouble_s()
 
+    def is_promising(self, candidate: Measured, other: Measured, min_gain_s: float) -> bool:
+        """Return whether two screenings justify a full measurement of the candidate."""
+        (excess, harm_s), (other_excess, other_s) = map(self.sort_key, (candidate, other))
+        return excess < other_excess or other_s - harm_s > min_gain_s
+
     def is_better(self, candidate: Measured, other: Measured) -> bool:
         """Return whether a candidate beats another by a significant and worthwhile margin."""
         if self.excess(candidate) != self.excess(other):
@@ -107,8 +112,9 @@ def search_timeouts(
             moves = [*_list_valid_moves(evaluator, timeouts, best.values, index, wanted)]
             results = evaluator.measure(moves, screening=True)
             screened |= {result.values: result for result in results}
-            front_runner = min([screened[best.values], *results], key=goal.sort_key)
-            if front_runner.values != best.values:
+            incumbent = screened[best.values]
+            front_runner = min([incumbent, *results], key=goal.sort_key)
+            if goal.is_promising(front_runner, incumbent, _find_min_gain_s(goal, start, best)):
                 (front_runner,) = evaluator.measure([front_runner.values])
                 best = front_runner if goal.is_better(front_runner, best) else best
         if number and best is previous_best:
@@ -116,12 +122,16 @@ def search_timeouts(
     return _revert_minor_changes(evaluator, goal, start, best), [*screened.values()]
 
 
+def _find_min_gain_s(goal: Goal, start: Measured, best: Measured) -> float:
+    """Return the smallest gain that is worth a further change, given the gain so far."""
+    return max(MIN_GAIN_S, _MIN_GAIN_SHARE * (goal.sort_key(start)[1] - goal.sort_key(best)[1]))
+
+
 def _revert_minor_changes(
     evaluator: CandidateEvaluator, goal: Goal, start: Measured, best: Measured
 ) -> Measured:
     """Revert the changes that contribute little to the gain."""
-    gain_s = goal.sort_key(start)[1] - goal.sort_key(best)[1]
-    threshold_s = max(MIN_GAIN_S, _MIN_GAIN_SHARE * gain_s)
+    threshold_s = _find_min_gain_s(goal, start, best)
     for index, value in enumerate(start.values):
         reverted_values = (*best.values[:index], value, *best.values[index + 1 :])
         if reverted_values != best.values and evaluator.accepts(reverted_values):
