@@ -170,13 +170,17 @@ class FixEvaluator:
         rough: bool,
         on_finished: Callable[[int], object] = lambda estimates: None,
     ) -> list[YearlyTotal]:
-        """Return the annual estimates of some designs; each is simulated only once."""
+        """Return the annual estimates of some designs; each is simulated only once.
+
+        The workers share the designs, or the incidents of a single one.
+        """
         keys = [design.model_dump_json() for design in designs]
         jobs = dict(zip(keys, designs, strict=True))
         new = [job for job in jobs.items() if (job[0], rough) not in self._years]
         on_finished(len(keys) - len(new))
         estimate = partial(_estimate, self.profile, self.seeds.start, rough)
-        for key, year in self.map_over(estimate, new):
+        spread = map(partial(estimate, map_over=self.map_over), new)
+        for key, year in self.map_over(estimate, new) if len(new) > 1 else spread:
             self._years[key, rough] = year
             on_finished(1)
         return [self._years[key, rough] for key in keys]
@@ -354,11 +358,15 @@ class FixEvaluator:
 
 
 def _estimate(
-    profile: ProfileSpec, seed: int, rough: bool, job: tuple[str, DesignSpec]
+    profile: ProfileSpec,
+    seed: int,
+    rough: bool,
+    job: tuple[str, DesignSpec],
+    map_over: MapInOrder = map,
 ) -> tuple[str, YearlyTotal]:
     """Return an annual estimate with its key, since workers may finish in any order."""
     key, design = job
-    return key, estimate_year(design, profile, seed, rough=rough)
+    return key, estimate_year(design, profile, seed, rough=rough, map_over=map_over)
 
 
 def _propose_restorers(design: DesignSpec, hosts: Sequence[str]) -> Iterator[ProposedChange]:
