@@ -291,6 +291,9 @@ def _describe_levels(effect: Effect) -> str:
         for value in (effect.before, effect.after)
     )
     per_year = " a year" * metric.number.endswith("_per_year")
+    if before == after:
+        change = metric.format(abs(effect.after.estimate - effect.before.estimate))
+        return f"by {change}{' points' * (metric == SPLIT_BRAIN_RISK)}{per_year}"
     if not effect.after.estimate:
         return f"from {before}{per_year} to {after}"
     return f"from {before} to {after}{per_year}"

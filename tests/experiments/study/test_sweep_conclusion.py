@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from types import SimpleNamespace
 from typing import Any
 
 import numpy as np
@@ -16,6 +17,7 @@ from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.analysis.sweep_conclusion import (
+    _describe_levels,
     conclude,
     format_conclusion_title,
 )
@@ -62,6 +64,13 @@ def test_a_trade_off_names_both_sides() -> None:
         "From x=1 to 3, split brain falls from 15 min to 1.7 min a year, but downtime rises from "
         "10 min to 30 min a year."
     )
+
+
+def test_levels_that_round_alike_are_given_as_a_change() -> None:
+    """If this fails, a conclusion says that downtime rises from 16 min to 16 min."""
+    before, after = (mean([level - 0.1, level + 0.1] * 20) for level in (15.6, 16.4))
+    effect = SimpleNamespace(metric=DOWNTIME, before=before, after=after)
+    assert _describe_levels(effect) == "by 48 s a year"
 
 
 def test_a_minimum_in_the_middle_is_found() -> None:
