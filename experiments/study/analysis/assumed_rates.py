@@ -199,7 +199,8 @@ def _describe_sites(guess: SiteKindGuess, name: str, profile: ProfileSpec) -> st
     if design_kind == profile_kind and (guess.is_stated or guess.kind != "zones"):
         zones = KINDS["zones"]
         zones_hint = f" For {zones.words}: --profile {zones.profile}." * guess.is_assumed
-        return f"{rates}, because {guess.why}.{zones_hint}"
+        # The user may have named the profile, so the guess is not given as the reason.
+        return f"{rates}; {guess.why}.{zones_hint}"
     if guess.is_stated:
         actual = f"Your sites are {design_kind.words}, because {guess.why}"
         return f"{rates}. {actual}: --profile {design_kind.profile}."
