@@ -22,7 +22,7 @@ from sengu.models.script.code import available_files, format_script_args
 if TYPE_CHECKING:
     from rich.table import Table
 
-HEADS: Final = ("down", "2 masters", "writes lost", "service returns")
+HEADS: Final = ("down (RTO)", "2 masters", "writes lost (RPO)", "service returns")
 
 UNPROTECTED: Final = (
     "Unprotected: there is no failover for the next failure until an operator acts."
