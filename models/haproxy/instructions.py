@@ -14,6 +14,7 @@ from sengu.models.base.instructions import (
 )
 
 _CHECK: Final = ("check", "uri", "expect")
+_LOGIN: Final = (r"tcp-check send AUTH\ PASSWORD\r\n", "tcp-check expect string +OK")
 
 
 class _HaproxyRenderer(Renderer):
@@ -43,10 +44,8 @@ class _HaproxyRenderer(Renderer):
             own = {path: value for path, value in listens.items() if path[1] == listen}
             check, server = change._replace(values=own).split(*_CHECK)
             if check:
-                section = change.new.listen[listen]
-                lines = _format_check(section, is_galera=section.of in change.design.galera)
                 text = f"in place of the check's options in the section {listen} {then}"
-                yield Step(text, lines, self.file) if lines else Step(f"use no option {text}")
+                yield from self._write_check(change.new.listen[listen], change.design, text)
             if server.values:
                 text = (
                     f"above the servers, whose own values must go, in the section {listen} {then}"
@@ -54,14 +53,27 @@ class _HaproxyRenderer(Renderer):
                 words = " ".join(self.format_lines(server))
                 yield Step(text, (f"default-server {words}",), self.file)
 
+    def _write_check(self, section: Any, design: Any, text: str) -> Iterator[Step]:
+        if section.check == "tcp-check":
+            yield Step(text, format_role_check(section.expect), self.file)
+            yield Step(f"if Redis has a password, first: {', then '.join(_LOGIN)}")
+        elif section.check == "httpchk":
+            # The usual ports of Patroni's REST API, and of clustercheck.
+            number = 8008 if section.of in design.patroni else 9200
+            port = [f"default-server port {number}"] * (section.of in design.stores)
+            if port and section.of not in {*design.patroni, *design.galera}:
+                yield Step(f"serve {section.uri} on each server's port 9200: 200 if it is writable")
+            yield Step(text, (f"option httpchk GET {section.uri}", *port), self.file)
+        elif section.check == "connect":
+            yield Step(f"use no option {text}")
+        else:
+            raise MissingTextError(section.check)
 
-def _format_check(section: Any, *, is_galera: bool) -> tuple[str, ...]:
-    if section.check == "httpchk":
-        port = ["default-server port 9200"] * is_galera  # that of clustercheck
-        return (f"option httpchk GET {section.uri}", *port)
-    if section.check != "connect":
-        raise MissingTextError(section.check)
-    return ()
+
+def format_role_check(role: str = "role:master", *, logs_in: bool = False) -> tuple[str, ...]:
+    """Return the lines of a check that asks Redis for its role."""
+    question = r"tcp-check send info\ replication\r\n", f"tcp-check expect string {role}"
+    return ("option tcp-check", *_LOGIN * logs_in, *question)
 
 
 RENDERER: Final = _HaproxyRenderer()

@@ -11,6 +11,7 @@ from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.base.files.values import TimeSetting, format_seconds, read_int, time_setting
 from sengu.models.haproxy.backends import Backend, ServerLine
 from sengu.models.haproxy.config import backends
+from sengu.models.haproxy.instructions import format_role_check
 from sengu.models.haproxy.system import check_connect_timeout
 from sengu.models.patroni.config import PATRONI_FILES, rest_api_ports, timer
 from sengu.models.redis.config import REDIS_FILES, is_multi_master
@@ -157,13 +158,8 @@ def _suggest_leader_check(deployment: Deployment, backend: Backend) -> str:
         return "option httpchk OPTIONS /primary"
     passwords = [config.root.last("requirepass") for config in deployment.of(REDIS_FILES)]
     needs_auth = any(line is not None and line.value for line in passwords)
-    return f"option tcp-check, {_LOGIN if needs_auth else ''}{_ROLE_CHECK}"
-
-
-_LOGIN: Final = r"tcp-check send AUTH\ PASSWORD\r\n, tcp-check expect string +OK, "
-_ROLE_CHECK: Final = (
-    r"tcp-check send info\ replication\r\n, and tcp-check expect string role:master"
-)
+    *lines, last = format_role_check(logs_in=needs_auth)
+    return f"{', '.join(lines)}, and {last}"
 
 
 def _server_options(deployment: Deployment, backend: Backend, *, leader_only: bool = True) -> str:

@@ -44,15 +44,30 @@ def propose_session_shutdown(design: DesignSpec, system: System) -> Iterator[Pro
                 )
 
 
-def propose_clustercheck(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose clustercheck for Galera: a node accepts logins even when it refuses queries."""
+def propose_writer_check(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose a check that only writable servers pass, for a store whose checks pass on all.
+
+    A replica answers PING, and a Galera node accepts logins even when it refuses queries.
+    """
     for name, proxy in design.haproxy.items():
+        asked = {section.of for section in proxy.listen.values() if section.question}
         for listen, section in proxy.listen.items():
-            if section.of in design.galera and section.check != "httpchk":
-                path = f"haproxy.{name}.listen.{listen}"
-                settings = (f"{path}.check=httpchk", f"{path}.uri=/")
+            if section.of in asked or section.of not in design.stores:
+                continue
+            if section.of in design.galera:
                 text = f"Use clustercheck in HAProxy {listen} (option httpchk, port 9200)"
-                yield ProposedChange(text, settings)
+                options = ["check=httpchk", "uri=/"]
+            else:
+                text = f"Let only the master pass the check of HAProxy {listen}"
+                uri = "/primary" if section.of in design.patroni else "/master"
+                options = ["check=httpchk", f"uri={uri}"]
+                if section.of in design.redis:
+                    options = ["check=tcp-check", "expect=role:master"]
+                if section.on_marked_down is None:
+                    text += ", and close the sessions of a server that fails it"
+                    options.append("on-marked-down=shutdown-sessions")
+            path = f"haproxy.{name}.listen.{listen}"
+            yield ProposedChange(text, tuple(f"{path}.{option}" for option in options))
 
 
 HAPROXY: Final = System(
@@ -98,7 +113,7 @@ HAPROXY: Final = System(
     marks={"UP": _label_server_state, "DOWN": _label_server_state},
     log=HAPROXY_LOG,
     changes=(
-        propose_clustercheck,
+        propose_writer_check,
         propose_session_shutdown,
         propose_local_proxies,
         propose_supervisor,

@@ -15,6 +15,7 @@ from sengu.models.base.fencing.instructions import (
     describe_script,
     list_new_actions,
 )
+from sengu.models.base.fencing.names import POWER_OFF
 from sengu.models.base.instructions import (
     BlockChange,
     Path,
@@ -103,9 +104,13 @@ def _describe_scripts(change: BlockChange) -> Iterator[Step]:
             f"reply in {spec.fencing.timeout / 1e9:g} s. It must find the master itself: 1.6.5 "
             "passes UNKNOWN until the first failover, and a script that trusts that fails over"
         )
-    if spec.survives_scripts and (on_failure := change.values.get(("fencing", "on-failure"))):
-        verb = "must" if on_failure == "abort" else "must not"
-        yield Step(f"1.6.5 ignores exit codes: if fencing fails, the script {verb} kill the tool")
+    is_fencing = POWER_OFF in list_new_actions(change, "exec-before")
+    if is_fencing or any(path[0] == "fencing" for path in change.values):
+        # Source: ``run_script``, whose error the failover of 1.6.5 catches and logs.
+        tool = "1.6.5" if spec.survives_scripts else "without --script-threshold, the tool"
+        remedy = "the hook must kill the tool" if spec.aborts_unfenced else "it still promotes"
+        if spec.survives_scripts or not spec.aborts_unfenced:
+            yield Step(f"{tool} ignores the hook's exit code: if fencing fails, {remedy}")
 
 
 RENDERER: Final = _MysqlFailoverRenderer()

@@ -123,6 +123,9 @@ DEPLOYMENTS: Final[Mapping[str, Files]] = {
     "postgresql": Files({"postgresql.conf": f"hot_standby = on\nprimary_conninfo = 'host={A}'\n"}),
     "cloudnative-pg": Files({"cluster.yaml": _CLUSTER}),
     "haproxy": Files({**_PATRONI, **_HAPROXY}),
+    "redis-haproxy": Files(
+        {**_REDIS, "haproxy.cfg": proxy_file("option redis-check", "check", 6379)}
+    ),
     "keepalived": Files({**_PATRONI, **_HAPROXY, **_keepalived()}),
     "keepalived-script": Files(
         {**_PATRONI, **_HAPROXY, **_keepalived(_SCRIPT, "track_script { haproxy }")}
