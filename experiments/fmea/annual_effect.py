@@ -97,15 +97,19 @@ class AnnualEffect(NamedTuple):
         return not self.gains or any(map(self._is_far_worse, losses))
 
     @property
-    def text(self) -> str:
-        """Any gains and losses as a sentence: with both figures, or the change if rough."""
+    def balance(self) -> str:
+        """Any gains and losses as a clause: with both figures, or the change if rough."""
         gains, losses = self._describe(self.gains, "falls"), self._describe(self.losses, "rises")
         if "long_split_brains" in self.losses:
             risks = (format_percent(year.risk().estimate) for year in (self.before, self.after))
             losses = losses or "the split-brain risk rises from {} to {}".format(*risks)
-        if not self.losses:
-            return gains and f"Per year, {gains}."
-        return f"A trade-off: per year, {', but '.join(filter(None, (gains, losses)))}."
+        return ", but ".join(filter(None, (gains, losses)))
+
+    @property
+    def text(self) -> str:
+        """The `balance` as a sentence; empty if nothing changes."""
+        lead = "A trade-off: per" if self.losses else "Per"
+        return self.balance and f"{lead} year, {self.balance}."
 
     def to_json(self) -> dict[str, object]:
         """Convert to JSON data: the means a year, in seconds or writes."""

@@ -82,6 +82,15 @@ class Remedy(NamedTuple):
         return summarise_costs(self.change, self.regressions)
 
     @property
+    def rejection(self) -> str:
+        """The change and the objection to it as a clause, with what gets worse."""
+        text = f"“{self.change.text}”, {OBJECTIONS[self.objection]}"
+        if self.objection == "harmful" and self.annual:
+            text += f": {self.annual.balance}"
+        has_cost = self.objection in ("harmful", "moved") and self.cost
+        return f"{text}. Cost: {self.cost}" if has_cost else text
+
+    @property
     def text(self) -> str:
         """The change, its result, what remains and its costs, as sentences."""
         sentences = (
@@ -167,8 +176,7 @@ class Finding(NamedTuple):
         if self.inherent:
             return f"None is needed: {self.inherent}."
         if self.rejected:
-            best, objection = self.rejected.change.text, OBJECTIONS[self.rejected.objection]
-            return f"None is worth making. The best change, “{best}”, {objection}."
+            return f"None is worth making. The best change, {self.rejected.rejection}."
         is_hang = self.harm == "outage" and self.outcome.fault.startswith("hang ")
         return NO_FIX + f" {HANG_ADVICE}" * (is_hang and "@" in self.outcome.fault)
 
@@ -348,7 +356,7 @@ def _explain_inherent(finding: Finding) -> str:
     if finding.per_year and not finding.is_rare:
         return ""
     if finding.is_client_partition:
-        return "with one master, a partition separates some clients from it"
+        return "only one side of a partition can accept writes"
     if outcome.unserved.hosts == (outcome.fault.partition("@")[2],):
         return "an instance depends on the programs on its own host"
     return "the failover manager has no check for this fault" * (kinds == {"undetected"})

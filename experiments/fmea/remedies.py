@@ -18,7 +18,6 @@ from sengu.experiments.fmea.candidates import (
 )
 from sengu.experiments.fmea.changes import MANY_WRITES
 from sengu.experiments.fmea.clauses import (
-    build_clause,
     describe_effect,
     describe_fault,
     describe_outage,
@@ -41,7 +40,6 @@ from sengu.experiments.fmea.findings import (
     weaknesses_of,
 )
 from sengu.experiments.fmea.placements import (
-    INITIAL,
     PLACEMENT_FAULTS,
     host_signature,
     reached_placements,
@@ -52,6 +50,8 @@ from sengu.experiments.fmea.screening import (
     addresses_cause,
     is_reduced,
     list_candidates,
+    list_moves,
+    list_regressions,
     propose_completions,
     propose_fencing,
     propose_pairs,
@@ -201,7 +201,9 @@ def find_remedy(
     best = best or contest.enter(propose_pairs(finding, evaluator, singles, preferred))
     if best and contest.demerits[best].is_partial:
         best = contest.enter(propose_completions(finding, evaluator, best.change, singles))
-    fenced = best and contest.enter(propose_fencing(best.change, _new_splits(best)[:1], evaluator))
+    for risky in dict.fromkeys(filter(None, (best, contest.find_best_if_fenced()))):
+        contest.enter(propose_fencing(risky.change, _new_splits(risky)[:1], evaluator))
+    fenced = next(iter(contest.rank()), None)
     first = best if fenced and _new_splits(fenced) else fenced
     rejected = []
     for remedy in map(contest.judge, sorted(contest.rank(), key=lambda remedy: remedy != first)):
@@ -281,6 +283,10 @@ class _Contest:
         tied.sort(key=lambda remedy: max(0.0, gains_s[remedy]) < limit_s)
         return [*tied, *ranked[len(tied) :]]
 
+    def find_best_if_fenced(self) -> Remedy | None:
+        """Return the remedy that would be the best if it had no serious cost."""
+        return min(self.demerits, key=lambda remedy: self.demerits[remedy][1:], default=None)
+
     def judge(self, remedy: Remedy) -> Remedy:
         """Add the annual effect to a remedy, and the objection to it if there is one.
 
@@ -310,31 +316,17 @@ class _Contest:
             cost.annual_s for cost in remedy.regressions if cost.harm == finding.harm
         )
 
-    def _moves_weakness(self, remedy: Remedy) -> bool:
-        """Return whether the finding's kind of fault now does as much harm on another target."""
-        finding = self._finding
-        scenario = Scenario(remedy.change.settings, finding.placement)
-        changed = self._evaluator.build(scenario)
-        assert changed is not None
-        kind = build_clause(finding.outcome.fault, self._evaluator.design.spec).template
-        faults = [
-            cost.fault
-            for cost in remedy.regressions
-            if cost.harm == finding.harm and build_clause(cost.fault, changed).template == kind
-        ]
-        after = self._evaluator.replay(scenario, faults).values()
-        return not all(is_reduced(finding.outcome, outcome, finding.harm) for outcome in after)
-
     def is_flawless(self, remedy: Remedy) -> bool:
-        """Return whether a remedy helps against all faults of the finding, at no serious cost."""
-        return not (self.demerits[remedy].has_serious_cost or remedy.remains)
+        """Return whether a remedy ends the harm of all the finding's faults, at no serious cost."""
+        demerits = self.demerits[remedy]
+        return not (demerits.has_serious_cost or demerits.outage_still_lasts or remedy.remains)
 
     def _evaluate(self, change: ProposedChange) -> Remedy | None:
         """Record a remedy, unless it has a serious cost and the harm is minor or still lasts."""
         finding = self._finding
         remedy, after = _evaluate(finding, change, self._evaluator)
-        if self._moves_weakness(remedy):
-            self.moves.append(remedy._replace(objection="moved"))
+        if moves := list_moves(finding, self._evaluator, change):
+            self.moves.append(remedy._replace(regressions=moves, objection="moved"))
             return None
         costs = [regression for regression in remedy.regressions if regression.is_serious]
         is_worse = is_serious(finding.outcome, after)
@@ -386,18 +378,11 @@ def _evaluate(
         and finding.harm in weaknesses_of(after)
         and not is_reduced(others[name], after, finding.harm)
     )
-    regressions = {
-        regression.fault: regression
-        for placement in dict.fromkeys((INITIAL, finding.placement))
-        for regression in evaluator.regressions(change, placement)
-        # The result already describes the finding's own fault.
-        if (regression.fault, placement) != (fault, finding.placement)
-    }
     remedy = Remedy(
         change,
         _describe_result(finding, outcomes[fault]),
         next(remaining, ""),
-        tuple(sorted(regressions.values(), key=lambda regression: regression.priority)),
+        list_regressions(finding, evaluator, change),
         steps=evaluator.list_steps(change),
     )
     return remedy, outcomes[fault]

@@ -16,16 +16,16 @@ from sengu.experiments.fmea.candidates import (
     select_involved,
 )
 from sengu.experiments.fmea.changes import MANY_WRITES
+from sengu.experiments.fmea.clauses import build_clause
 from sengu.experiments.fmea.evaluator import (
     FixEvaluator,
+    Regression,
     Scenario,
     loses_far_more,
     worsened_harm,
 )
-from sengu.experiments.fmea.findings import (
-    FEW_WRITES,
-    Finding,
-)
+from sengu.experiments.fmea.findings import FEW_WRITES, Finding
+from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.wording import PERSON, fault_row
 from sengu.models.base.changes import combine
 
@@ -94,6 +94,37 @@ def list_candidates(finding: Finding, design: DesignSpec) -> list[ProposedChange
         for change in select_involved(design, changes, finding.stores)
         if not change.struck or affects(targets, change.struck)
     ][:MAX_SCREENED]
+
+
+def list_regressions(
+    finding: Finding, evaluator: FixEvaluator, change: ProposedChange
+) -> tuple[Regression, ...]:
+    """Return the other faults that a change against a finding makes worse, the worst first."""
+    regressions = {
+        regression.fault: regression
+        for placement in dict.fromkeys((INITIAL, finding.placement))
+        for regression in evaluator.regressions(change, placement)
+        if (regression.fault, placement) != (finding.outcome.fault, finding.placement)
+    }
+    return tuple(sorted(regressions.values(), key=lambda regression: regression.priority))
+
+
+def list_moves(
+    finding: Finding, evaluator: FixEvaluator, change: ProposedChange
+) -> tuple[Regression, ...]:
+    """Return the faults of a finding's kind to which a change only moves its harm."""
+    scenario, before = Scenario(change.settings, finding.placement), finding.outcome
+    changed, own = evaluator.build(scenario), evaluator.replay(scenario, [before.fault]).values()
+    if changed is None or not any(is_reduced(before, after, finding.harm) for after in own):
+        return ()
+    kind = build_clause(before.fault, evaluator.design.spec).template
+    costs = {
+        cost.fault: cost
+        for cost in list_regressions(finding, evaluator, change)
+        if cost.harm == finding.harm and build_clause(cost.fault, changed).template == kind
+    }
+    after = evaluator.replay(scenario, costs)
+    return tuple(costs[name] for name in after if not is_reduced(before, after[name], finding.harm))
 
 
 def select_helpful(

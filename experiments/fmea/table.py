@@ -14,7 +14,7 @@ from sengu.experiments.fmea.survey import FaultOutcome, sort_worst_first
 from sengu.experiments.fmea.wording import FaultRow, fault_row
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.wrapping import fill
-from sengu.experiments.spec.phrases import pluralise
+from sengu.experiments.spec.phrases import lowercase_first, pluralise
 from sengu.models.assembly.instructions import format_steps
 from sengu.models.base.instructions import Step
 from sengu.models.script.code import available_files, format_script_args
@@ -78,9 +78,7 @@ def format_other_findings(findings: Sequence[Finding]) -> Iterator[str]:
     """Yield a line that counts the findings that are not shown, and names their split brains."""
     if others := findings[SHOWN:]:
         splits = [
-            f"{finding.when[:1].lower()}{finding.when[1:]}"
-            for finding in others
-            if finding.harm == "split brain"
+            lowercase_first(finding.when) for finding in others if finding.harm == "split brain"
         ]
         text = f"{pluralise(len(others), 'more finding')} (--all)"
         yield _wrap_item(f"{text}; split brain also {'; '.join(splits)}." if splits else f"{text}.")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -10,7 +11,7 @@ from sengu.experiments.fmea.findings import FEW_WRITES, build_finding, omit_rare
 from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.wording import NO_HARM, FaultRow, fault_row
 from sengu.experiments.results.formatting import short_number
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.spec.phrases import join_words, lowercase_first
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.findings import Finding
@@ -61,20 +62,23 @@ def _describe_survival(
 ) -> str:
     """Describe the losses that a design survives, as a predicate."""
     rows = {target: fault_row(outcome) for target, outcome in losses.items()}
-    always = {
-        target: f"{target} (split brain)" if row.worst.is_brief else target
-        for target, row in rows.items()
-        if row.is_lasting
-    }
     after_failover = {
         outcome.fault.removeprefix("down ")
         for finding in findings
         if finding.placement != INITIAL and finding.is_lasting
         for outcome in (finding.outcome, *finding.others)
     }
+    # The table omits a site with one host, since its loss is that of the host.
+    sizes = Counter(host.site for host in design.hosts.values())
+    lone = {host.site: name for name, host in design.hosts.items() if sizes[host.site] == 1}
+    always = {
+        target: f"{target} (split brain)" if row.worst.is_brief else target
+        for target in (*design.hosts, *design.sites)
+        if (row := rows.get(lone.get(target, target), NO_HARM)).is_lasting
+    }
     hosts = [host for host in design.hosts if host in always or host in after_failover]
-    fatal = {*always, *after_failover} - design.hosts.keys()
-    sites = [site for site in design.sites if site in fatal]
+    fatal = {*always, *after_failover, *(site for site in lone if lone[site] in hosts)}
+    sites = [site for site in design.sites if site in fatal and site not in design.hosts]
     if len(hosts) == len(design.hosts):
         return "does not survive the loss of any host."
     has_sites = len(design.sites) > 1
@@ -153,4 +157,4 @@ def _describe_worst(design: DesignSpec, findings: Sequence[Finding]) -> str:
         noun = "partial outage" if worst.harm == "outage" and row.share else worst.harm
         article = "an" if noun == "outage" else "a"
         harm = f"a lasting {noun}" if worst.is_lasting else f"{article} {noun} of {duration.text}"
-    return f"{lead} worst case is {harm} {worst.when[:1].lower()}{worst.when[1:]}."
+    return f"{lead} worst case is {harm} {lowercase_first(worst.when)}."

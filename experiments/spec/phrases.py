@@ -24,3 +24,8 @@ def join_first(words: Sequence[str], limit: int = 3) -> str:
 def capitalise_first(text: str) -> str:
     """Capitalise the first letter; unlike ``str.capitalize``, leave the rest unchanged."""
     return text[:1].upper() + text[1:]
+
+
+def lowercase_first(text: str) -> str:
+    """Make a sentence a clause: only its first letter changes."""
+    return text[:1].lower() + text[1:]

@@ -93,14 +93,14 @@ def find_improvements(
             if not (variant := _add_regressions(variant, evaluator)).is_trade_off(baseline):
                 emit(f"Best so far: {describe_result(variant, baseline)}")
 
-        def list_fixes() -> Iterator[ProposedChange]:
+        def list_findings() -> Iterator[Finding]:
             findings.extend(_find_fixes(evaluator))
-            yield from (finding.remedy.change for finding in findings if finding.remedy)
+            yield from findings
 
         search = Search(
             evaluator, build, on_result, announce, progress.make_counter, has_prices=all(prices[:2])
         )
-        result = search.run(compute_benefit, list_fixes())
+        result = search.run(compute_benefit, list_findings())
         helpful = [_add_regressions(variant, evaluator) for variant in result.helpful]
     helpful.sort(key=lambda variant: variant.is_trade_off(result.baseline))
     return Improvements(design, profile, result._replace(helpful=helpful), prices, findings)
@@ -233,10 +233,11 @@ class Improvements(Rows):
             if finding.remedy and finding.remedy.change.settings not in ranked
         }
         ineffective = [each for each in self.found.ineffective if each.settings not in unranked]
+        rejected = describe_rejected(ineffective, self.found.moved, baseline)
         yield describe_year(baseline)
         if not helpful:
             yield "None of the simulated changes improves the annual figures enough."
-            yield from (*unranked.values(), *describe_rejected(ineffective, baseline), *self.rates)
+            yield from (*unranked.values(), *rejected, *self.rates)
             return
         for number, variant in enumerate(helpful, start=1):
             price = describe_price(variant, baseline, self._prices)
@@ -252,7 +253,7 @@ class Improvements(Rows):
         yield from unranked.values()
         yield from format_paragraph(["", *self.rates])
         yield improvement_table(baseline, helpful, self._prices)
-        yield from describe_rejected(ineffective, baseline)
+        yield from rejected
 
     def __repr__(self) -> str:
         return f"<{len(self.found.helpful)} changes that help {self.design.name}>"

@@ -15,6 +15,8 @@ from sengu.experiments.commands.improve.variant import NOTABLE, Variant, potenti
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.candidates import are_disjoint, proposed_changes
 from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.findings import Finding
+from sengu.experiments.fmea.screening import list_moves
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
 
@@ -35,7 +37,7 @@ class SearchResult(NamedTuple):
 
     ``dominated`` lists the helpful changes that another change beats at no higher cost. ``best`` is
     the change on top of which others were tried, and ``redundant`` lists the changes that added
-    nothing to it.
+    nothing to it. ``moved`` lists those that only move a weakness to another host, site or link.
     """
 
     baseline: Variant
@@ -44,6 +46,7 @@ class SearchResult(NamedTuple):
     ineffective: list[Variant]
     best: Variant | None
     redundant: list[Variant]
+    moved: Sequence[Variant] = ()
 
 
 class Search:
@@ -70,19 +73,22 @@ class Search:
         self._on_result, self._on_first_gain = on_result, on_first_gain
         self._has_prices, self._variants = has_prices, dict[tuple[Changes, bool], Variant]()
         self._designs: dict[Changes, DesignSpec] = {(): evaluator.design.spec}
+        self._findings: list[Finding] = []
 
     def run(
-        self, worth: Callable[[Variant, Variant], float], fixes: Iterable[ProposedChange] = ()
+        self, worth: Callable[[Variant, Variant], float], findings: Iterable[Finding] = ()
     ) -> SearchResult:
-        """Evaluate the promising changes, and the ``fixes`` of the design's findings.
+        """Evaluate the promising changes, and the fixes of the design's ``findings``.
 
-        ``worth`` rates a change against the baseline. ``fixes`` is read after the first report.
+        ``worth`` rates a change against the baseline. ``findings`` is read after the first report.
         """
         (first,) = self._simulate([()], rough=True)
         safe = map(self._evaluator.preserve_redundancy, self._candidates(first))
         proposed = [(change,) for change in safe if change is not None]
         self._report_first(proposed[:EARLY_CANDIDATES], lambda variant: worth(variant, first))
-        variants = self._evaluate(dict.fromkeys((*proposed, *zip(fixes))), first)
+        self._findings = [*findings]
+        fixes = [(finding.remedy.change,) for finding in self._findings if finding.remedy]
+        variants = self._evaluate(dict.fromkeys((*proposed, *fixes)), first)
         (baseline,) = self._simulate([()])
 
         def is_worthwhile(variant: Variant) -> bool:
@@ -101,15 +107,25 @@ class Search:
         if least_s > baseline.mean_of("down_s") / 2:
             pairs = _pair_ineffective_changes(filterfalse(is_worthwhile, variants), baseline)
             variants += self._evaluate(pairs, baseline)
+        moved = [*filter(self._moves_weakness, filter(is_worthwhile, variants))]
+        variants = [variant for variant in variants if variant not in moved]
         good = sorted(filter(is_worthwhile, variants), key=rank)
         helpful = [variant for variant in good if not any(other.beats(variant) for other in good)]
         dominated = [*(variant for variant in good if variant not in helpful), *outdone]
         ineffective = [variant for variant in variants if variant not in good]
         best = next((variant for variant in helpful if variant.helps("down_s", baseline)), None)
         addition, redundant = self._extend_best(best) if best else (None, [])
-        if addition and is_worthwhile(addition):
+        if addition and is_worthwhile(addition) and not self._moves_weakness(addition):
             helpful = sorted((*helpful, addition), key=rank)
-        return SearchResult(baseline, helpful, dominated, ineffective, best, redundant)
+        return SearchResult(baseline, helpful, dominated, ineffective, best, redundant, moved)
+
+    def _moves_weakness(self, variant: Variant) -> bool:
+        """Return whether a change moves the weakness of a finding, and is no other's fix."""
+        fixes = {finding.remedy.change for finding in self._findings if finding.remedy}
+        change = ProposedChange(variant.text, variant.settings)
+        return not fixes.issuperset(variant.changes) and any(
+            list_moves(finding, self._evaluator, change) for finding in self._findings
+        )
 
     def _report_first(
         self, candidates: Iterable[Changes], worth: Callable[[Variant], float]

@@ -16,6 +16,7 @@ from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.candidates import affects
 from sengu.experiments.fmea.evaluator import Regression
+from sengu.experiments.spec.phrases import lowercase_first
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
 
@@ -44,7 +45,7 @@ class Variant(YearlyTotal):
     def text(self) -> str:
         """The change, as an instruction."""
         first, *others = (change.text for change in self.changes)
-        return " and ".join([first, *(f"{text[:1].lower()}{text[1:]}" for text in others)])
+        return " and ".join([first, *map(lowercase_first, others)])
 
     @property
     def settings(self) -> tuple[str, ...]:

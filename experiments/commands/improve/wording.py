@@ -19,7 +19,7 @@ from sengu.experiments.fmea.evaluator import summarise_regressions
 from sengu.experiments.fmea.findings import NO_RATE, Finding
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.number_table import number_table
-from sengu.experiments.spec.phrases import capitalise_first, join_words, pluralise
+from sengu.experiments.spec.phrases import capitalise_first, join_words, lowercase_first, pluralise
 from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:
@@ -113,7 +113,7 @@ def describe_additions(number: int, redundant: Sequence[Variant]) -> str:
     """List the changes that add nothing to the best one; empty if none was tried."""
     if not redundant:
         return ""
-    named = "; ".join(_lowercase_first(variant.changes[-1].text) for variant in redundant)
+    named = "; ".join(lowercase_first(variant.changes[-1].text) for variant in redundant)
     return f"After change {number}, these reduce downtime no further: {named}."
 
 
@@ -134,7 +134,7 @@ def describe_dominated(dominated: Sequence[Variant], baseline: Variant) -> str:
     for variant in dominated:
         harms = [harm for harm in NEGLIGIBLE if variant.may_help(harm, baseline)]
         main_harm = "about " * variant.is_rough + _format_harm(harms[0], variant) if harms else ""
-        entries.append(f"{_lowercase_first(variant.text)} ({main_harm})")
+        entries.append(f"{lowercase_first(variant.text)} ({main_harm})")
     return f"These also help, but less: {'; '.join(entries)}."
 
 
@@ -142,17 +142,24 @@ def describe_unranked(finding: Finding) -> str:
     """Describe the fix of a finding whose gain the annual figures do not show."""
     assert finding.remedy is not None
     reason = NO_RATE if finding.remedy.is_unrated else "Its gain is small beside the total."
-    when = _lowercase_first(finding.when)
+    when = lowercase_first(finding.when)
     return f"Also: {finding.remedy.change.text}. Then, {when}, {finding.remedy.result}. {reason}"
 
 
-def describe_rejected(rejected: Sequence[Variant], baseline: Variant) -> Iterator[str]:
+def describe_rejected(
+    rejected: Sequence[Variant], moved: Sequence[Variant], baseline: Variant
+) -> Iterator[str]:
     """Yield a sentence for the changes without a benefit, and for those whose cost is too high."""
     costly = [variant for variant in rejected if variant.reduced_harms(baseline)]
     useless = [variant for variant in rejected if variant not in costly]
-    for label, variants in (("Not worth their cost", costly), ("No benefit", useless)):
-        if variants:
-            yield f"{label}: {'; '.join(variant.text for variant in variants)}."
+    priced = [f"{each.text} ({', '.join(describe_costs(each, baseline))})" for each in costly]
+    for label, texts in (
+        ("Not worth their cost", priced),
+        ("Only moves a weakness elsewhere", [variant.text for variant in moved]),
+        ("No benefit", [variant.text for variant in useless]),
+    ):
+        if texts:
+            yield f"{label}: {'; '.join(texts)}."
 
 
 def improvement_table(baseline: Variant, variants: Sequence[Variant], prices: Prices) -> Table:
@@ -180,7 +187,3 @@ def _format_harm(harm: str, variant: Variant) -> str:
 def _format_amount(harm: str, variant: Variant) -> str:
     text = format_mean(variant, harm)
     return "no" if harm == "writes_lost" and text == "0" else text
-
-
-def _lowercase_first(text: str) -> str:
-    return f"{text[:1].lower()}{text[1:]}"

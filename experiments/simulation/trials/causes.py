@@ -26,6 +26,7 @@ from sengu.models.base.network.server import Server
 from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.models.base.stores.failover import Manager
 from sengu.models.base.stores.stages import Stage
+from sengu.models.haproxy.proxy import CheckedServer
 from sengu.sim.clock import NS_PER_S, to_seconds
 from sengu.sim.metering import StateMeter
 
@@ -44,6 +45,14 @@ _DELAYS: Final[dict[Stage, str]] = {
     "false-alarm": "{manager} replaces a master that is still running",
     "planned-swap": "writes are stopped for the switchover",
 }
+
+_PEER_WORDS: Final = {
+    ", and is not replaced": "",
+    "the master on": "the node on",
+    "the master": "a node",
+    "a master": "a node",
+}
+"""The words for a data store that has no master."""
 
 _LONG_NS: Final = 60 * NS_PER_S
 """Heuristic: a second cause is reported if it lasts this long."""
@@ -113,7 +122,10 @@ class CauseRecorder:
             "outage": self._outage_cause(trial),
             "lost writes": self._loss_cause(trial, split),
         }
-        return {harm: cause for harm, cause in causes.items() if cause}
+        # Each Galera node accepts writes: none is the master, and none is replaced.
+        galera = self._trial.config.design.galera
+        words = _PEER_WORDS if galera.keys() >= {*(self.blocking_stores or self._stores)} else {}
+        return {harm: cause.reword(words) for harm, cause in causes.items() if cause}
 
     @property
     def blocking_stores(self) -> tuple[str, ...]:
@@ -197,6 +209,8 @@ class CauseRecorder:
             if obstacle := _describe_obstacle(manager, manager.current_stage, NO_CAUSE):
                 return (Cause("{}, and {}", (cause, obstacle)),) * 2
             return cause, _describe_delay("detect", manager)
+        if cause := self._describe_blind_check(blocker, manager):
+            return cause, cause
         if stage in ("publish", "false-alarm") and (cause := self._describe_misrouting(blocker)):
             return cause, cause
         if cause := self._describe_rejection(blocker, manager):
@@ -217,6 +231,18 @@ class CauseRecorder:
             cause = _describe_obstacle(manager, stage, stalled) or stalled
         cause = cause or Cause(f"{manager.title} does not replace the master")
         return cause, cause
+
+    def _describe_blind_check(self, blocker: Blocker, manager: Manager) -> Cause:
+        """Report that HAProxy routes writes to a server that passes its check, but rejects them."""
+        pool = blocker.needs
+        assert isinstance(pool, Pool)
+        relays = pool.resolution.relays if manager.store.writable_masters else ()
+        for relay, server in zip(relays, pool.resolution.servers, strict=False):
+            is_passing = isinstance(relay, CheckedServer) and relay.check.current_result == "passes"
+            if is_passing and server.process.running and not server.is_master:
+                text = "HAProxy's check also passes on servers that reject writes"
+                return Cause(f"{text}, so it routes clients to them")
+        return NO_CAUSE
 
     def _describe_rejection(self, blocker: Blocker, manager: Manager) -> Cause:
         """Return why a pool does not use the store's master although it runs, if so."""

@@ -6,6 +6,7 @@ Code compares, groups and renames causes by their fields. `Cause.text` words the
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
+from functools import reduce
 from typing import Final, Literal, NamedTuple
 
 CauseKind = Literal[
@@ -100,6 +101,12 @@ class Cause(NamedTuple):
         )
         cause = self._replace(details=details)
         return cause if self.option and matters(self.option) else cause._replace(option="", hint="")
+
+    def reword(self, words: Mapping[str, str]) -> Cause:
+        """Return the same cause in the terms of another system."""
+        template = reduce(lambda text, pair: text.replace(*pair), words.items(), self.template)
+        details = (each.reword(words) if isinstance(each, Cause) else each for each in self.details)
+        return self._replace(template=template, details=tuple(details))
 
     def rename(self, hosts: Mapping[str, str]) -> Cause:
         """Return the same cause on other hosts."""

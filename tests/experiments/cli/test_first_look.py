@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from sengu.experiments.cli import main
+from sengu.experiments.fmea import remedies
 
 SENTINEL = """\
 port 26379
@@ -166,3 +167,21 @@ def test_the_tab_key_completes(typed: str, completed: set[str]) -> None:
         command, env={**os.environ, **variables}, capture_output=True, text=True, check=False
     )
     assert (process.returncode, {*process.stdout.split()}) == (0, completed), process.stderr
+
+
+def test_ctrl_c_keeps_the_findings(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """If this fails, a user who stops the search for fixes loses the findings as well."""
+
+    def interrupt(*arguments: object) -> None:
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(remedies, "find_remedy", interrupt)
+    assert main(["sentinel-2-hosts", "--profile", "no-faults", "--workers", "1"]) == 130
+    out, err = capsys.readouterr()
+    assert "The design survives" in out or "The design does not survive" in out
+    assert [out.count(f"\n{number}. ") for number in (1, 2, 3)] == [1, 1, 1]
+    assert out.count("Cause: ") == 3
+    assert "Fix: " not in out
+    assert "Traceback" not in err

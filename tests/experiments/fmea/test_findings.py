@@ -163,7 +163,7 @@ def ranked(design, outcomes, profile="two-regions"):
         ("sentinel-2-hosts", "kill redis@a", "clients use a fixed address"),
         (VOLATILE, "kill redis@a", "its replicas copy the empty data set"),
         (PROXY_PAIR, "hang haproxy@lb1", "(keepalived only asks whether the process exists)"),
-        (PROXY_IN_MINORITY, "cut east-west", "haproxy on lb cannot reach the master on db1"),
+        (PROXY_IN_MINORITY, "cut east-west", "haproxy on lb cannot reach the node on db1"),
         (SHARD_AT_ONE_SITE, "down north", "all hosts of db-3 are down"),
         (ORCHESTRATED, "hang a", "to detect the failure (slave-net-timeout"),
         ("patroni-haproxy", "logins postgresql@a", "refuses logins, and Patroni does not replace"),

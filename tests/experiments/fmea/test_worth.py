@@ -78,7 +78,7 @@ def test_moving_a_weakness_is_no_fix():
     """A fourth replica would be advised, which only becomes the synchronous standby itself."""
     finding = complete(PATRONI, "down pg2")
     assert finding.remedy is None
-    assert finding.advice.endswith("only moves the weakness elsewhere.")
+    assert "only moves the weakness elsewhere. Cost: when host " in finding.advice
 
 
 @pytest.mark.slow
@@ -105,7 +105,7 @@ def test_a_sound_design_is_called_sound():
     (finding,) = rank_findings(SENTINEL.spec, EVIDENCE, outcomes)
     verdict = design_verdict(SENTINEL.spec, outcomes, [finding])
     assert verdict.text.startswith("The design is sound: it survives the loss of any host or site")
-    assert "with one master" in " ".join(" ".join(format_finding(1, finding)).split())
+    assert "only one side of a partition" in " ".join(" ".join(format_finding(1, finding)).split())
     assert format_fix(finding) == []
 
 

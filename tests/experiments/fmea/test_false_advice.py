@@ -1,0 +1,155 @@
+"""Causes, verdicts and objections that once misled, each on the smallest design that shows it."""
+
+from __future__ import annotations
+
+import pytest
+
+import sengu
+from sengu.experiments.api.designs import Design, Profile, parse_design
+from sengu.experiments.commands.improve import answer as improve
+from sengu.experiments.commands.improve.search import Search
+from sengu.experiments.commands.improve.variant import Variant
+from sengu.experiments.fmea.annual_effect import AnnualEffect
+from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.findings import Remedy, build_finding, harms_of, rank_findings
+from sengu.experiments.fmea.remedies import complete_findings
+from sengu.experiments.fmea.verdict import design_verdict
+from sengu.models.assembly.instructions import format_steps, list_steps
+from sengu.models.base.system import ProposedChange
+from tests.support.single_faults import HOST_CRASHES, survey, year_with
+
+pytestmark = pytest.mark.usefixtures("few_trials")
+
+PROXIED = """
+hosts: [a, b, c, x, y]
+%s
+haproxy: {lb: {hosts: [x, y], listen: {db: {of: db, check: %s}}}}
+applications: {shop: [x, y]}
+"""
+GALERA = parse_design("""
+hosts: {g1: east, g2: west, app1: east, app2: west}
+galera: {orders: [g1, g2]}
+haproxy: {lb: [app1, app2]}
+applications: {shop: [app1, app2]}
+""")
+ORCHESTRATOR = parse_design("""
+hosts: [db1, db2, db3, app]
+mysql: {db: [db1, db2, db3]}
+orchestrator: {db: {hosts: [app], recover-master-cluster-filters: no}}
+proxysql: {db: [app]}
+applications: {shop: [app]}
+""")
+MONITORED = parse_design("""
+hosts: [db1, db2, mon]
+mysql: {db: [db1, db2]}
+mysqlfailover: {monitor: {host: mon}}
+applications: {shop: [mon]}
+""")
+SYNCHRONOUS = parse_design("""
+hosts: {pg1: a, pg2: b, pg3: c, app: a}
+postgresql: {db: [pg1, pg2, pg3]}
+patroni: {db: {synchronous-mode: yes, version: "3.0"}}
+etcd: [pg1, pg2, pg3]
+applications: {web: {instances: [app], stores: [db]}}
+""")
+
+
+def complete(design, fault):
+    outcomes = survey(design, fault)
+    evaluator = FixEvaluator(design, map, outcomes, profile=HOST_CRASHES)
+    (finding,) = complete_findings([build_finding(outcomes[0], design.spec, "outage")], evaluator)
+    return finding
+
+
+@pytest.mark.parametrize(
+    ("store", "check", "fault", "line"),
+    [
+        (
+            "redis: {db: [a, b, c]}\nsentinel: {db: [a, b, c]}",
+            "redis-check",
+            "restart redis@a",
+            "string role:master",
+        ),
+        ("postgresql: {db: [a, b, c]}\npatroni: {db: {}}", "pgsql-check", "down a", "GET /primary"),
+    ],
+    ids=["redis", "patroni"],
+)
+def test_a_check_that_replicas_pass_is_the_cause_and_the_fix(store, check, fault, line):
+    """The failover manager would be blamed for clients that HAProxy sends to replicas."""
+    finding = complete(parse_design(PROXIED % (store, check)), fault)
+    assert finding.cause.startswith("HAProxy's check also passes on servers that reject writes")
+    assert f"check: {check}" in finding.cause
+    assert line in "\n".join(format_steps(finding.remedy.steps))
+
+
+def test_galera_has_no_master():
+    """A Galera cluster would be explained by a master that it does not have."""
+    design = Design.of(GALERA, ["hosts.g3=north", "galera.orders=[g1, g2, g3]"])
+    outcomes = survey(design, "partition east", "down g1", "kill mysql@g2")
+    findings = rank_findings(design.spec, Profile.of("evidence-2026").spec, outcomes)
+    (finding,) = (finding for finding in findings if finding.is_client_partition)
+    causes = [outcome.cause_of(harm).text for outcome in outcomes for harm in harms_of(outcome)]
+    assert len(causes) == 3
+    for text in (finding.inherent, *causes):
+        assert text
+        assert "master" not in text
+        assert "replaced" not in text
+
+
+def test_a_fatal_site_with_one_host_is_named():
+    """The verdict would imply that the other of two sites may be lost."""
+    design = Design.of(GALERA, ["hosts.app2=east"])
+    outcomes = survey(design, "down east", "down g1", "down g2")
+    assert "loss of the site east or west." in design_verdict(design.spec, outcomes, []).text
+
+
+@pytest.mark.slow
+def test_two_sites_get_an_arbitrator():
+    """A third node at one of two sites would be advised, which leaves half of the users down."""
+    assert complete(GALERA, "cut east-west").remedy.change.text.startswith("Add garbd")
+
+
+@pytest.mark.parametrize(
+    ("settings", "words"),
+    [
+        (["version=1.6.5"], "1.6.5 ignores the hook's exit code: if fencing fails, it still"),
+        (["version=1.6.5", "fencing.on-failure=abort"], "the hook must kill the tool"),
+        (["version=1.6.2"], "without --script-threshold, the tool ignores the hook's exit code"),
+    ],
+)
+def test_fencing_says_that_mysqlfailover_ignores_its_failure(settings, words):
+    """An operator would trust a failed hook to stop the promotion."""
+    before = Design.of(MONITORED, [f"mysqlfailover.monitor.{settings[0]}"])
+    settings = [*settings, "exec-before=power-off-old-master"]
+    after = Design.of(before, [f"mysqlfailover.monitor.{each}" for each in settings])
+    assert any(words in step.text for step in list_steps(before.spec, after.spec))
+
+
+def test_a_failover_that_needs_fencing_is_advised_with_it():
+    """A lesser change would be advised, because the failover alone can cause a split brain."""
+    keys = complete(ORCHESTRATOR, "kill mysql@db1").remedy.change.settings
+    assert "orchestrator.db.recover-master-cluster-filters=yes" in keys
+    assert "orchestrator.db.pre-failover-processes=power-off-old-master" in keys
+
+
+def test_a_harmful_change_is_rejected_with_its_figures():
+    """A standard fix would be rejected without a reason that the reader can weigh."""
+    annual = AnnualEffect(year_with(down_s=600), year_with(down_s=300, split_brain_s=1200))
+    remedy = Remedy(ProposedChange("Fail over", ()), "", annual=annual, objection="harmful")
+    assert remedy.rejection == (
+        "“Fail over”, does more harm than good over a year: downtime falls from 10 min to 5 min, "
+        "but split brain rises from 0 s to 20 min"
+    )
+
+
+def test_improve_does_not_advise_moving_a_weakness(monkeypatch):
+    """`improve` would recommend a replica that `sengu FILE` rejects."""
+    finding = complete(SYNCHRONOUS, "down pg2")
+    change = finding.rejected.change
+    monkeypatch.setattr(improve, "_find_fixes", lambda evaluator: iter([finding]))
+    monkeypatch.setattr(Search, "_candidates", lambda search, variant: [change])
+    monkeypatch.setattr(Search, "_report_first", lambda *arguments: None)
+    monkeypatch.setattr(Variant, "is_worthwhile", lambda *arguments, **options: True)
+    improvements = sengu.improve(SYNCHRONOUS, "no-faults", workers=1)
+    assert not improvements.rows
+    assert f"Only moves a weakness elsewhere: {change.text}." in " ".join(str(improvements).split())
