@@ -317,7 +317,11 @@ class _Builder:
         return {"resolver": "endpoint"}
 
     def managed(self, name: str) -> Block:
-        self.replicated(self.random.choice(["mysql", "postgresql"]), name, 2)
+        # A host has at most one endpoint, and any PostgreSQL server may get one.
+        self.occupied["mysql"] |= self.occupied["postgresql"]
+        self.occupied["postgresql"].update(
+            self.replicated(self.random.choice(["mysql", "postgresql"]), name, 2)
+        )
         provider = self.random.choice(["aurora", "rds-multi-az", "cloud-sql"])
         self.add("endpoint", name, {"provider": provider})
         return {"resolver": "endpoint"}
