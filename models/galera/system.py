@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import (
     describe_location,
+    list_spare_hosts,
     new_host,
     propose_more_voters,
     propose_supervisor,
@@ -29,6 +30,11 @@ def propose_arbitrator(design: DesignSpec, system: System) -> Iterator[ProposedC
         voters = (*cluster.members, *cluster.garbd)
         most = max(Counter(design.hosts[host].site for host in voters).values())
         if len(voters) % 2 == 0 or (2 * most > len(voters) and len(design.sites) > 1):
+            sites = {design.hosts[host].site for host in voters}
+            for spare in list_spare_hosts(design, voters)[:1]:
+                if design.hosts[spare].site not in sites or len(design.sites) == 1:
+                    setting = f"galera.{name}.garbd=[{', '.join((*cluster.garbd, spare))}]"
+                    yield ProposedChange(f"Add garbd, an arbitrator, on {spare}", (setting,))
             site = unused_site_name(design) if len(design.sites) > 1 else design.sites[0]
             host, host_setting = new_host(site)
             votes = ", ".join((*cluster.garbd, host))
@@ -84,7 +90,7 @@ GALERA: Final = System(
     marks={"suspects": label_by_name, "view": label_by_name},
     milestones={"suspected": "suspects", "removed": "view"},
     log=GALERA_LOG,
-    changes=(propose_voter_move, propose_more_voters, propose_arbitrator, propose_supervisor),
+    changes=(propose_arbitrator, propose_voter_move, propose_more_voters, propose_supervisor),
 )
 
 GARBD: Final = System(
