@@ -58,10 +58,15 @@ def format_fix(finding: Finding, earlier: Sequence[Finding] = ()) -> list[str]:
     remedy, label = finding.remedy, "Optional" if finding.inherent else "Fix"
     if finding.inherent and not remedy:
         return []
-    steps = remedy.steps if remedy else ()
+    steps, rejected = remedy.steps if remedy else (), finding.rejected
     for number, other in enumerate(earlier, 1):
+        is_same = rejected and other.remedy and other.remedy.change == rejected.change
+        if rejected and is_same and rejected.objection == "negligible":
+            return [_wrap_item(f"   Optional: As for {number}. Then {rejected.result}.")]
         if remedy and other.remedy and other.remedy.change == remedy.change:
             return [_wrap_item(f"   {label}: As for {number}. Then {remedy.result}.")]
+        if remedy and other.rejected and other.rejected.change == remedy.change:
+            label = "Optional"
         if other.remedy and (printed := {*other.remedy.steps}) and printed < {*steps}:
             own = (step for step in steps if step not in printed)
             steps = (Step(f"apply fix {number} first"), *own)

@@ -43,7 +43,7 @@ _DATABASE_ELECTION_TIME: Final[Distribution] = Uniform(5.0, 7.0)
 _BLOCKERS: Final = {
     "no-filter-matches": Cause("no pattern of RecoverMasterClusterFilters matches the cluster"),
     "recoveries-disabled": Cause("Orchestrator's recoveries are disabled"),
-    "downtimed": Cause("Orchestrator has downtimed the source after a failed recovery"),
+    "downtimed": Cause("Orchestrator's recovery promoted no replica, and is not retried"),
     "recovery-blocked": Cause("an earlier recovery blocks this one").suspecting(
         "recovery-period-block-seconds", "RecoveryPeriodBlockSeconds"
     ),

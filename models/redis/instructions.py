@@ -48,7 +48,9 @@ class RedisRenderer(Renderer):
 
     def commands(self, change: BlockChange) -> Iterable[Step]:
         # "Redis persistence": a server that starts with appendonly, but no such file, is empty.
-        warning = ", first: a restart with only the new line loses the data"
+        warning = (
+            ", before any restart: a server that starts with appendonly, but no AOF yet, is empty"
+        )
         text = change.where + warning * (change.values.get(("appendonly",)) is True)
         options = self.spell(change).items()
         return [

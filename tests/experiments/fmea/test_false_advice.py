@@ -6,6 +6,7 @@ import pytest
 
 import sengu
 from sengu.experiments.api.designs import Design, Profile, parse_design
+from sengu.experiments.commands.faults.search.goals import GOALS
 from sengu.experiments.commands.improve import answer as improve
 from sengu.experiments.commands.improve.search import Search
 from sengu.experiments.commands.improve.variant import Variant
@@ -13,6 +14,7 @@ from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import Remedy, build_finding, harms_of, rank_findings
 from sengu.experiments.fmea.remedies import complete_findings
+from sengu.experiments.fmea.table import format_fix
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.assembly.instructions import format_steps, list_steps
 from sengu.models.base.system import ProposedChange
@@ -107,6 +109,27 @@ def test_a_fatal_site_with_one_host_is_named():
 def test_two_sites_get_an_arbitrator():
     """A third node at one of two sites would be advised, which leaves half of the users down."""
     assert complete(GALERA, "cut east-west").remedy.change.text.startswith("Add garbd")
+
+
+def test_a_spare_host_gets_an_arbitrator():
+    """A whole Galera node would be advised on a monitoring host."""
+    design = Design.of(GALERA, ["hosts.mon=north"])
+    assert complete(design, "down g1").remedy.change.text == "Add garbd, an arbitrator, on mon"
+
+
+def test_a_change_is_not_both_rejected_and_prescribed():
+    """One finding would call a change pointless, and the next would call it the fix."""
+    finding = build_finding(survey(GALERA, "down g1")[0], GALERA.spec, "outage")
+    remedy = Remedy(ProposedChange("Check readiness", ()), "users wait 9 s")
+    fixed = finding._replace(remedy=remedy)
+    rejected = finding._replace(rejected=remedy._replace(objection="negligible"))
+    assert format_fix(fixed, [rejected])[0].startswith("   Optional: Check readiness")
+    assert format_fix(rejected, [fixed]) == ["   Optional: As for 1. Then users wait 9 s."]
+
+
+def test_a_search_claims_no_outage_beyond_its_trial():
+    """An outage that a DNS TTL ends after 12 minutes would be called endless."""
+    assert GOALS["outage"].amount_text(600) == "still down 10 min after the repair"
 
 
 @pytest.mark.parametrize(

@@ -56,7 +56,7 @@ class Goal(NamedTuple):
     def amount_text(self, amount: float) -> str:
         """Describe an amount of this harm in a few words."""
         if self.name == "outage":
-            return "outage does not end"
+            return f"still down {_format_duration(self.limit)} after the repair"
         if self.name == "lost-writes":
             return f"{amount:,.0f} writes lost"
         return f"two masters for {format_elapsed(amount)}"
