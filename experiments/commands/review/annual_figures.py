@@ -141,8 +141,7 @@ def list_annual_effects(
     for profile, after in changed.annual.items():
         effect = AnnualEffect(review.annual[review.subject, profile], after)
         cost = describe_yearly_cost(after, hosts, review.plan.prices)
-        trade_off = "This is a trade-off. " * bool(effect.losses)
-        remarks = trade_off + hosts_note + (cost and f"Cost a year: {cost}.")
+        remarks = hosts_note + (cost and f"Cost a year: {cost}.")
         if with_source and effect.gains:
             remarks = f"Main source of the gain: {_find_source_of_gain(effect)}. {remarks}"
         yield profile, list_effects(effect, review.plan.long_split_brain_s), remarks

@@ -54,8 +54,6 @@ _EFFECTS: Final = {
 }
 """Verb phrases for the common fault kinds; other kinds are shown by name."""
 
-_RATE_STATUS: Final = {"sourced": "sourced in the appendix", "as stated": "as given in the profile"}
-
 
 class Assumption(NamedTuple):
     """An entry of a profile, described in plain language, with its source."""
@@ -168,10 +166,8 @@ def main_cause(year: YearlyTotal, profile: ProfileSpec) -> str:
         return ""
     entry = max(entries, key=lambda entry: seconds[entry.name])
     share = format_percent(round(seconds[entry.name] / year.mean_of("down_s"), 2))
-    return (
-        f"{cause_label(entry.name)}, with {share} of the downtime. "
-        f"Its rate is {_RATE_STATUS.get(entry.status, entry.status)}."
-    )
+    doubt = f" Its rate is {entry.status}." * ("assumed" in entry.status)
+    return f"{cause_label(entry.name)}, with {share} of the downtime.{doubt}"
 
 
 def list_profile_entries(

@@ -60,8 +60,12 @@ def build_fault_rows(review: Review, name: str) -> Iterator[list[Cell]]:
 
 
 def _describe_rate(group: Sequence[FaultOutcome], rates: FaultRates) -> str:
-    per_year = sum(rates.frequency(outcome.fault).per_year for outcome in group)
-    return format_rate(per_year) if per_year else "no rate"
+    frequencies = [rates.frequency(outcome.fault) for outcome in group]
+    if per_year := sum(frequency.per_year for frequency in frequencies):
+        return format_rate(per_year)
+    if any(frequency.excludes_blips for frequency in frequencies):
+        return "only briefly"
+    return "see the appendix" if any(rates.covers(each.fault) for each in group) else "no rate"
 
 
 def _describe_group(group: Sequence[FaultOutcome], design: DesignSpec) -> str:

@@ -10,7 +10,12 @@ from sengu.experiments.commands.review.annual_figures import (
     list_effects,
     measure,
 )
-from sengu.experiments.commands.review.best_fix import BestFix, find_best_fix, find_deciding_fix
+from sengu.experiments.commands.review.best_fix import (
+    BestFix,
+    find_best_fix,
+    find_deciding_fix,
+    find_downtime_fix,
+)
 from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
 from sengu.experiments.fmea.verdict import MAX_NAMED
 from sengu.experiments.fmea.wording import fault_row
@@ -62,6 +67,7 @@ def build_verdict(review: Review) -> Verdict:
     if len(review.recommendations) == 1 and (fix := find_best_fix(review)):
         subject = QUOTED.format(review.subject)
         lines.append(("Best fix", f"For {subject}: {_describe_fix(review, fix)}"))
+        lines += _describe_other_fix(review)
     return Verdict(title, lines)
 
 
@@ -96,10 +102,10 @@ def _judge_design(review: Review) -> Verdict:
     if len(years) > 1:
         means_s = [year.mean_of("down_s") for year in years]
         amount = format_range(min(means_s), max(means_s), format_seconds)
-        title = f"Expect {amount} of downtime a year, depending on the profile"
+        title = f"On average {amount} of downtime a year, depending on the profile"
     else:
         (year,) = years
-        title = f"Expect {format_mean(year, 'down_s')} of downtime a year"
+        title = f"On average {format_mean(year, 'down_s')} of downtime a year"
         if (risk := year.risk(review.plan.long_split_brain_s).estimate) >= _NOTABLE_RISK:
             title += f", and a split brain {format_odds(risk, 'year')}"
         elif not year.mean_of("down_s"):
@@ -111,7 +117,7 @@ def _judge_design(review: Review) -> Verdict:
     lines = [("SLO", describe_slo(slo)) for slo in review.results.slo_results if len(years) == 1]
     lines += [("Redundancy", design.verdict.survives), ("Weakness", design.verdict.worst)]
     lines += [("Best fix", _describe_fix(review, fix))] if (fix := find_best_fix(review)) else []
-    return Verdict(title, lines)
+    return Verdict(title, lines + _describe_other_fix(review))
 
 
 def _list_single_points(design: DesignReview) -> list[str]:
@@ -123,21 +129,26 @@ def _list_single_points(design: DesignReview) -> list[str]:
 def _describe_fix(review: Review, fix: BestFix) -> str:
     effects = list_effects(fix.effect, review.plan.long_split_brain_s)
     figures = "; ".join(f"{label} {old}\xa0→\xa0{new}" for label, old, new in effects)
-    cost = " has its cost" if fix.remedy.cost else " has the details"
-    return f"{fix.remedy.change.text}. Per year: {figures}. Finding {fix.number}{cost}."
+    return f"{fix.remedy.change.text} (finding\xa0{fix.number}). Per year: {figures}."
+
+
+def _describe_other_fix(review: Review) -> list[tuple[str, str]]:
+    fix = find_downtime_fix(review)
+    return [("For downtime", _describe_fix(review, fix))] if fix else []
 
 
 def _recommend_fixed_design(review: Review, fix: BestFix) -> Verdict:
     beaten, subject = _list_beaten(review), QUOTED.format(review.subject)
     why = (
-        f"Unchanged, the designs are a trade-off: {_describe_sides(review)}. "
-        f"The fix was tried only on {subject}."
+        f"Without it, the designs are a trade-off: {_describe_sides(review)}. "
+        f"Fixes were tried only on {subject}."
     )
     defeats = [("Ruled out", _describe_defeat(review, name)) for name in beaten if name != subject]
-    title = f"Take {subject} with one fix"
+    title = f"Take {subject} with the fix below"
     if len(beaten) == len(defeats) == 1:
         title += f", and rule out {beaten[0]}"
-    return Verdict(title, [("The fix", _describe_fix(review, fix)), ("Why", why), *defeats])
+    fixes = [("The fix", _describe_fix(review, fix)), *_describe_other_fix(review)]
+    return Verdict(title, [*fixes, ("Why", why), *defeats])
 
 
 def _list_beaten(review: Review) -> list[str]:

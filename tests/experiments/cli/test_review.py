@@ -217,7 +217,7 @@ applications: {web: [a, b]}
     )
     title, front = read(text).words("h1"), extract_main_text(text)
     title = " ".join(title.split())
-    assert re.fullmatch(r"Expect .+ of downtime a year, and a split brain .*year.*", title)
+    assert re.fullmatch(r"On average .+ of downtime a year, and a split brain .*year.*", title)
     assert len(title) < 75, "one line"
     assert re.search(
         r"split-brain risk \d+ %.* SLO: (Met|Not met|Undecided) "

@@ -43,14 +43,27 @@ def make_review(**fixes: YearlyTotal) -> Any:
 
 
 @pytest.mark.parametrize(
-    ("lost", "title"), [(50, "Take “fast” with one fix"), (200, "A trade-off")]
+    ("lost", "title"), [(50, "Take “fast” with the fix below"), (200, "A trade-off")]
 )
 def test_a_fix_decides_only_if_it_removes_the_disadvantage(lost: int, title: str) -> None:
     """If this fails, the page would leave a settled choice open, or hide a real trade-off."""
     verdict = build_verdict(make_review(Fence=make_year(100, lost)))
     assert verdict.title.startswith(title)
-    fix = f"Fence. Per year: lost writes 500\xa0→\xa0{lost}. Finding 1 has its cost."
+    fix = f"Fence (finding\xa01). Per year: lost writes 500\xa0→\xa0{lost}."
     assert any(text.endswith(fix) for _, text in verdict.lines)
+
+
+def test_a_fix_with_a_small_cost_still_decides() -> None:
+    """If this fails, the page would name a trade-off that its own fix settles."""
+    assert build_verdict(make_review(Fence=make_year(115, 40))).title.startswith("Take “fast”")
+
+
+def test_a_larger_gain_in_downtime_is_named_too() -> None:
+    """If this fails, the summary would omit the fix that removes most of the downtime."""
+    review = make_review(Fence=make_year(100, 0), Probe=make_year(40, 500))
+    review.annual["fast", "any"] = make_year(100, 500_000)
+    review.changed["Probe"].annual["any"] = make_year(40, 500_000)
+    assert dict(build_verdict(review).lines)["For downtime"].startswith("Probe (finding")
 
 
 def test_the_best_fix_leaves_the_least_harm() -> None:
