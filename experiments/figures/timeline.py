@@ -218,7 +218,7 @@ def _draw_bars(
 ) -> None:
     """Draw a lane's bars, labelled with their state and, for an outage, its duration."""
     outages = _harm_bars(lane)
-    unlabelled: dict[str, list[Span]] = {}
+    labelled, unlabelled = set[str](), dict[str, list[Span]]()
     for bar in lane.bars:
         state, start, end = bar
         left_px, right_px = _widest_part_px(ax, (start, end), bands)
@@ -240,10 +240,15 @@ def _draw_bars(
             centre = ax.transData.inverted().transform((left_px + width_px / 2, 0))[0]
             ax.text(centre, middle, text, ha="center", va="center_baseline", zorder=4,
                     fontsize="small", weight=weight, color=style.text, bbox=background)  # fmt: skip
+            labelled.add(state)
         elif bar in outages:
             unlabelled.setdefault(state, []).append((start, end))
     totals = [
-        (spans[0][0], _describe_total(state, spans, unit_s), state_style(lane.kind, state).face)
+        (
+            spans[0][0],
+            "also " * (state in labelled) + _describe_total(state, spans, unit_s),
+            state_style(lane.kind, state).face,
+        )
         for state, spans in unlabelled.items()
     ]
     _label_below(ax, totals, middle + thickness / 2 + 0.15)

@@ -220,7 +220,7 @@ def test_the_labels_of_outages_add_up_to_the_downtime() -> None:
     rows = incident()
     brief = [("class", "class", "down", start_s, start_s + 1) for start_s in (1100.0, 1120.0)]
     plot_timeline(pd.concat([rows, pd.DataFrame(brief, columns=rows.columns)]), NO_MARKS, ax)
-    assert {"down 42 s", "down 2.0 s in 2 intervals"} <= {text.get_text() for text in ax.texts}
+    assert {"down 42 s", "also down 2.0 s in 2 intervals"} <= {text.get_text() for text in ax.texts}
 
 
 def test_text_is_legible_on_a_slide() -> None:
