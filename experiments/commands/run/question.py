@@ -55,7 +55,7 @@ def run(
 
     Args:
         designs, profile: one or more names, paths or objects.
-        years: whole years to simulate per design; with ``precision`` or ``decide``, the minimum.
+        years: if given, simulate whole years; with ``precision`` or ``decide``, the minimum.
         seed, workers, horizon, settings: random seed; processes; the length of a run; overrides.
         precision, metrics: run until each metric's mean has this relative error (0.05 is 5 %).
         max_years, max_time: limits for ``precision`` and ``decide``.
