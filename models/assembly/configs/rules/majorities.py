@@ -9,6 +9,7 @@ from typing import Final
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.placeholders import is_placeholder
+from sengu.models.galera.rules import both_parts_go_on
 from sengu.models.patroni.config import PATRONI_FILES, member_lines
 
 _LEASE_STORES: Final = ("etcd", "consul", "zookeeper", "raft")
@@ -73,6 +74,8 @@ def majority_at_one_site(deployment: Deployment) -> Iterator[Breach]:
     """Find groups that lose their majority if their largest site fails."""
     inventory = deployment.inventory
     for group, mark in inventory.quorums() if len({*deployment.sites.values()}) > 1 else ():
+        if group.block == "galera" and any(both_parts_go_on.look(deployment)):
+            continue  # The nodes go on without a majority.
         count, sites = len(group.voters), filter(None, map(inventory.site_of, group.voters))
         for site, at_site in Counter(sites).most_common(1):
             if count - at_site < group.majority:
