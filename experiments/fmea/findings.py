@@ -16,7 +16,7 @@ from sengu.experiments.fmea.evaluator import Regression, list_costs, summarise_c
 from sengu.experiments.fmea.exposure import FaultRates
 from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.placements import INITIAL, Placement
-from sengu.experiments.fmea.wording import LONG, SOME_TIME, OutageDuration, fault_row
+from sengu.experiments.fmea.wording import LONG, PERSON, SOME_TIME, OutageDuration, fault_row
 from sengu.experiments.results.formatting import format_rate
 
 if TYPE_CHECKING:
@@ -352,7 +352,9 @@ def _explain_inherent(finding: Finding) -> str:
     if fault_row(outcome).worst < LONG:
         return "a failure must be detected before it is handled"
     if _is_planned([outcome, *finding.others]):
-        return "a cluster that was stopped as a whole must be started as a whole"
+        if fault_row(outcome).worst.ends == PERSON and finding.reason:
+            return finding.reason.keep_options().text
+        return "nothing can accept writes while all servers are stopped"
     if finding.per_year and not finding.is_rare:
         return ""
     if finding.is_client_partition:

@@ -36,7 +36,8 @@ _BEHAVIOUR: Final = {
     ("leaves-on-read-only", True): "close the connection after a read-only error",
     ("leaves-on-read-only", False): "keep the connection after a read-only error",
     ("keeps-slots", True): "turn the client's topology refresh off",
-    ("keeps-slots", False): "turn the client's topology refresh on",
+    ("keeps-slots", False): "turn the client's topology refresh on; in Lettuce, with "
+    "ClusterTopologyRefreshOptions",  # Source: redis/lettuce, discussion 2814.
     ("tries-next-address", True): "try each address of the name until one accepts the connection",
     ("runtime", "libc"): "look the name up for each new connection. nginx does so only with a "
     "variable in proxy_pass and a resolver with a short valid=, and then ignores /etc/hosts",

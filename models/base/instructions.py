@@ -205,7 +205,8 @@ class Renderer:
         """Yield the steps that set some options in the program's file."""
         if self.file:
             activation = f", then {self.activation}" * bool(self.activation)
-            text = f"in {self.file} {change.where}{activation}"
+            verb = "merge into" if self.file.endswith(".json") else "in"
+            text = f"{verb} {self.file} {change.where}{activation}"
             yield Step(text, self.format_lines(change), self.file)
 
     def format_lines(self, change: BlockChange) -> tuple[str, ...]:

@@ -38,7 +38,10 @@ class _GaleraRenderer(Renderer):
         arbitrators = [host for host in change.added if host in change.new.garbd]
         if arbitrators:
             nodes = ",".join(change.new.members)
-            text = f"on {', '.join(arbitrators)}, which receives all replication traffic"
+            text = (
+                f"on {', '.join(arbitrators)}, now and at each boot, with the nodes' "
+                "wsrep_cluster_name; the host receives all replication traffic"
+            )
             command = f"garbd --daemon --group WSREP_CLUSTER_NAME --address gcomm://{nodes}"
             yield Step(text, (command,))
         nodes_added = tuple(host for host in change.added if host not in arbitrators)

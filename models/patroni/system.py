@@ -88,9 +88,10 @@ def propose_failsafe_mode(design: DesignSpec, system: System) -> Iterator[Propos
     """Propose failsafe mode: without the DCS, a primary stays up while it reaches all members."""
     for name, group in design.patroni.items():
         if not group.failsafe_mode:
-            yield ProposedChange(
-                "Turn on failsafe_mode of Patroni", (f"patroni.{name}.failsafe-mode=yes",)
-            )
+            # Source: Patroni's docs/dcs_failsafe_mode.rst; a promotion needs the leader key.
+            note = "there is still no failover while the DCS is down"
+            setting = f"patroni.{name}.failsafe-mode=yes"
+            yield ProposedChange("Turn on failsafe_mode of Patroni", (setting,), note=note)
 
 
 PATRONI: Final = System(

@@ -299,17 +299,15 @@ class CauseRecorder:
                 if not (server.process.running and route(_host(server)).open)
             ]
 
-        if (first := manager.store.first_master).process.disk_full:
-            return Cause(
-                "the master on {} has a full disk, and is not replaced",
-                (_host(first),),
-                "undetected",
-            )
+        first = manager.store.first_master
         masters = [
             server
             for server in servers
             if server.is_master and server.process.running and server.listening
         ]
+        if first.process.disk_full and all(master is first for master in masters):
+            text = "the master on {} has a full disk, and is not replaced"
+            return Cause(text, (_host(first),), "undetected")
         if not masters:
             return NO_CAUSE
         master = min(
@@ -322,8 +320,7 @@ class CauseRecorder:
             return Cause(text, (host, hosts)).suspecting(manager.stall_option)
         reason, option = master.refusal
         if option:
-            text = f"the master on {{}} {reason}, and is not replaced"
-            return Cause(text, (host,)).suspecting(option)
+            return Cause(f"the master on {{}} {reason}", (host,)).suspecting(option)
         return Cause("the master on {} runs but serves no writes, and is not replaced", (host,))
 
     def _describe_unreachable(self, blocker: Blocker) -> Cause:

@@ -12,6 +12,7 @@ from sengu.experiments.commands.improve.search import Search
 from sengu.experiments.commands.improve.variant import Variant
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.findings import Remedy, build_finding, harms_of, rank_findings
 from sengu.experiments.fmea.remedies import complete_findings
 from sengu.experiments.fmea.table import format_fix
@@ -96,6 +97,34 @@ def test_galera_has_no_master():
         assert text
         assert "master" not in text
         assert "replaced" not in text
+
+
+def test_a_replaced_master_is_not_blamed():
+    """An outage after a failover would be explained by a master that "is not replaced"."""
+    settings = ["postgresql.db=[pg1, pg2]", "patroni.db.synchronous-mode-strict=yes"]
+    design = Design.of(SYNCHRONOUS, [*settings, "patroni.db.version=4.1.5"])
+    for outcome in survey(design, "disk-full postgresql@pg1", "disk-full postgresql@pg2"):
+        cause = outcome.cause_of("outage").text
+        assert "waits for a synchronous standby" in cause
+        assert "not replaced" not in cause
+
+
+def test_a_stopped_cluster_needs_a_bootstrap():
+    """An operator would be told to start servers that have already been started."""
+    design = Design.of(GALERA, ["hosts.g3=north", "galera.orders=[g1, g2, g3]"])
+    outcomes = survey(design, f"{STOP_ALL} orders")
+    (finding,) = rank_findings(design.spec, Profile.of("evidence-2026").spec, outcomes)
+    assert "an operator must bootstrap the cluster" in finding.inherent
+
+
+def test_nodes_that_ignore_the_quorum_need_no_majority(tmp_path):
+    """An error would deny the failover that the verdict below it reports."""
+    path = tmp_path / "design.yaml"
+    for option, is_reported in (("no", True), ("yes", False)):
+        path.write_text(
+            GALERA.text.replace("[g1, g2]", f"{{members: [g1, g2], pc-ignore-sb: {option}}}")
+        )
+        assert ("majority-at-one-site" in str(sengu.check(path))) == is_reported
 
 
 def test_a_fatal_site_with_one_host_is_named():
