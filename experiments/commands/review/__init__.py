@@ -3,7 +3,7 @@
 plan          the studies that a page needs, and the command that reproduces it
 review        runs them, and collects findings, scenes and fixes
 verdict       the title, and the sentences below it
-best_fix      the fix to recommend, and whether it settles a trade-off
+best_fix      the fixes to recommend
 annual_figures  the tiles or the table, and the annual effect of each fix
 charts        the exceedance curve, downtime against risk, and downtime by cause
 assumptions   what a reader must check before trusting the result

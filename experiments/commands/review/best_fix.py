@@ -1,11 +1,10 @@
-"""The fix that the top of the review page recommends, and whether it settles a trade-off."""
+"""The fixes that the top of the review page recommends."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.study.analysis.recommendation import HEADLINE, recommend_by_year
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
@@ -47,14 +46,11 @@ def _list_helpful(review: Review) -> list[BestFix]:
     return [fix for fix in fixes if fix.effect.gains and fix.effect.net_gain_s > 0]
 
 
-def find_deciding_fix(review: Review) -> BestFix | None:
-    """Return the best fix if it settles a trade-off: the changed design beats all the others."""
-    outcomes = [advice.outcome for advice in review.recommendations.values()]
-    fix = find_best_fix(review)
-    if outcomes != ["trade-off"] or review.results.decisions or not fix:
-        return None
-    years = {name: year for (name, _), year in review.annual.items()}
-    candidates = {name: year for name, year in years.items() if name != review.subject}
-    candidates[fix.name] = fix.effect.after
-    winner = recommend_by_year(candidates, review.plan.long_split_brain_s, HEADLINE).design
-    return fix if winner == fix.name and fix.name not in years else None
+def find_compared_fix(review: Review) -> BestFix | None:
+    """Return the best fix, if it is shown beside several designs under one profile.
+
+    It never decides between them: it may help the other designs as much, and was not tried there.
+    """
+    is_compared = len(review.designs) > 1 and len(review.recommendations) == 1
+    fix = find_best_fix(review) if is_compared else None
+    return fix if fix and fix.name not in review.designs else None

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.commands.review.best_fix import find_deciding_fix
+from sengu.experiments.commands.review.best_fix import find_compared_fix
 from sengu.experiments.figures.labels import log_tick_values
 from sengu.experiments.figures.palette import DESIGNS, DOWN
 from sengu.experiments.results.formatting import (
@@ -88,7 +88,7 @@ def select_years(review: Review) -> dict[str, YearlyTotal]:
     if len(review.designs) == 1:
         return {profile: year for (_, profile), year in review.annual.items()}
     years = {name: review.annual[name, next(iter(review.profiles))] for name in review.designs}
-    return years | ({fix.name: fix.effect.after} if (fix := find_deciding_fix(review)) else {})
+    return years | ({fix.name: fix.effect.after} if (fix := find_compared_fix(review)) else {})
 
 
 def plot_exceedance(years: Mapping[str, YearlyTotal], slo: float | None) -> Chart | None:

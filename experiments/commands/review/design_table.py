@@ -13,7 +13,7 @@ from sengu.experiments.commands.review.annual_figures import (
     list_headline_numbers,
     measure,
 )
-from sengu.experiments.commands.review.best_fix import find_deciding_fix
+from sengu.experiments.commands.review.best_fix import find_compared_fix
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WORST_YEAR, WRITES_LOST
 from sengu.experiments.study.analysis.promise import format_exact_percent
@@ -30,20 +30,30 @@ class Row(NamedTuple):
     design: str
     profile: str
     cells: list[tuple[float, HeadlineNumber]]
+    is_fix: bool
 
 
 def build_rows(review: Review) -> list[Row]:
-    """Return the rows, followed by one for a fix that settles a trade-off."""
+    """Return the rows, followed by one for the best fix."""
     points = [(*point, review.designs[point[0]].spec, y) for point, y in review.annual.items()]
-    if fix := find_deciding_fix(review):
+    if fix := find_compared_fix(review):
         spec = review.changed[fix.remedy.change.settings].spec
         points.append((fix.name, points[0][1], spec, fix.effect.after))
-    return [Row(point[0], point[1], [*_list_cells(review, *point)]) for point in points]
+    return [
+        Row(point[0], point[1], [*_list_cells(review, *point)], point[0] not in review.designs)
+        for point in points
+    ]
 
 
 def is_best(rows: list[Row], row: Row, column: int) -> bool:
-    """Return whether a cell prints the least value under its profile, and another cell does not."""
-    cells = [other.cells[column] for other in rows if other.profile == row.profile]
+    """Return whether a cell prints the least value under its profile, and another cell does not.
+
+    The row of a fix does not compete.
+    """
+    rivals = [other for other in rows if other.profile == row.profile and not other.is_fix]
+    if row not in rivals:
+        return False
+    cells = [other.cells[column] for other in rivals]
     known = [(value, number.estimate) for value, number in cells if value < math.inf]
     return len({text for _, text in known}) > 1 and row.cells[column][1].estimate == min(known)[1]
 

@@ -13,7 +13,7 @@ from sengu.experiments.commands.review.annual_figures import (
 from sengu.experiments.commands.review.best_fix import (
     BestFix,
     find_best_fix,
-    find_deciding_fix,
+    find_compared_fix,
     find_downtime_fix,
 )
 from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
@@ -61,12 +61,10 @@ def build_verdict(review: Review) -> Verdict:
     """Return the verdict on a single design or, for several designs, the recommendation."""
     if len(review.designs) == 1:
         return _judge_design(review)
-    if fix := find_deciding_fix(review):
-        return _recommend_fixed_design(review, fix)
     title, lines = _compare_designs(review)
-    if len(review.recommendations) == 1 and (fix := find_best_fix(review)):
+    if fix := find_compared_fix(review):
         subject = QUOTED.format(review.subject)
-        lines.append(("Best fix", f"For {subject}: {_describe_fix(review, fix)}"))
+        lines.append(("Best fix", f"Tried only on {subject}: {_describe_fix(review, fix)}"))
         lines += _describe_other_fix(review)
     return Verdict(title, lines)
 
@@ -135,20 +133,6 @@ def _describe_fix(review: Review, fix: BestFix) -> str:
 def _describe_other_fix(review: Review) -> list[tuple[str, str]]:
     fix = find_downtime_fix(review)
     return [("For downtime", _describe_fix(review, fix))] if fix else []
-
-
-def _recommend_fixed_design(review: Review, fix: BestFix) -> Verdict:
-    beaten, subject = _list_beaten(review), QUOTED.format(review.subject)
-    why = (
-        f"Without it, the designs are a trade-off: {_describe_sides(review)}. "
-        f"Fixes were tried only on {subject}."
-    )
-    defeats = [("Ruled out", _describe_defeat(review, name)) for name in beaten if name != subject]
-    title = f"Take {subject} with the fix below"
-    if len(beaten) == len(defeats) == 1:
-        title += f", and rule out {beaten[0]}"
-    fixes = [("The fix", _describe_fix(review, fix)), *_describe_other_fix(review)]
-    return Verdict(title, [*fixes, ("Why", why), *defeats])
 
 
 def _list_beaten(review: Review) -> list[str]:

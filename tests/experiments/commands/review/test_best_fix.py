@@ -42,20 +42,13 @@ def make_review(**fixes: YearlyTotal) -> Any:
     )
 
 
-@pytest.mark.parametrize(
-    ("lost", "title"), [(50, "Take “fast” with the fix below"), (200, "A trade-off")]
-)
-def test_a_fix_decides_only_if_it_removes_the_disadvantage(lost: int, title: str) -> None:
-    """If this fails, the page would leave a settled choice open, or hide a real trade-off."""
+@pytest.mark.parametrize("lost", [50, 200])
+def test_a_fix_of_one_design_does_not_decide(lost: int) -> None:
+    """If this fails, a design would win through a fix that helps its rival just as much."""
     verdict = build_verdict(make_review(Fence=make_year(100, lost)))
-    assert verdict.title.startswith(title)
+    assert verdict.title.startswith("A trade-off")
     fix = f"Fence (finding\xa01). Per year: lost writes 500\xa0→\xa0{lost}."
-    assert any(text.endswith(fix) for _, text in verdict.lines)
-
-
-def test_a_fix_with_a_small_cost_still_decides() -> None:
-    """If this fails, the page would name a trade-off that its own fix settles."""
-    assert build_verdict(make_review(Fence=make_year(115, 40))).title.startswith("Take “fast”")
+    assert dict(verdict.lines)["Best fix"] == f"Tried only on “fast”: {fix}"
 
 
 def test_a_larger_gain_in_downtime_is_named_too() -> None:
