@@ -26,6 +26,7 @@ from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.experiments.study.worker_map import worker_map
 from sengu.experiments.study.workers import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.aliases import aliases
 from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.sim.clock import NS_PER_S, format_duration
 
@@ -55,6 +56,7 @@ MIN_SPLIT_BRAIN_S: Final = 0.5
 _HARMFUL: Final = ("down", "split-brain")
 
 
+@aliases(ends_by_hand="needs_operator")
 @dataclass(frozen=True)
 class FaultOutcome:
     """A fault, and its consequences in each trial.
