@@ -46,6 +46,13 @@ class GaleraManager(ManagerOf[GaleraStore]):
         processes = [member.process for member in self.store.cluster.members.values()]
         if all(process.running for process in processes):
             return Cause("no Galera node is in a primary component")
+        weights = self.store.spec.weights
+        votes = [(weights.get(process.host.name, 1), process.running) for process in processes]
+        left, total = sum(n for n, is_up in votes if is_up), sum(n for n, _ in votes)
+        if total != len(votes) and 2 * left <= total:
+            return Cause(
+                "the remaining Galera nodes have {} of {} votes (pc.weight)", (left, total)
+            )
         return describe_lost_majority(processes, "Galera nodes")
 
     @property

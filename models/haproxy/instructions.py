@@ -61,7 +61,9 @@ class _HaproxyRenderer(Renderer):
             # The usual ports of Patroni's REST API, and of clustercheck.
             number = 8008 if section.of in design.patroni else 9200
             port = [f"default-server port {number}"] * (section.of in design.stores)
-            if port and section.of not in {*design.patroni, *design.galera}:
+            if section.of in design.galera:
+                yield Step("first serve clustercheck on port 9200 of each node, or all fail")
+            elif port and section.of not in design.patroni:
                 yield Step(f"serve {section.uri} on each server's port 9200: 200 if it is writable")
             yield Step(text, (f"option httpchk GET {section.uri}", *port), self.file)
         elif section.check == "connect":

@@ -95,10 +95,13 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
 
     @property
     def partition_note(self) -> Cause:
-        """A description of a partition between the initial primary's Patroni and the DCS."""
+        """A description of the initial primary's Patroni losing the majority of the DCS."""
         patroni, servers = self.of(self.store.first_master), self.dcs_cluster.servers
         host = patroni.process.host.name
-        reachable = sum(patroni.network.route(host, other).open for other in servers)
+        reachable = sum(
+            process.running and patroni.network.route(host, other).open
+            for other, process in servers.items()
+        )
         if not patroni.process.running or 2 * reachable > len(servers):
             return NO_CAUSE
         majority = f"a majority of the {self.dcs_cluster.servers_label}"

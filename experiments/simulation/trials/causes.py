@@ -314,11 +314,12 @@ class CauseRecorder:
             masters,
             key=lambda server: (manager.is_superseded(server), len(unreachable_from(server))),
         )
-        host = _host(master)
+        host, (reason, option) = _host(master), master.refusal
         if hosts := tuple(unreachable_from(master)):
             text = "the master on {} acknowledges no writes while it waits for {}"
+            if not (option or manager.stall_option):
+                text = f"the master on {{}} {reason} while it cannot reach {{}}"
             return Cause(text, (host, hosts)).suspecting(manager.stall_option)
-        reason, option = master.refusal
         if option:
             return Cause(f"the master on {{}} {reason}", (host,)).suspecting(option)
         return Cause("the master on {} runs but serves no writes, and is not replaced", (host,))
@@ -570,7 +571,7 @@ def _describe_obstacle(manager: Manager, stage: Stage, stalled: Cause) -> Cause:
     )
     if has_replica and manager.has_manual_failover and not manager.programs:
         return manager.obstacle
-    return Cause(f"no replica of {store.name} can be promoted")
+    return manager.partition_note or Cause(f"no replica of {store.name} can be promoted")
 
 
 def _host(server: Server) -> str:

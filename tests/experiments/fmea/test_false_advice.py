@@ -109,6 +109,35 @@ def test_a_replaced_master_is_not_blamed():
         assert "not replaced" not in cause
 
 
+@pytest.mark.parametrize(
+    ("store", "fault", "words"),
+    [
+        (
+            "postgresql: {db: [a, b]}\npatroni: {db: {synchronous-mode: yes}}\netcd: [a, b]",
+            "down b",
+            "a majority",
+        ),
+        (
+            "redis-cluster: {db: {shards: [[a, b], [a, c], [b, c]]}}",
+            "isolate a",
+            "replies with CLUSTERDOWN",
+        ),
+        ("galera: {db: {members: [a, b, c], weights: {a: 3}}}", "down a", "2 of 5 votes"),
+    ],
+    ids=["etcd", "cluster", "weights"],
+)
+def test_a_lost_quorum_is_the_cause(store, fault, words):
+    """A missing replica, replication or the number of nodes would be blamed instead."""
+    design = parse_design(f"hosts: [a, b, c, x]\n{store}\napplications: {{shop: [x]}}")
+    assert words in survey(design, fault)[0].cause_of("outage").text
+
+
+def test_a_released_name_of_an_outcome_works():
+    """A program that calls `ends_by_hand` would fail."""
+    (outcome,) = survey(MONITORED, "down db2")
+    assert outcome.ends_by_hand(lambda trial: "by a person")
+
+
 def test_a_stopped_cluster_needs_a_bootstrap():
     """An operator would be told to start servers that have already been started."""
     design = Design.of(GALERA, ["hosts.g3=north", "galera.orders=[g1, g2, g3]"])
