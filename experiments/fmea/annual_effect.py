@@ -74,6 +74,11 @@ class AnnualEffect(NamedTuple):
         return seems_worse and not self.is_harmful
 
     @property
+    def may_lose(self) -> bool:
+        """Whether any harm rises significantly, or seems to do so."""
+        return bool(self.losses) or self.is_doubtful
+
+    @property
     def net_gain_s(self) -> float:
         """The weighted sum of the reductions of all harms, in seconds a year."""
         return sum(weight * self._reduction(harm) for harm, weight in _WEIGHTS_S.items())

@@ -99,7 +99,7 @@ def describe_effect(outcome: FaultOutcome, harm: HarmKind) -> str:
     """Describe one harm of a fault as a clause."""
     row = fault_row(outcome)
     lost = f"{short_number(row.writes_lost)} acknowledged writes are lost"
-    if harm == "lost writes" and outcome.cause_of(harm).kind == "empty-restart":
+    if harm == "lost writes" and outcome.reason_of(harm).kind == "empty-restart":
         return "all data is lost"
     if harm == "lost writes":
         return "an acknowledged write is lost" if row.writes_lost == 1 else f"up to {lost}"

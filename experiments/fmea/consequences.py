@@ -73,7 +73,7 @@ class Consequences:
         writes_lost_of: the lost writes of each data store that lost any.
         both_s: downtime during a split brain.
         failover_s: the time from the fault until a replica accepted writes; None if none did.
-        causes: the cause of each harm.
+        reasons: the cause of each harm.
         blocking_stores: the data stores for which users waited.
         extension_ns: how much longer than usual the trial ran, to include a slow recovery.
         new_masters: the host of each store's master at the end, if it has moved.
@@ -94,10 +94,15 @@ class Consequences:
     writes_lost_of: Mapping[str, float] = field(default_factory=dict)
     both_s: float = 0.0
     failover_s: float | None = None
-    causes: Mapping[HarmKind, Cause] = field(default_factory=dict, compare=False)
+    reasons: Mapping[HarmKind, Cause] = field(default_factory=dict, compare=False)
     blocking_stores: tuple[str, ...] = field(default=(), compare=False, kw_only=True)
     extension_ns: int = field(default=0, compare=False, kw_only=True)
     new_masters: Mapping[str, str] = field(default_factory=dict, compare=False)
+
+    @property
+    def causes(self) -> dict[HarmKind, str]:
+        """The cause of each harm, as a clause."""
+        return {harm: reason.text for harm, reason in self.reasons.items()}
 
     @property
     def if_balanced(self) -> None:
@@ -185,7 +190,7 @@ class ConsequenceRecorder:
             writes_lost_of={store.store: store.lost for store in stores if store.lost},
             both_s=to_seconds(trial.recorder.unserved.totals_ns.get(True, 0)),
             failover_s=self._causes.failover_s(trial),
-            causes=self._causes.causes(trial),
+            reasons=self._causes.causes(trial),
             blocking_stores=self._causes.blocking_stores,
             new_masters={
                 name: store.writable_masters[0].process.host.name

@@ -260,7 +260,7 @@ def weaknesses_of(outcome: FaultOutcome) -> list[HarmKind]:
     """Return the harms of a fault that exceed those of a normal failover or a planned stop."""
     row = fault_row(outcome)
     harms: list[HarmKind] = []
-    is_lag = outcome.cause_of("lost writes").kind == "replication-lag"
+    is_lag = outcome.reason_of("lost writes").kind == "replication-lag"
     if row.two_masters >= LONG:
         harms.append("split brain")
     elif row.writes_lost > (MANY_WRITES if is_lag else FEW_WRITES):
@@ -284,7 +284,7 @@ def build_finding(
     if harm is None:
         return None
     when, effect = f"When {describe_fault(outcome, design)}", describe_effect(outcome, harm)
-    return Finding(harm, when, effect, outcome.cause_of(harm).keep_options(), outcome)
+    return Finding(harm, when, effect, outcome.reason_of(harm).keep_options(), outcome)
 
 
 def rank_findings(
@@ -397,7 +397,7 @@ def _root_cause(finding: Finding) -> object:
     Unless that is one named option, a master that restarts needs a different safeguard from one
     that was only unreachable.
     """
-    cause = finding.outcome.cause_of(finding.harm)
+    cause = finding.outcome.reason_of(finding.harm)
     if cause.kind == "sole-instance":
         return cause.subject
     root = cause if finding.harm == "outage" else cause.root
@@ -451,7 +451,7 @@ def _group(
             continue
         is_assumed = affected_hosts(outcome, design) <= invented
         for harm in select_harms(outcome):
-            cause = outcome.cause_of(harm)
+            cause = outcome.reason_of(harm)
             if "client-partition" in cause.kinds and not fault_row(outcome).share:
                 cause = cause.root  # the reason why no failover ends a total outage
             group = _Group(harm, cause.mechanism, _is_lasting(outcome, harm), is_assumed)

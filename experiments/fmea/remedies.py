@@ -168,7 +168,7 @@ def complete_findings(
 def verify_cause(finding: Finding, evaluator: FixEvaluator) -> Finding:
     """Add to a cause the settings whose change alters the harm of the finding's worst trial."""
     outcome, design = finding.outcome, evaluator.design.spec
-    if not (cause := outcome.cause_of(finding.harm)):
+    if not (cause := outcome.reason_of(finding.harm)):
         return finding
 
     def harm_with(settings: tuple[str, ...]) -> float | None:

@@ -73,7 +73,7 @@ def _helps_worst(finding: Finding, evaluator: FixEvaluator, change: ProposedChan
 def _changes_cause(finding: Finding, evaluator: FixEvaluator, change: ProposedChange) -> bool:
     """Return whether the harm of a finding's worst trial has another cause after a change."""
     after = replay_worst(finding, evaluator, change.settings)
-    return after is not None and after.cause_of(finding.harm).mechanism != finding.reason.mechanism
+    return after is not None and after.reason_of(finding.harm).mechanism != finding.reason.mechanism
 
 
 def addresses_cause(finding: Finding, settings: Iterable[str]) -> bool:

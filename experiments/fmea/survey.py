@@ -191,13 +191,18 @@ class FaultOutcome:
         """Return the seed of the trial in which a harm is greatest."""
         return max(self.seeds, key=lambda seed: self.trials[seed - self.first_seed].amount_of(harm))
 
-    def cause_of(self, harm: HarmKind) -> Cause:
+    def cause_of(self, harm: HarmKind, *, hints: bool = False) -> str:
+        """Return `reason_of` as a clause; with ``hints``, it includes the suspected options."""
+        reason = self.reason_of(harm)
+        return (reason if hints else reason.keep_options()).text
+
+    def reason_of(self, harm: HarmKind) -> Cause:
         """Return the cause of a harm in the trial in which it is greatest.
 
         Its suspected options are not verified yet.
         """
         worst = self.trials[self.seed_of(harm) - self.first_seed]
-        return worst.causes.get(harm, NO_CAUSE) if worst.amount_of(harm) else NO_CAUSE
+        return worst.reasons.get(harm, NO_CAUSE) if worst.amount_of(harm) else NO_CAUSE
 
     @property
     def severity(self) -> tuple[float, ...]:
@@ -310,7 +315,7 @@ def _translate(
         two_masters_s_of=rename_stores(trial.two_masters_s_of),
         writes_lost_of=rename_stores(trial.writes_lost_of),
         blocking_stores=tuple(names.get(store, store) for store in trial.blocking_stores),
-        causes={harm: cause.rename(names) for harm, cause in trial.causes.items()},
+        reasons={harm: cause.rename(names) for harm, cause in trial.reasons.items()},
     )
 
 

@@ -138,9 +138,7 @@ def row_of(outcome: FaultOutcome) -> dict[str, object]:
         "unserved_share": outcome.unserved.share if outcome.down_worst_s else 0.0,
         "two_masters_of": ", ".join(outcome.two_masters_of),
         "writes_lost_of": ", ".join(outcome.writes_lost_of),
-        "cause": next(
-            (outcome.cause_of(harm).keep_options().text for harm in harms_of(outcome)), ""
-        ),
+        "cause": next((outcome.cause_of(harm) for harm in harms_of(outcome)), ""),
     }
 
 

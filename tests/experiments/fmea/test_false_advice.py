@@ -91,7 +91,7 @@ def test_galera_has_no_master():
     outcomes = survey(design, "partition east", "down g1", "kill mysql@g2")
     findings = rank_findings(design.spec, Profile.of("evidence-2026").spec, outcomes)
     (finding,) = (finding for finding in findings if finding.is_client_partition)
-    causes = [outcome.cause_of(harm).text for outcome in outcomes for harm in harms_of(outcome)]
+    causes = [outcome.reason_of(harm).text for outcome in outcomes for harm in harms_of(outcome)]
     assert len(causes) == 3
     for text in (finding.inherent, *causes):
         assert text
@@ -104,7 +104,7 @@ def test_a_replaced_master_is_not_blamed():
     settings = ["postgresql.db=[pg1, pg2]", "patroni.db.synchronous-mode-strict=yes"]
     design = Design.of(SYNCHRONOUS, [*settings, "patroni.db.version=4.1.5"])
     for outcome in survey(design, "disk-full postgresql@pg1", "disk-full postgresql@pg2"):
-        cause = outcome.cause_of("outage").text
+        cause = outcome.reason_of("outage").text
         assert "waits for a synchronous standby" in cause
         assert "not replaced" not in cause
 
@@ -129,13 +129,16 @@ def test_a_replaced_master_is_not_blamed():
 def test_a_lost_quorum_is_the_cause(store, fault, words):
     """A missing replica, replication or the number of nodes would be blamed instead."""
     design = parse_design(f"hosts: [a, b, c, x]\n{store}\napplications: {{shop: [x]}}")
-    assert words in survey(design, fault)[0].cause_of("outage").text
+    assert words in survey(design, fault)[0].reason_of("outage").text
 
 
-def test_a_released_name_of_an_outcome_works():
-    """A program that calls `ends_by_hand` would fail."""
-    (outcome,) = survey(MONITORED, "down db2")
+def test_released_members_of_an_outcome_work():
+    """A program that reads causes as text, or uses an old name, would fail."""
+    (outcome,) = survey(MONITORED, "down db1")
     assert outcome.ends_by_hand(lambda trial: "by a person")
+    assert outcome.cause_of("outage", hints=True) == outcome.trials[0].causes["outage"]
+    assert outcome.trials[0].causes["outage"].startswith(outcome.cause_of("outage"))
+    assert AnnualEffect(year_with(down_s=60), year_with(down_s=600)).may_lose
 
 
 def test_a_stopped_cluster_needs_a_bootstrap():

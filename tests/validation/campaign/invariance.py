@@ -32,7 +32,7 @@ def check_rewritten(case: Case) -> Figures:
         for design in (original, copy)
     )
     for first, second in zip(*surveys, strict=True):
-        if first != second or first.trials[0].causes != second.trials[0].causes:
+        if first != second or first.trials[0].reasons != second.trials[0].reasons:
             raise Disagreement("a fault depends on the order", f"\n  {first}\n  {second}")
     profile = case.short_profile()
 

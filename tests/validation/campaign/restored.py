@@ -58,7 +58,7 @@ def _check_trials(case: Case, design: DesignSpec, profile: ProfileSpec) -> int:
 
     def observe(trial: Trial, recorder: ConsequenceRecorder, fault: FailureMode) -> list[object]:
         consequences = recorder.consequences(trial, passes=fault.passes)
-        return [*trial.world.trace.records, consequences, consequences.causes]
+        return [*trial.world.trace.records, consequences, consequences.reasons]
 
     def in_restored(fault: FailureMode) -> list[object]:
         return observe(runner.run(fault.script, fault.end_ns + _AFTER_NS), reused, fault)
