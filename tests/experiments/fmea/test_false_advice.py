@@ -152,11 +152,11 @@ def test_a_stopped_cluster_needs_a_bootstrap():
 def test_nodes_that_ignore_the_quorum_need_no_majority(tmp_path):
     """An error would deny the failover that the verdict below it reports."""
     path = tmp_path / "design.yaml"
-    for option, is_reported in (("no", True), ("yes", False)):
+    for option, is_qualified in (("no", False), ("yes", True)):
         path.write_text(
             GALERA.text.replace("[g1, g2]", f"{{members: [g1, g2], pc-ignore-sb: {option}}}")
         )
-        assert ("majority-at-one-site" in str(sengu.check(path))) == is_reported
+        assert ("no longer ignored" in " ".join(str(sengu.check(path)).split())) == is_qualified
 
 
 def test_a_fatal_site_with_one_host_is_named():

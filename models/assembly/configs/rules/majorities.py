@@ -9,7 +9,7 @@ from typing import Final
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.galera.rules import both_parts_go_on
+from sengu.models.galera import rules as galera_rules
 from sengu.models.patroni.config import PATRONI_FILES, member_lines
 
 _LEASE_STORES: Final = ("etcd", "consul", "zookeeper", "raft")
@@ -74,10 +74,10 @@ def majority_at_one_site(deployment: Deployment) -> Iterator[Breach]:
     """Find groups that lose their majority if their largest site fails."""
     inventory = deployment.inventory
     for group, mark in inventory.quorums() if len({*deployment.sites.values()}) > 1 else ():
-        if group.block == "galera" and any(both_parts_go_on.look(deployment)):
-            continue  # The nodes go on without a majority.
+        is_ignored = group.block == "galera" and any(galera_rules.both_parts_go_on.look(deployment))
         count, sites = len(group.voters), filter(None, map(inventory.site_of, group.voters))
         for site, at_site in Counter(sites).most_common(1):
             if count - at_site < group.majority:
                 values = f"{count} - {at_site} at {site} = {count - at_site} < {group.majority}"
+                values += ", once the quorum is no longer ignored" * is_ignored
                 yield Breach(mark, f"{group.title}: {values}", "a member at a third site")
