@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from functools import partial
 from typing import ClassVar
 
+from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
-from sengu.models.base.stores.cause import Cause
+from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.models.base.stores.failover import ManagerOf, describe_lost_majority
 from sengu.models.base.stores.stages import Stage
 from sengu.models.galera.store import GaleraStore
@@ -46,14 +48,29 @@ class GaleraManager(ManagerOf[GaleraStore]):
         processes = [member.process for member in self.store.cluster.members.values()]
         if all(process.running for process in processes):
             return Cause("no Galera node is in a primary component")
-        weights = self.store.spec.weights
-        votes = [(weights.get(process.host.name, 1), process.running) for process in processes]
-        left, total = sum(n for n, is_up in votes if is_up), sum(n for n, _ in votes)
-        if total != len(votes) and 2 * left <= total:
-            return Cause(
-                "the remaining Galera nodes have {} of {} votes (pc.weight)", (left, total)
-            )
-        return describe_lost_majority(processes, "Galera nodes")
+        left = [process for process in processes if process.running]
+        return self._describe_weights(left) or describe_lost_majority(processes, "Galera nodes")
+
+    @property
+    def minority_note(self) -> Cause:
+        """The votes of the nodes that cannot reach the first, if they are most of the nodes."""
+        if not self.store.spec.weights or not (first := self.store.first_master.process).running:
+            return NO_CAUSE
+        route = partial(self.store.cluster.network.route, first.host.name)
+        processes = [member.process for member in self.store.cluster.members.values()]
+        others = [process for process in processes if not route(process.host.name).open]
+        return self._describe_weights(others) if 2 * len(others) > len(processes) else NO_CAUSE
+
+    def _describe_weights(self, side: Sequence[Process]) -> Cause:
+        """Report that some nodes lack a quorum under unequal weights, if they do."""
+        processes = [member.process for member in self.store.cluster.members.values()]
+        left, total = (
+            sum(self.store.spec.weights.get(process.host.name, 1) for process in group)
+            for group in (side, processes)
+        )
+        if total == len(processes) or 2 * left > total:
+            return NO_CAUSE
+        return Cause("pc.weight leaves the other Galera nodes {} of {} votes", (left, total))
 
     @property
     def fencing_gap(self) -> Cause:

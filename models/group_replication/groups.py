@@ -72,6 +72,10 @@ class GroupManager(ManagerOf[GroupStore]):
     def obstacle(self) -> Cause:
         """The reason why the group has no majority."""
         members = [self.store.servers[address].process for address in self.group.agreed.members]
+        route, hosts = self.group.network.route, [process.host.name for process in members]
+        is_connected = all(route(hosts[0], host).open for host in hosts)
+        if members and is_connected and all(process.running for process in members):
+            return Cause("the group has lost its majority, and does not regain it by itself")
         return describe_lost_majority(members, "group members")
 
     @property

@@ -51,6 +51,7 @@ class GroupReplicationSpec(StrictModel):
     tunable: ClassVar[Mapping[str, tuple[str, str]]] = {
         "group_replication_member_expel_timeout": ("0s", "30s")
     }
+    safeguards: ClassVar = ({"super-read-only": "yes"},)
     tunable_values: ClassVar[Mapping[str, tuple[str, ...]]] = {
         "group-replication-member-expel-timeout": ("0s", "5s", "30s")
     }

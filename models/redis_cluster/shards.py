@@ -8,7 +8,7 @@ from typing import ClassVar, Final
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.resolution import Resolution
 from sengu.models.base.network.server import Server
-from sengu.models.base.stores.cause import Cause
+from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.models.base.stores.failover import ManagerOf, describe_shortfall
 from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters
@@ -86,6 +86,21 @@ class ShardManager(ManagerOf[Shard]):
         """The reason why no replica is elected: too few masters are left."""
         masters = sum(node.is_responsive and node.server.is_master for node in self.bus.nodes)
         return describe_shortfall(masters, len(self.bus.spec.shards), "masters")
+
+    @property
+    def minority_note(self) -> Cause:
+        """The masters that a replica reaches, if it has lost its own and they are too few."""
+        route, total = self.bus.network.route, len(self.bus.spec.shards)
+        own = self.elected_owner.node.server.process.host.name
+        hosts = [node.server.process.host.name for node in self.bus.nodes if node.server.is_master]
+        spares = [server.process.host.name for server in self.store.spares]
+        if {*spares} == {own} and 2 * sum(route(own, host).open for host in hosts) <= total:
+            return Cause("the shard has no replica on another host")
+        if not spares or any(route(spare, own).open for spare in spares):
+            return NO_CAUSE
+        reached = max(sum(route(spare, host).open for host in hosts) for spare in spares)
+        text = "no replica reaches more than {} of the {} masters, too few for an election"
+        return Cause(text, (reached, total)) if 2 * reached <= total else NO_CAUSE
 
     @property
     def detection_ns(self) -> int:

@@ -193,7 +193,10 @@ class CauseRecorder:
             cause = self._describe_unreachable(blocker)
             return _OutageCause(cause, cause)
         manager = self._world.managers[blocker.needs.store]
-        return _OutageCause(*self._diagnose_store(blocker, manager), manager.store.name)
+        lasting, passing = self._diagnose_store(blocker, manager)
+        if lasting and (note := manager.minority_note):
+            lasting = Cause("{}, and {}", (lasting, note))
+        return _OutageCause(lasting, passing, manager.store.name)
 
     def _diagnose_store(self, blocker: Blocker, manager: Manager) -> tuple[Cause, Cause]:
         """Return two causes of a store's outage: without a later failover, and with one."""

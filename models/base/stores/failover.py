@@ -119,6 +119,11 @@ class ManagerOf(Entity, Generic[D_co]):
         return NO_CAUSE
 
     @property
+    def minority_note(self) -> Cause:
+        """The votes that the servers beyond a partition lack to replace the master, if any."""
+        return NO_CAUSE
+
+    @property
     def stall_option(self) -> str:
         """The option that stops a master's writes while its replicas are missing, if any."""
         return ""
