@@ -240,6 +240,9 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
         writer.line(path, _OPTIONS, options),
     ]
     yield writer.config(MYSQL_FILES, path, [writer.line(path, "mysqld", inside=lines)])
+    if spec.begins_alone:
+        alone = writer.line([*path, "begins-alone"], ADDRESS, "gcomm://")
+        yield writer.config(MYSQL_FILES, path, [writer.line(path, "mysqld", inside=[alone])])
     yield writer.unit("mysqld", spec, path)
 
 

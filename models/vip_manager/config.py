@@ -17,7 +17,9 @@ from sengu.models.base.files.programs import ConfiguredProgram, key_pattern
 from sengu.models.base.files.sourced import ASSUMED, Sourced, as_name
 
 if TYPE_CHECKING:
+    from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.draft import Draft
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
 
 
 def _dcs_type(line: Directive) -> str | None:
@@ -94,6 +96,14 @@ def _read_container(container: Container) -> Iterator[Directive]:
     yield Directive((), container.mark, tuple(line for setting in lines for line in setting))
 
 
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
+    """Yield a file with the endpoints of each vip-manager block."""
+    for name, spec in writer.design.vip_manager.items() if store in writer.design.patroni else ():
+        path = ("vip-manager", name, "dcs-endpoints")
+        lines = [writer.line(path, "dcs-endpoints", host) for host in spec.dcs_endpoints]
+        yield writer.config(VIP_MANAGER_FILES, path, lines)
+
+
 VIP_MANAGER_FILES: Final = ConfiguredProgram(
     "vip-manager",
     read_yaml,
@@ -106,5 +116,6 @@ VIP_MANAGER_FILES: Final = ConfiguredProgram(
     versions=("vip-manager",),
     block="vip-manager",
     add=_add,
+    written=_to_configs,
     known_options=KnownOptions("vip_manager"),
 )

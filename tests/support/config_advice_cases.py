@@ -10,7 +10,7 @@ from sengu.experiments.spec.configs.drafts.build import draft_yaml
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import parse_configs
-from tests.support.config_rule_cases import UNAPPLIED, nodes, orchestrator
+from tests.support.config_rule_cases import UNAPPLIED, nodes, orchestrator, vip_manager
 
 A, B, C = "192.0.2.11", "192.0.2.12", "192.0.2.13"
 NEAR, FAR = "192.0.2.14", "192.0.2.15"
@@ -341,6 +341,12 @@ ADVICE = {
         {**PROXIED_PATRONI, "db": patroni(etcd=("etcd1", "etcd2"))},
         {"db": patroni(etcd=("etcd1", "etcd2", "etcd3"))},
         "down etcd1 at 60s for 10min",
+    ),
+    "single-etcd-endpoint": Advice(
+        "all members",
+        {"db": patroni(etcd=("etcd1", "etcd2", "etcd3")), "vip": vip_manager("etcd1")},
+        {"vip": vip_manager("etcd1", "etcd2", "etcd3")},
+        f"down etcd1 at 60s for 10min; down {A} at 90s for 10min",
     ),
     "member-named-twice": Advice(
         "the address of each member once",

@@ -55,6 +55,11 @@ def files(**texts: str) -> Mapping[str, str]:
     return texts
 
 
+def vip_manager(*hosts: str) -> str:
+    urls = ", ".join(f"'http://{host}:2379'" for host in hosts)
+    return f"trigger-key: /service/shop/leader\ndcs-endpoints: [{urls}]\n"
+
+
 def sentinel(quorum: int, *others: str) -> str:
     lines = [f"sentinel monitor shop 192.0.2.11 6379 {quorum}", "sentinel myid 0a"]
     known = (f"sentinel known-sentinel shop {host} 26379 {n}b" for n, host in enumerate(others))
@@ -354,6 +359,11 @@ CASES = {
         files(patroni=etcd("etcd1:2379")),
         "etcd3: etcd1 alone",
         files(patroni=etcd(f"{A}:2379")),
+    ),
+    "single-etcd-endpoint": Case(
+        files(patroni=etcd("e1:2379", "e2:2379", "e3:2379"), vip=vip_manager("e1")),
+        "dcs-endpoints: http://e1:2379",
+        files(patroni=etcd("e1:2379", "e2:2379", "e3:2379"), vip=vip_manager("127.0.0.1")),
     ),
     "member-named-twice": Case(
         files(patroni=etcd("etcd1:2379", "http://etcd1:2379", "etcd2:2379")),

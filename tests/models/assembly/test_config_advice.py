@@ -16,13 +16,14 @@ from sengu.models.assembly.configs.rules import registry
 from sengu.models.base.files.findings import Breach
 from sengu.models.cloudnative_pg import rules as cloudnative_pg
 from sengu.models.kubernetes import rules as kubernetes
+from sengu.models.vip_manager import rules as vip_manager
 from tests.support.paths import TESTS
 from tests.validation.advice.trials import TRIALS
 from tests.validation.advice.tuned import TUNED, Tuned
 
 TABLE = TESTS / "fidelity" / "data" / "advice" / "trials.csv"
 ELSEWHERE = {applications.__name__, connections.__name__, cloudnative_pg.__name__}
-ELSEWHERE |= {kubernetes.__name__}
+ELSEWHERE |= {kubernetes.__name__, vip_manager.__name__}
 """What these write goes to clients of a database, or to an operator, whose own examples have it."""
 
 

@@ -1,0 +1,33 @@
+"""Lint rules for how vip-manager reaches the DCS."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from sengu.models.base.files.findings import Breach, rule
+from sengu.models.base.files.hosts import host_aliases
+from sengu.models.base.files.placeholders import is_placeholder
+from sengu.models.vip_manager.config import VIP_MANAGER_FILES
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+
+
+@rule(
+    "warning",
+    "vip-manager depends on one etcd member",
+    happens="While that member is down, the address does not follow a failover.",
+    source="https://github.com/cybertec-postgresql/vip-manager/blob/master/vipconfig/vip-manager.yml",
+)
+def single_etcd_endpoint(deployment: Deployment) -> Iterator[Breach]:
+    """Find files that all name the same single member of a larger etcd cluster."""
+    configs = deployment.of(VIP_MANAGER_FILES)
+    lines = [line for config in configs for line in config.root.each("dcs-endpoints")]
+    urls = {url for line in lines for url in line.value.replace(",", " ").split()}
+    if len(urls) == 1 and host_aliases(urls).addresses and not any(map(is_placeholder, urls)):
+        for group, _ in deployment.inventory.quorums("etcd"):
+            if len(group.voters) > 1:
+                instead = "all members of etcd in dcs-endpoints"
+                yield Breach(lines[0].mark, f"dcs-endpoints: {urls.pop()}", instead)
+                return
