@@ -74,11 +74,9 @@ def find_responsible_options(
         named = [] if changes_topology(change) else [*filter(describe, change.settings)]
         remaining = harm_with(change.settings) if named else None
         if remaining is not None and remaining < least - margin:
-            options = [
-                BlamedOption(option_key(each), describe(each))
-                for each in named
-                if contributes(each, change.settings, remaining)
-            ]
-            if options:
+            needed = [each for each in named if contributes(each, change.settings, remaining)]
+            # If any one of several settings is enough, none of them is needed.
+            if needed := needed or named[: len(named) == len(change.settings)]:
+                options = (BlamedOption(option_key(each), describe(each)) for each in needed)
                 least, responsible = remaining, tuple(dict.fromkeys(options))
     return responsible

@@ -67,10 +67,12 @@ def list_spare_hosts(design: DesignSpec, taken: Collection[str]) -> list[str]:
     return sorted(spare, key=lambda host: (design.hosts[host].site in sites, load[host]))
 
 
-def choose_voters(design: DesignSpec, avoid: Collection[str] = ()) -> tuple[list[str], list[str]]:
-    """Return three hosts for a new quorum, spread over the sites, and the settings for new ones."""
-    hosts: list[str] = []
-    for _ in range(3):
+def choose_voters(
+    design: DesignSpec, avoid: Collection[str] = (), kept: Sequence[str] = ()
+) -> tuple[list[str], list[str]]:
+    """Return three hosts for a quorum, spread over the sites, and the settings for new ones."""
+    hosts = [*kept]
+    for _ in range(3 - len(kept)):
         hosts += [host for host in list_spare_hosts(design, hosts) if host not in avoid][:1]
     sites, settings = [design.hosts[host].site for host in hosts], list[str]()
     while len(hosts) < 3:
@@ -209,25 +211,18 @@ def propose_more_voters(design: DesignSpec, system: System) -> Iterator[Proposed
         used = Counter(design.hosts[host].site for host in hosts)
         is_tied = len(hosts) > 2 and [*used.values()] == [len(hosts) / 2] * 2
         missing = 1 if is_tied else 3 - len(hosts)
-        others = [
-            host
-            for host in sorted(design.hosts)
-            if host not in hosts and not (is_tied and design.hosts[host].site in used)
-        ]
-        others.sort(key=lambda host: design.hosts[host].site in used)
-        added, host_settings, location = (
-            others[:missing],
-            list[str](),
-            " and ".join(others[:missing]),
-        )
+        added, host_settings = list[str](), list[str]()
+        for _ in range(missing):
+            spare = list_spare_hosts(design, (*hosts, *added))
+            added += [host for host in spare if not (is_tied and design.hosts[host].site in used)][
+                :1
+            ]
+        location = " and ".join(added)
         if missing == 1 and not added:
             site = unused_site_name(design) if len(used) == 2 else design.hosts[hosts[0]].site
             host, setting = new_host(site)
-            added, host_settings, location = (
-                [host],
-                [setting],
-                f"a new host {describe_location(design, site)}",
-            )
+            added, host_settings = [host], [setting]
+            location = f"a new host {describe_location(design, site)}"
         if added and len(added) == missing:
             name = system.singular if missing == 1 else system.plural
             if system.stores_data:
@@ -241,6 +236,15 @@ def propose_more_voters(design: DesignSpec, system: System) -> Iterator[Proposed
             backups = _add_as_backups(design, group, added) if system.stores_data else ()
             settings = (*host_settings, *joined, *backups)
             yield ProposedChange(f"Add {article}{name} on {location}", settings)
+
+
+def reset_hosts(
+    path: str, hosts: Sequence[str], option: str, default: object
+) -> Iterator[ProposedChange]:
+    """Yield the change that gives some hosts the default of an option that is set by host."""
+    if hosts:
+        settings = tuple(f"{path}.{host}={default}" for host in hosts)
+        yield ProposedChange(f"Set {option} to {default} on {' and '.join(hosts)}", settings)
 
 
 def _add_as_backups(design: DesignSpec, store: str, hosts: Sequence[str]) -> Iterator[str]:

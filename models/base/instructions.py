@@ -114,6 +114,7 @@ class Renderer:
         activation: what makes the program use a changed file.
         members: the keys that list its hosts, for which ``joining`` and ``leaving`` are the text.
         joining, leaving: the preconditions of adding or removing the programs on ``{hosts}``.
+        by_host: the option for each key that maps hosts to their values.
         advice: the text for each key that is no option of the program, with its ``{value}``.
         risks: for each timeout, the harm of a shorter ``{value}`` that no simulation shows.
     """
@@ -130,6 +131,7 @@ class Renderer:
     members: ClassVar[tuple[str, ...]] = ("hosts",)
     joining: ClassVar[str] = "run it on {hosts}, with the same configuration"
     leaving: ClassVar[str] = "then stop it on {hosts}"
+    by_host: ClassVar[Mapping[str, str]] = {}
     advice: ClassVar[Mapping[str, str]] = {}
     risks: ClassVar[Mapping[str, str]] = {}
 
@@ -178,9 +180,13 @@ class Renderer:
         """Yield all steps of a change: members, options, and what is no option."""
         yield from self.change_members(change)
         _, change = change.split(*self.members, "version")
-        described, options = change.split(*self.advice)
+        described, change = change.split(*self.advice)
+        own, options = change.split(*self.by_host)
         if options.values:
             yield from self.apply(options)
+        for (key, host), value in own.items():
+            values = {(self.by_host[key],): value}
+            yield from self.apply(change._replace(values=values, hosts=(host,)))
         for path, value in described.items():
             key = next(key for key in reversed(path) if key in self.advice)
             word = ("off", "on")[value] if isinstance(value, bool) else value

@@ -15,6 +15,10 @@ from sengu.models.base.instructions import (
 from sengu.models.galera.config import GALERA_FILES, provider_option_name
 
 
+def _locate(change: BlockChange) -> str:
+    return change.where if ("pc-weight",) in change.values else "on each node"
+
+
 class _GaleraRenderer(Renderer):
     file = "my.cnf"
     has_fractions = True
@@ -24,6 +28,7 @@ class _GaleraRenderer(Renderer):
         "and add it to that address on the others; a donor sends it the whole data set"
     )
     leaving = "then shut down the old node {hosts} cleanly, so that it leaves the quorum"
+    by_host: ClassVar = {"weights": "pc-weight"}
     risks: ClassVar = {"evs-suspect-timeout": "a node that lags by {value} under load is evicted"}
 
     def name(self, path: Path, version: str = "") -> str:
@@ -48,16 +53,16 @@ class _GaleraRenderer(Renderer):
         yield from super().change_members(change._replace(added=nodes_added))
 
     def commands(self, change: BlockChange) -> Iterator[Step]:
-        """Yield ``SET GLOBAL`` for the timers, which lasts until the next restart."""
-        timers = change._replace(values=change.split(*GALERA_FILES.tuned)[0])
-        for name, value in self.spell(timers).items():
+        """Yield ``SET GLOBAL`` for timers and weights ("Weighted Quorum" in Galera's manual)."""
+        dynamic = change._replace(values=change.split(*GALERA_FILES.tuned, "pc-weight")[0])
+        for name, value in self.spell(dynamic).items():
             sql = f"SET GLOBAL wsrep_provider_options = '{name}={value}'"
-            yield Step("on each node", (f'mysql -e "{sql}"',))
+            yield Step(_locate(change), (f'mysql -e "{sql}"',))
 
     def write(self, change: BlockChange) -> Iterator[Step]:
         entries = ";".join(f"{name}={value}" for name, value in self.spell(change).items())
         text = (
-            "in my.cnf on each node, together with the entries that this line has already; "
+            f"in my.cnf {_locate(change)}, together with the entries that this line has already; "
             f"{self.activation}"
         )
         yield Step(text, (f'wsrep_provider_options = "{entries}"',), self.file)

@@ -13,6 +13,7 @@ from sengu.models.base.changes import (
     propose_more_voters,
     propose_supervisor,
     propose_voter_move,
+    reset_hosts,
     unused_site_name,
 )
 from sengu.models.base.evidence import Evidence, Level
@@ -43,6 +44,13 @@ def propose_arbitrator(design: DesignSpec, system: System) -> Iterator[ProposedC
                 f"Add garbd, an arbitrator, {where}",
                 (host_setting, f"galera.{name}.garbd=[{votes}]"),
             )
+
+
+def propose_equal_weights(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose one vote for each node."""
+    for name, cluster in design.galera.items():
+        uneven = [host for host, weight in cluster.weights.items() if weight != 1]
+        yield from reset_hosts(f"galera.{name}.weights", uneven, "pc.weight", 1)
 
 
 GALERA: Final = System(
@@ -90,7 +98,13 @@ GALERA: Final = System(
     marks={"suspects": label_by_name, "view": label_by_name},
     milestones={"suspected": "suspects", "removed": "view"},
     log=GALERA_LOG,
-    changes=(propose_arbitrator, propose_voter_move, propose_more_voters, propose_supervisor),
+    changes=(
+        propose_equal_weights,
+        propose_arbitrator,
+        propose_voter_move,
+        propose_more_voters,
+        propose_supervisor,
+    ),
 )
 
 GARBD: Final = System(

@@ -42,6 +42,8 @@ class _OrchestratorRenderer(Renderer):
     )
     leaving = "then stop the old Orchestrator on {hosts}"
     advice: ClassVar = {
+        "promotion-rules": "take the server out of PromotionIgnoreHostnameFilters, and run "
+        "register-candidate for it with --promotion-rule {value}, in its cron job too",
         "raft-enabled": "turn RaftEnabled {value}; Raft needs RaftDataDir, RaftBind and RaftNodes",
         "replication-lag-query": "turn ReplicationLagQuery {value}: a query that returns the lag "
         "in seconds from a heartbeat table, which the master must update",
@@ -67,7 +69,10 @@ class _OrchestratorRenderer(Renderer):
 
     def change_members(self, change: BlockChange) -> Iterator[Step]:
         if not change.is_new:
-            yield from super().change_members(change)
+            alone = len(change.hosts) == 1 and change.added
+            if alone:
+                yield Step(f"run Orchestrator {change.where}, with the same configuration")
+            yield from super().change_members(change._replace(added=()) if alone else change)
             return
         yield Step(
             f"install Orchestrator {change.where}, and let it discover the master. Its account "

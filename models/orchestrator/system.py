@@ -3,13 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import reduce
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move
+from sengu.models.base.changes import (
+    choose_voters,
+    combine,
+    propose_more_voters,
+    propose_supervisor,
+    propose_voter_move,
+    reset_hosts,
+)
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.fencing.changes import HookSetting, propose_address_move, propose_power_off
-from sengu.models.base.fencing.names import ACTIONS
+from sengu.models.base.fencing.names import ACTIONS, POWER_OFF, list_actions
 from sengu.models.base.system import HALTED, ProposedChange, System, label_by_name
 from sengu.models.mysql.system import FAST_DETECTION
 from sengu.models.orchestrator.log_lines import ORCHESTRATOR_LOG
@@ -26,6 +34,8 @@ def propose_advised_settings(design: DesignSpec, system: System) -> Iterator[Pro
         if not spec.recover_master_cluster_filters:
             text = f"Enable automatic failover of {name} in Orchestrator"
             yield ProposedChange(text, (f"{prefix}.recover-master-cluster-filters=yes",))
+        barred = [host for host, rule in spec.promotion_rules.items() if rule == "must_not"]
+        yield from reset_hosts(f"{prefix}.promotion-rules", barred, "the promotion rule", "neutral")
         if servers.net_timeout_ns > from_seconds(10):
             settings = tuple(f"mysql.{name}.{option}" for option in FAST_DETECTION)
             option = f"{servers.roles[1]}_net_timeout"
@@ -51,15 +61,34 @@ def propose_hooks(design: DesignSpec, system: System) -> Iterator[ProposedChange
         after = HookSetting(before.block, "post-failover-processes", spec.post_failover_processes)
         guard = f"{before.block}.fences-takeovers=no"
         for change in propose_power_off(name, before, spec.fencing):
+            fence = change
             if spec.fences_takeovers and not spec.fences_healthy_source:
                 text = f"{change.text}, except in a planned takeover"
-                yield change._replace(text=text, settings=(*change.settings, guard))
-            else:
-                yield change
+                fence = change._replace(text=text, settings=(*change.settings, guard))
+            moves = () if POWER_OFF in list_actions(before.value) else _propose_move(design, name)
+            yield reduce(combine, moves, fence)
         if spec.fences_healthy_source:
             text = f"Skip the fencing of {name} if ORC_COMMAND is graceful-master-takeover"
             yield ProposedChange(text, (guard,))
         yield from propose_address_move(design, name, after)
+
+
+def propose_own_hosts(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose other hosts for a single Orchestrator, and for those that power servers off."""
+    for name, spec in design.orchestrator.items():
+        if len(spec.hosts) == 1 or POWER_OFF in list_actions(spec.pre_failover_processes):
+            yield from _propose_move(design, name)
+
+
+def _propose_move(design: DesignSpec, name: str) -> Iterator[ProposedChange]:
+    """Propose leaving the servers' hosts, where a leader dies with the source that it fences."""
+    current, servers = design.orchestrator[name].hosts, design.mysql[name].hosts
+    kept, count = [host for host in current if host not in servers], min(3, len(current))
+    if len(kept) < count:
+        hosts, added = choose_voters(design, servers, kept)
+        listed, new = ", ".join(hosts[:count]), added[: max(0, len(added) + count - 3)]
+        text = f"Move Orchestrator off the database hosts (to {listed})"
+        yield ProposedChange(text, (*new, f"orchestrator.{name}.hosts=[{listed}]"))
 
 
 ORCHESTRATOR: Final = System(
@@ -113,6 +142,7 @@ ORCHESTRATOR: Final = System(
     changes=(
         propose_advised_settings,
         propose_hooks,
+        propose_own_hosts,
         propose_voter_move,
         propose_more_voters,
         propose_supervisor,

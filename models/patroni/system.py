@@ -5,10 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.changes import propose_supervisor, round_trip_ns
+from sengu.models.base.changes import (
+    programs_of,
+    propose_more_voters,
+    propose_supervisor,
+    round_trip_ns,
+)
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import HALTED, Fields, ProposedChange, System, label_by_name
+from sengu.models.consul.system import CONSUL
+from sengu.models.etcd.system import ETCD
 from sengu.models.patroni.log_lines import PATRONI_LOG
 from sengu.models.patroni.versions import HAS_QUORUM_COMMIT, RELEASES
 from sengu.sim.clock import NS_PER_S
@@ -85,9 +92,14 @@ def propose_watchdog(design: DesignSpec, system: System) -> Iterator[ProposedCha
 
 
 def propose_failsafe_mode(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose failsafe mode: without the DCS, a primary stays up while it reaches all members."""
+    """Propose failsafe mode: without the DCS, a primary stays up while it reaches all members.
+
+    It would only hide a DCS with one member, which gets more members instead.
+    """
+    dcs = ETCD if design.etcd else CONSUL
+    is_single = len([*programs_of(design, dcs)]) == 1 and any(propose_more_voters(design, dcs))
     for name, group in design.patroni.items():
-        if not group.failsafe_mode:
+        if not (group.failsafe_mode or is_single):
             # Source: Patroni's docs/dcs_failsafe_mode.rst; a promotion needs the leader key.
             note = "there is still no failover while the DCS is down"
             setting = f"patroni.{name}.failsafe-mode=yes"

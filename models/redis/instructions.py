@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from typing import ClassVar, Final
 
 from sengu.models.base.instructions import (
@@ -27,24 +27,15 @@ class RedisRenderer(Renderer):
         "the current master; its first sync forks the master"
     )
     leaving = "stop the replica on {hosts}; then run SENTINEL RESET on any Sentinels"
+    by_host: ClassVar = {"replica-priorities": "replica-priority"}
     risks: ClassVar = {
         "repl-timeout": "a full sync that stalls for {value}, as a large one may, starts over",
         "min-replicas-max-lag": "a replica that is busy for {value} no longer counts for writes",
     }
 
     def name(self, path: Path, version: str = "") -> str:
-        name = "replica-priority" if path[0] == "replica-priorities" else path[-1]
         is_old = version and not USES_REPLICA_TERM.applies_to(version)
-        return name.replace("replica", "slave") if is_old else name
-
-    def apply(self, change: BlockChange) -> Iterator[Step]:
-        priorities, shared = change.split("replica-priorities")
-        own = (
-            change._replace(values={path: priorities[path]}, hosts=path[1:]) for path in priorities
-        )
-        for part in (shared, *own):
-            if part.values:
-                yield from super().apply(part)
+        return path[-1].replace("replica", "slave") if is_old else path[-1]
 
     def commands(self, change: BlockChange) -> Iterable[Step]:
         # "Redis persistence": a server that starts with appendonly, but no such file, is empty.

@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import (
     choose_voters,
+    new_host,
     propose_fewer_replicas,
     propose_replica,
     propose_supervisor,
     reroute_clients,
+    reset_hosts,
+    unused_site_name,
 )
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
@@ -20,6 +24,9 @@ from sengu.models.redis.log_lines import REDIS_LOG
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
+
+Shards = tuple[tuple[str, ...], ...]
+"""The hosts of each shard of a cluster: its master, then its replicas."""
 
 
 def propose_min_replicas(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -34,9 +41,9 @@ def propose_min_replicas(design: DesignSpec, system: System) -> Iterator[Propose
 
 def propose_append_only(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose the append-only file, so that data survives a restart."""
-    for name, group in design.redis.items():
+    for name, group in (design.redis | design.redis_cluster).items():
         if not group.appendonly:
-            path = f"redis.{name}.appendonly=yes"
+            path = f"redis{'-cluster' * (name in design.redis_cluster)}.{name}.appendonly=yes"
             text = f"Set appendonly to yes in Redis {name}"
             yield ProposedChange(text, (path,), "writes_lost")
 
@@ -74,21 +81,58 @@ def propose_sentinels(design: DesignSpec, system: System) -> Iterator[ProposedCh
 def propose_promotable_replicas(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose the default priority for each server that Sentinel may never promote."""
     for name, group in design.redis.items():
-        for host in (host for host, priority in group.replica_priorities.items() if not priority):
-            option = RENDERER.name(("replica-priority",), group.version)
-            text = f"Set {option} to 100 in Redis {name} on {host}"
-            yield ProposedChange(text, (f"redis.{name}.replica-priorities.{host}=100",))
+        barred = [host for host, priority in group.replica_priorities.items() if not priority]
+        option = RENDERER.name(("replica-priority",), group.version)
+        yield from reset_hosts(f"redis.{name}.replica-priorities", barred, option, 100)
 
 
 def propose_shard_spread(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose another site for a replica, if all servers of a cluster's shard are at one site."""
-    for cluster in design.redis_cluster.values():
+    """Propose spreading a cluster's masters, and each shard's nodes, over sites and hosts.
+
+    A host moves, or nodes do. A cluster with fewer than three hosts, or two sites, may gain a host.
+    """
+    for name, cluster in design.redis_cluster.items():
+        sites = {host: design.hosts[host].site for shard in cluster.shards for host in shard}
         for shard in cluster.shards:
-            site, *other_sites = {design.hosts[host].site for host in shard}
-            if len(shard) > 1 and not other_sites:
-                for other in [name for name in design.sites if name != site][:1]:
+            if len({*shard}) > 1 and len(own := {sites[host] for host in shard}) == 1:
+                for other in [site for site in design.sites if site not in own][:1]:
                     setting = f"hosts.{shard[-1]}.site={other}"
-                    yield ProposedChange(f"Put {shard[-1]} at {other}", (setting,), struck=(site,))
+                    yield ProposedChange(f"Put {shard[-1]} at {other}", (setting,), struck=(*own,))
+        layouts: dict[tuple[str, ...], dict[str, str]] = {(): sites}
+        if len(used := {*sites.values()}) == 2 or len(sites) < 3:
+            free = (*(site for site in design.sites if site not in used), unused_site_name(design))
+            site = free[0] if len(design.sites) > 1 else design.sites[0]
+            host, setting = new_host(site)
+            layouts[setting,] = sites | {host: site}
+        for added, hosts in layouts.items():
+            if (shards := _spread_shards(cluster.shards, hosts)) != cluster.shards:
+                listed = ", ".join(f"[{', '.join(shard)}]" for shard in shards)
+                yield ProposedChange(
+                    f"Spread the masters and replicas of {name} (master first): {listed}",
+                    (*added, f"redis-cluster.{name}.shards=[{listed}]"),
+                    note="Redis Cluster does not fail back, so restore this after each failover",
+                )
+
+
+def _spread_shards(shards: Shards, sites: Mapping[str, str]) -> Shards:
+    """Return shards with their masters apart, and each with a replica apart from its master."""
+
+    def crowding(host: str, others: Sequence[str]) -> tuple[int, int]:
+        return sum(sites[other] == sites[host] for other in others), others.count(host)
+
+    spread: dict[int, tuple[str, ...]] = {}
+    current = [shard[0] for shard in shards]
+    # The first master at each site stays, so it chooses first.
+    for index in sorted(range(len(shards)), key=lambda at: crowding(current[at], current[:at])):
+        shard, masters = shards[index], [nodes[0] for nodes in spread.values()]
+        master = min((*shard, *sites), key=partial(crowding, others=masters))
+        replicas = [*shard]
+        replicas.remove(master if master in shard else shard[0])
+        placed = [host for nodes in spread.values() for host in nodes[1:]]
+        others = (*replicas, *sorted(sites, key=lambda host: (placed.count(host), host in current)))
+        apart = min(others, key=partial(crowding, others=[master]))
+        spread[index] = master, *(replicas if apart in replicas else (*replicas[:-1], apart))
+    return tuple(spread[index] for index in range(len(shards)))
 
 
 REDIS: Final = System(

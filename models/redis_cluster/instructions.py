@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections import Counter
+from collections.abc import Iterable, Iterator
 from typing import ClassVar, Final
 
 from sengu.models.base.instructions import (
@@ -22,6 +23,23 @@ class _RedisClusterRenderer(RedisRenderer):
         **RedisRenderer.risks,
         "cluster-node-timeout": "a command that blocks a master for {value} starts a failover",
     }
+
+    def change_members(self, change: BlockChange) -> Iterator[Step]:
+        """Yield the steps of each shard. Source: redis.io/commands/cluster-failover."""
+        if not change.old or change.old.shards == change.new.shards:
+            yield from super().change_members(change)
+            return
+        for number, (old, new) in enumerate(
+            zip(change.old.shards, change.new.shards, strict=True), 1
+        ):
+            shard = f"shard {number} (master on {old[0]})"
+            if added := ", ".join(Counter(new) - Counter(old)):
+                yield Step(f"for {shard}: {self.joining.format(hosts=added)}")
+            if new[0] != old[0]:
+                text = f"for {shard}, once its replica on {new[0]} is in sync"
+                yield Step(text, (f"redis-cli -h {new[0]} -p PORT CLUSTER FAILOVER",))
+            if removed := ", ".join(Counter(old) - Counter(new)):
+                yield Step(f"for shard {number}: {self.leaving.format(hosts=removed)}")
 
     def commands(self, change: BlockChange) -> Iterable[Step]:
         call = f"redis-cli --cluster call {any_node_address(change.deployment)} "

@@ -2,13 +2,26 @@
 
 from __future__ import annotations
 
-from typing import Final
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
-from sengu.models.base.system import HALTED, Fields, System
+from sengu.models.base.system import HALTED, Fields, ProposedChange, System
 from sengu.models.vip_manager.log_lines import VIP_MANAGER_LOG
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.design.design import DesignSpec
+
+
+def propose_all_endpoints(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose every etcd member as an endpoint, so that the address depends on none of them."""
+    members = design.etcd.members if design.etcd else ()
+    for name, spec in design.vip_manager.items():
+        if spec.dcs_type == "etcd" and (len(spec.dcs_endpoints) or 1) < len(members):
+            setting = f"vip-manager.{name}.dcs-endpoints=[{', '.join(members)}]"
+            yield ProposedChange("List all etcd members in vip-manager's dcs-endpoints", (setting,))
 
 
 def _label_acquired(event: str, fields: Fields) -> str:
@@ -46,6 +59,6 @@ VIP_MANAGER: Final = System(
     },
     observer_lanes={"vip-manager": "vip-manager"},
     marks={"Configuring address": _label_acquired, "Removing address": _label_released},
-    changes=(propose_supervisor,),
+    changes=(propose_all_endpoints, propose_supervisor),
     log=VIP_MANAGER_LOG,
 )

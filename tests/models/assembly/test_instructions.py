@@ -147,8 +147,9 @@ def test_the_printed_hook_spares_a_healthy_master(
     command: str, fences: bool, tmp_path: Path
 ) -> None:
     """If this fails, a planned takeover would power off the master, or a failover would not."""
-    (row,) = (row for kind, row in read_table().items() if "(pre-failover-processes" in kind)
-    (hook,) = json.loads("".join(list_lines(row)))["PreFailoverProcesses"]
+    rows = [row for kind, row in read_table().items() if "(pre-failover-processes" in kind]
+    (hook_line,) = {line for row in rows for line in list_lines(row)}
+    (hook,) = json.loads(hook_line)["PreFailoverProcesses"]
     script = hook.replace("/usr/local/bin/power-off-old-master", f"touch {tmp_path}/fenced #")
     subprocess.run(["sh", "-c", script], env={"ORC_COMMAND": command}, check=True)
     assert (tmp_path / "fenced").exists() == fences

@@ -167,6 +167,14 @@ _REDIS_ALONE: Final = {
     "redis": {"db": {"master": "a", "appendonly": "yes"}},
     "applications": {"app": ["a"]},
 }
+_ONE_ENDPOINT: Final = {
+    "hosts": ["a", "b", "c"],
+    "postgresql": {"db": ["a", "b"]},
+    "patroni": ["db"],
+    "etcd": ["a", "b", "c"],
+    "vip-manager": {"vip": {"hosts": ["a", "b"], "dcs-endpoints": ["c"]}},
+    "applications": {"app": ["c"]},
+}
 _FENCED: Final = "orchestrator.db.pre-failover-processes=power-off-old-master"
 _VIRTUAL_IP: Final = (
     "address.vip={hosts: [a, b]}",
@@ -192,10 +200,12 @@ DESIGNS: Final[Mapping[str, tuple[object, tuple[str, ...]]]] = {
     "shard-at-one-site": ("redis-cluster-3-hosts", ("hosts.b.site=east",)),
     "one-operator": ("cloudnative-pg", ("cloudnative-pg.orders.synchronous={number: 2}",)),
     "no-rejoin": ("innodb-cluster", ("group-replication.db.group-replication-autorejoin-tries=0",)),
+    "weighted": ("galera-haproxy", ("galera.db.weights={a: 3}",)),
     "one-proxy": ("galera-haproxy", ("haproxy.proxy.hosts=[a]",)),
     "new-consul": ("deck-redis", ("consul.version=1.19.2",)),
     "ready": ("aurora", ("applications.shop.readiness-check={}",)),
     "synchronous": ("patroni-3-sites", ("patroni.pg.synchronous-mode=yes",)),
+    "one-endpoint": (_ONE_ENDPOINT, ()),
     "nscd": ("deck-names", ("names.resolver.nscd=yes",)),
     "two-sentinels": (_SENTINELS, ()),
     "one-redis": (_REDIS_ALONE, ()),

@@ -157,7 +157,7 @@ def _name_key(setting: str) -> str:
     path = keys.split(".")
     if path[-1] in ("on-failure", "resolver", "synchronous-mode"):
         return f"{path[-1]}={value}"
-    named = ("processes", "replica-priorities", "external-nodes", "services")
+    named = ("processes", "replica-priorities", "weights", "external-nodes", "services")
     if path[-2:-1] and path[-2] in named:
         return path[-2]
     return path[0] if value.startswith("{") and len(path) == 2 else path[-1]
