@@ -44,6 +44,13 @@ def is_negligible(harm: str, weighted_s: float) -> bool:
     return weighted_s < _WEIGHTS_S[harm] * NEGLIGIBLE[harm]
 
 
+def describe_gain(harm: str, weighted_s: float) -> str:
+    """Describe an annual gain that single faults have shown, in seconds of downtime."""
+    amount = formatter_for(harm)(weighted_s / _WEIGHTS_S[harm])
+    noun = "of " * harm.endswith("_s") + HEADLINE[harm]
+    return f"It saves about {amount} {noun} a year on these faults."
+
+
 class AnnualEffect(NamedTuple):
     """The annual estimates of a design without and with a change; both are rough, or neither."""
 

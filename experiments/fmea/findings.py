@@ -59,6 +59,7 @@ class Remedy(NamedTuple):
         annual: the annual estimates without and with the change.
         steps: the lines and commands that apply the change to the real programs.
         is_unrated: the profile has no rate for the faults of the finding.
+        gain: for a new host, the annual gain on the finding's faults, as a sentence; or empty.
         objection: why the change is not worth making; empty if it is.
     """
 
@@ -70,6 +71,7 @@ class Remedy(NamedTuple):
     steps: tuple[Step, ...] = ()
     is_unrated: bool = False
     objection: Objection = ""
+    gain: str = ""
 
     @property
     def costs(self) -> tuple[str, ...]:
@@ -97,6 +99,7 @@ class Remedy(NamedTuple):
             f"{self.change.text}. Then {self.result}.",
             self.remains and f"It still happens when {self.remains}.",
             NO_RATE * self.is_unrated,
+            self.gain * (not (self.annual and self.annual.gains)),
             self.annual.text if self.annual else "",
             self.cost and f"Cost: {self.cost}.",
             self.change.note and f"Note: {self.change.note}.",
@@ -205,6 +208,11 @@ class Finding(NamedTuple):
         return self.outcome.fault in self.rare_faults
 
     @property
+    def is_generic(self) -> bool:
+        """Whether a sound design has this weakness too, and its fault is rare or has no rate."""
+        return (self.is_rare or not self.per_year) and bool(_explain_inherent(self))
+
+    @property
     def loses_all_data(self) -> bool:
         """Whether the master restarts empty, and any replicas copy that."""
         return self.reason.kind == "empty-restart"
@@ -295,7 +303,7 @@ def rank_findings(
 ) -> list[Finding]:
     """Group the weaknesses by harm and mechanism, and rank the groups by their annual harm.
 
-    Faults without a rate follow, the worst first, and then those of assumed hosts. The worst
+    Faults without a rate follow, the worst first, then generic ones, and assumed hosts. The worst
     finding and the first split brain are always among the first `SHOWN`, and a repeated root cause
     comes after all distinct ones. ``moved`` are the tables of other master placements; they add the
     mechanisms that the initial placement does not have. If rare faults would lead, the costliest
@@ -338,6 +346,7 @@ def rank_findings(
     ]
     reasons = [_explain_inherent(finding) for finding in findings]
     if not all(reasons):
+        findings.sort(key=lambda finding: (finding.assumed, finding.is_generic))
         return _order_for_display(findings)
     return [findings[reasons.index(why)]._replace(inherent=why) for why in dict.fromkeys(reasons)]
 
@@ -373,7 +382,7 @@ def _order_for_display(findings: Sequence[Finding]) -> list[Finding]:
     with one master and clients at several sites has that weakness.
     """
     splits = [finding for finding in findings if finding.harm == "split brain"]
-    worst = worst_finding(omit_rare(findings))
+    worst = worst_finding(select_flaws(findings))
     required = {findings.index(finding) for finding in (worst, *splits[:1])}
     outage = next((finding for finding in findings if finding.harm == "outage"), worst)
     if outage.per_year and not (outage.is_rare or outage.assumed) and len({0, *required}) < SHOWN:
@@ -407,6 +416,13 @@ def _root_cause(finding: Finding) -> object:
 def omit_rare(findings: Sequence[Finding]) -> list[Finding]:
     """Return ranked findings without the rare ones, except for the first."""
     return [*findings[:1], *(finding for finding in findings[1:] if not finding.is_rare)]
+
+
+def select_flaws(findings: Sequence[Finding]) -> list[Finding]:
+    """Return ranked findings without the rare ones and, if a flaw remains, the generic ones."""
+    common = omit_rare(findings)
+    has_flaw = not all(finding.assumed or _explain_inherent(finding) for finding in common)
+    return [finding for finding in common if not (has_flaw and finding.is_generic)]
 
 
 def worst_finding(findings: Iterable[Finding]) -> Finding:

@@ -9,7 +9,7 @@ from math import inf
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.prices import list_paid_hosts
-from sengu.experiments.fmea.annual_effect import is_negligible
+from sengu.experiments.fmea.annual_effect import describe_gain, is_negligible
 from sengu.experiments.fmea.attribution import find_responsible_options, verify_options
 from sengu.experiments.fmea.candidates import (
     are_disjoint,
@@ -52,8 +52,8 @@ from sengu.experiments.fmea.screening import (
     list_candidates,
     list_moves,
     list_regressions,
+    propose_companions,
     propose_completions,
-    propose_fencing,
     propose_pairs,
     replay_worst,
     select_helpful,
@@ -71,6 +71,9 @@ MAX_EVALUATED: Final = 3
 
 MAX_CONTENDERS: Final = 4
 """Heuristic: the helpful changes for one finding whose annual effects are compared."""
+
+MAX_COMPANIONS: Final = 2
+"""Heuristic: the further changes that may be needed to make one change safe."""
 
 MAX_PLACEMENTS: Final = 4
 """Heuristic: the master placements that are examined besides the initial one."""
@@ -202,7 +205,8 @@ def find_remedy(
     if best and contest.demerits[best].is_partial:
         best = contest.enter(propose_completions(finding, evaluator, best.change, singles))
     for risky in dict.fromkeys(filter(None, (best, contest.find_best_if_fenced()))):
-        contest.enter(propose_fencing(risky.change, _new_splits(risky)[:1], evaluator))
+        for fault in _new_splits(risky)[:1]:
+            contest.enter(propose_companions(risky.change, fault, "split brain", evaluator))
     fenced = next(iter(contest.rank()), None)
     first = best if fenced and _new_splits(fenced) else fenced
     rejected = []
@@ -210,16 +214,38 @@ def find_remedy(
         if not remedy.objection:
             return remedy
         rejected.append(remedy)
-    if rejected and rejected[0].objection == "harmful":
-        # The fix of an earlier finding, such as fencing, may make it safe.
-        change = rejected[0].change
+    is_unsafe = rejected and rejected[0].objection == "harmful"
+    safe = _make_safe(rejected[0], finding, evaluator, preferred) if is_unsafe else None
+    return safe or next(iter((*rejected, *contest.moves)), None)
+
+
+def _make_safe(
+    remedy: Remedy, finding: Finding, evaluator: FixEvaluator, preferred: Sequence[ProposedChange]
+) -> Remedy | None:
+    """Extend a harmful remedy until it is worth making; None if that fails.
+
+    It is joined with the fix of an earlier finding, or else with changes that each prevent its
+    costliest regression: automatic failover may need fencing, which needs hosts of its own.
+    """
+
+    def judge_best(changes: Iterable[ProposedChange]) -> Remedy | None:
         contest = _Contest(finding, evaluator)
-        both = contest.enter(
-            combine(each, change) for each in preferred if are_disjoint(each, change)
-        )
-        if both and not (both := contest.judge(both)).objection:
+        best = contest.enter(changes)
+        return best and contest.judge(best)
+
+    change = remedy.change
+    both = judge_best(combine(each, change) for each in preferred if are_disjoint(each, change))
+    if both and not both.objection:
+        return both
+    for _ in range(MAX_COMPANIONS):
+        cost = max(remedy.regressions, key=lambda regression: regression.annual_s, default=None)
+        if cost is None or cost.harm is None or not cost.annual_s:
+            break
+        companions = propose_companions(remedy.change, cost.fault, cost.harm, evaluator)
+        if not (both := judge_best(islice(companions, 1))) or not both.objection:
             return both
-    return next(iter((*rejected, *contest.moves)), None)
+        remedy = both
+    return None
 
 
 class _Contest:
@@ -296,14 +322,17 @@ class _Contest:
         changed = evaluator.build(Scenario(remedy.change.settings))
         assert changed is not None
         hosts = len(list_paid_hosts(changed)) - len(list_paid_hosts(evaluator.design.spec))
-        gain_s = self._estimate_gain_s(remedy)
+        gain_s, harm = self._estimate_gain_s(remedy), TARGETED_HARMS[finding.harm][0]
         if self.is_unrated and (finding.is_lasting or hosts <= 0):
             gain_s = inf
-        elif is_negligible(TARGETED_HARMS[finding.harm][0], gain_s):
+        elif is_negligible(harm, gain_s):
             gain_s = 0.0
         annual = evaluator.annual_effect(remedy.change)
         objection = annual.find_objection(hosts, gain_s)
-        return remedy._replace(annual=annual, is_unrated=self.is_unrated, objection=objection)
+        gain = describe_gain(harm, gain_s) if hosts > 0 and 0 < gain_s < inf else ""
+        return remedy._replace(
+            annual=annual, is_unrated=self.is_unrated, objection=objection, gain=gain
+        )
 
     def _estimate_gain_s(self, remedy: Remedy) -> float:
         """Return a remedy's annual gain on the finding's faults, less that of its regressions."""

@@ -13,6 +13,7 @@ from sengu.experiments.fmea.candidates import (
     are_disjoint,
     candidate_fixes,
     changes_topology,
+    proposed_changes,
     select_involved,
 )
 from sengu.experiments.fmea.changes import MANY_WRITES
@@ -190,7 +191,7 @@ def propose_pairs(
             yield from (combine(each, change) for each in preferred if are_disjoint(each, change))
         elif after := replay_worst(finding, evaluator, change.settings):
             if worsened_harm(finding.outcome, after) == "split brain":
-                yield from propose_fencing(change, [after.fault], evaluator)
+                yield from propose_companions(change, after.fault, "split brain", evaluator)
             changed = evaluator.build(Scenario(change.settings))
             if changed and (
                 _changes_cause(finding, evaluator, change)
@@ -224,19 +225,30 @@ def _shortens_outage(before: FaultOutcome, after: FaultOutcome) -> bool:
     return ends_by_itself or is_reduced(before, after, "outage")
 
 
-def propose_fencing(
-    change: ProposedChange, faults: Sequence[str], evaluator: FixEvaluator
+def propose_companions(
+    change: ProposedChange, fault: str, harm: HarmKind, evaluator: FixEvaluator
 ) -> Iterator[ProposedChange]:
-    """Yield a change together with each other that prevents its split brain after some faults."""
-    changed = evaluator.build(Scenario(change.settings))
-    if not faults or changed is None:
+    """Yield a change together with each other that prevents the harm that it adds to a fault.
+
+    Fencing is tried first, whatever the harm: an old master that returns also misleads proxies.
+    """
+    scenario, seeds = Scenario(change.settings), evaluator.seeds[:1]
+    if (changed := evaluator.build(scenario)) is None or fault not in evaluator.faults(scenario):
         return
-    for second in candidate_fixes(changed, TARGETED_HARMS["split brain"])[:MAX_SCREENED]:
-        both = combine(change, second)
-        screened = evaluator.replay(Scenario(both.settings), faults, evaluator.seeds[:1])
-        rows = map(fault_row, screened.values())
-        if any(row.two_masters.is_brief and row.writes_lost < MANY_WRITES for row in rows):
-            yield both
+    seconds = candidate_fixes(changed, TARGETED_HARMS["split brain"])[:MAX_SCREENED]
+    if harm == "outage":
+        seed = evaluator.replay(scenario, [fault])[fault].seed_of(harm)
+        seeds = range(seed, seed + 1)
+        seconds = [each for each in proposed_changes(changed) if each.against != "hosts"]
+        seconds.sort(key=lambda second: second.against != "split_brain_s")
+    for both in (combine(change, second) for second in seconds):
+        for after in evaluator.replay(Scenario(both.settings), [fault], seeds).values():
+            row = fault_row(after)
+            if harm == "outage":
+                if is_reduced(evaluator.replay(scenario, [fault], seeds)[fault], after, harm):
+                    yield both
+            elif row.two_masters.is_brief and row.writes_lost < MANY_WRITES:
+                yield both
 
 
 def is_reduced(before: FaultOutcome, after: FaultOutcome, harm: HarmKind) -> bool:

@@ -7,11 +7,19 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.failure_modes import STOP_ALL
-from sengu.experiments.fmea.findings import FEW_WRITES, build_finding, omit_rare, worst_finding
+from sengu.experiments.fmea.findings import (
+    FEW_WRITES,
+    build_finding,
+    omit_rare,
+    select_flaws,
+    worst_finding,
+)
 from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.wording import NO_HARM, FaultRow, fault_row
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.spec.phrases import join_words, lowercase_first
+from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.findings import find, finding_sort_key
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.findings import Finding
@@ -40,7 +48,8 @@ def design_verdict(
     """Judge a design by its table of single faults and all its ranked findings.
 
     A design *survives* a fault if service returns by itself, with one master, before the repair.
-    It is *sound* if it survives the loss of any host or site, and all its findings are inherent.
+    It is *sound* if it survives the loss of any host or site, all its findings are inherent, and
+    `sengu check` has no error or warning for it.
     """
     losses = {
         outcome.fault.removeprefix("down "): outcome
@@ -53,8 +62,26 @@ def design_verdict(
     )
     if is_fragile or not all(finding.inherent for finding in findings):
         return DesignVerdict(f"The design {survives}", _describe_worst(design, findings))
+    if violation := _describe_violation(design):
+        return DesignVerdict(f"The design {survives}", violation)
     rest = "What remains is inherent in its kind." if findings else _describe_worst(design, ())
     return DesignVerdict(f"The design is sound: it {survives}", rest)
+
+
+def _describe_violation(design: DesignSpec) -> str:
+    """Describe the most serious rule that a design breaks, which may take two faults to show."""
+    from sengu.models.assembly.configs.from_design import design_to_deployments
+    from sengu.models.assembly.configs.rules.registry import RULES
+
+    rules = [rule for rule in RULES if rule.level != "notice"]
+    deployments = design_to_deployments(design, lambda path: Mark("", 0, 0))
+    found = (finding for deployment in deployments for finding in find(rules, deployment))
+    if (first := min(found, key=finding_sort_key, default=None)) is None:
+        return ""
+    return (
+        f"But it breaks the rule “{first.rule.title}” ({first.breach.values}). "
+        f"{first.rule.happens} Fix (not simulated): {first.breach.instead}."
+    )
 
 
 def _describe_survival(
@@ -123,7 +150,7 @@ def _find_worst_fault(design: DesignSpec, findings: Sequence[Finding], *, rare: 
 
     Rare faults count only with ``rare``, or if they lead the findings.
     """
-    worst = worst_finding(findings if rare else omit_rare(findings))
+    worst = worst_finding(findings if rare else select_flaws(findings))
     if worst.harm == "outage" or worst.loses_all_data:
         return worst
     rivals = (
@@ -146,7 +173,9 @@ def _describe_worst(design: DesignSpec, findings: Sequence[Finding]) -> str:
     if not findings:
         return "No single fault is worse than a normal failover."
     worst, overall = (_find_worst_fault(design, findings, rare=rare) for rare in (False, True))
-    lead = "The" if worst.title == overall.title else "Rare faults aside, the"
+    lead = "The worst case" if worst.title == overall.title else "Rare faults aside, the worst case"
+    if worst_finding(omit_rare(findings)) not in select_flaws(findings):
+        lead = "Its worst flaw"
     row = fault_row(worst.outcome)
     if worst.loses_all_data:
         harm = "the loss of all data"
@@ -157,4 +186,4 @@ def _describe_worst(design: DesignSpec, findings: Sequence[Finding]) -> str:
         noun = "partial outage" if worst.harm == "outage" and row.share else worst.harm
         article = "an" if noun == "outage" else "a"
         harm = f"a lasting {noun}" if worst.is_lasting else f"{article} {noun} of {duration.text}"
-    return f"{lead} worst case is {harm} {lowercase_first(worst.when)}."
+    return f"{lead} is {harm} {lowercase_first(worst.when)}."

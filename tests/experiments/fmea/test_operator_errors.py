@@ -1,0 +1,185 @@
+"""Options and placements that an operator can get wrong: each is exposed, and a fix reverts it."""
+
+from __future__ import annotations
+
+import pytest
+
+from sengu.experiments.api.designs import Design, Profile, parse_design
+from sengu.experiments.fmea.annual_effect import AnnualEffect, describe_gain
+from sengu.experiments.fmea.candidates import candidate_fixes
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.findings import Remedy, build_finding, rank_findings
+from sengu.experiments.fmea.remedies import complete_findings, verify_cause
+from sengu.experiments.fmea.screening import propose_companions
+from sengu.experiments.fmea.verdict import design_verdict
+from sengu.models.assembly.instructions import format_steps, list_steps
+from sengu.models.base.system import ProposedChange
+from tests.support.single_faults import HOST_CRASHES, survey, year_with
+
+pytestmark = pytest.mark.usefixtures("few_trials")
+
+EVIDENCE = Profile.of("evidence-2026").spec
+TIMEOUTS = "connect-timeout: 3s, read-timeout: 10s"
+
+
+def design_with(blocks: str, use: str, *settings: str) -> Design:
+    hosts = "hosts: {a: east, b: west, c: north, w1: west, w2: north}"
+    clients = f"applications: {{web: {{instances: [w1, w2], stores: {{db: {{{use}}}}}}}}}"
+    return Design.of(parse_design(f"{hosts}\n{blocks}\n{clients}"), settings)
+
+
+def cluster(shards: str, *settings: str) -> Design:
+    block = f"redis-cluster: {{db: {{shards: {shards}, cluster-node-timeout: 5s}}}}"
+    return design_with(block, f"resolver: cluster, {TIMEOUTS}", *settings)
+
+
+PATRONI = """
+postgresql: {db: [a, b, c]}
+patroni: {db: {synchronous-mode: yes}}
+etcd: [a, b, c]
+"""
+VIP = design_with(f"{PATRONI}vip-manager: {{vip: [a, b, c]}}", f"resolver: vip-manager, {TIMEOUTS}")
+GALERA = design_with("galera: {db: [a, b, c]}", f"resolver: hosts, {TIMEOUTS}")
+WEIGHTED = Design.of(GALERA, ["galera.db.weights={a: 3}"])
+CROWDED = cluster("[[a, b], [a, c], [b, c]]")
+ORCHESTRATOR = design_with(
+    """
+mysql:
+  db:
+    {version: "8.0", source: a, replicas: [b, c], gtid-mode: yes, read-only: yes,
+     replica-net-timeout: 4s, rpl-semi-sync-master-enabled: source,
+     rpl-semi-sync-slave-enabled: yes, rpl-semi-sync-master-timeout: infinite}
+orchestrator: {db: {hosts: [a, b, c], recover-non-writeable-master: yes}}
+proxysql: {db: [w1, w2]}
+""",
+    f"resolver: proxysql, {TIMEOUTS}",
+)
+NO_RECOVERY = Design.of(ORCHESTRATOR, ["orchestrator.db.recover-master-cluster-filters=no"])
+
+
+def find_fixes(design: Design, words: str) -> list[ProposedChange]:
+    return [fix for fix in candidate_fixes(design.spec, ["down_s"]) if words in fix.text]
+
+
+@pytest.mark.parametrize(
+    ("design", "words", "line"),
+    [
+        (WEIGHTED, "pc.weight to 1 on a", 'wsrep_provider_options = "pc.weight=1"'),
+        (CROWDED, "[a, b], [c, a], [b, c]", "redis-cli -h c -p PORT CLUSTER FAILOVER"),
+        (cluster("[[a, a], [b, b], [c, c]]"), "[a, b], [b, c], [c, a]", "on b, start an empty"),
+        (cluster("[[a], [b], [c]]"), "[a, b], [b, c], [c, a]", "on b, start an empty"),
+        (Design.of(VIP, ["vip-manager.vip.dcs-endpoints=[a]"]), "all etcd", "under dcs-endpoints"),
+        (
+            Design.of(ORCHESTRATOR, ["orchestrator.db.promotion-rules={b: must_not, c: must_not}"]),
+            "neutral on b and c",
+            "--promotion-rule neutral",
+        ),
+        (Design.of(ORCHESTRATOR, ["orchestrator.db.hosts=[a]"]), "Move", "same configuration"),
+    ],
+    ids=["weight", "masters", "replicas", "no replicas", "endpoint", "must_not", "one manager"],
+)
+def test_a_fix_reverts_the_error(design: Design, words: str, line: str) -> None:
+    """If this fails, the loss of one host stops the service, and no fix is offered for it."""
+    (fix,) = find_fixes(design, words)
+    fixed = Design.of(design, fix.settings)
+    (before,), (after,) = (survey(each, "down a") for each in (design, fixed))
+    assert after.down_worst_s < 60 < before.down_worst_s
+    assert line in "\n".join(format_steps(list_steps(design.spec, fixed.spec)))
+
+
+def test_a_spread_cluster_is_left_alone_but_offered_persistence() -> None:
+    """If this fails, a cluster is rearranged for nothing, or keeps restarting without data."""
+    design = cluster("[[a, b], [b, c], [c, a]]", "redis-cluster.db.appendonly=no")
+    assert not find_fixes(design, "Spread")
+    assert find_fixes(design, "appendonly")[0].settings == ("redis-cluster.db.appendonly=yes",)
+
+
+def test_a_single_etcd_gets_members_at_other_sites() -> None:
+    """If this fails, failsafe mode hides a single point of failure, or two members share a site."""
+    design = design_with(PATRONI, "resolver: hosts", "etcd.members=[a]")
+    assert not find_fixes(design, "failsafe_mode")
+    assert find_fixes(design, "Add etcd")[0].settings == ("etcd.members=[a, w1, w2]",)
+
+
+def test_orchestrator_never_fences_its_own_host() -> None:
+    """If this fails, the advised hook powers off the leader that runs it, for an hour's outage."""
+    (fence,) = find_fixes(ORCHESTRATOR, "Fence")
+    assert fence.settings[-1] == "orchestrator.db.hosts=[w1, w2, new-host1]"
+
+
+def test_fencing_is_the_companion_of_automatic_failover() -> None:
+    """If this fails, failover is advised against, since a master that resumes misleads ProxySQL."""
+    (recovery,) = find_fixes(NO_RECOVERY, "Enable automatic failover")
+    evaluator = FixEvaluator(NO_RECOVERY, map, survey(NO_RECOVERY, "down a"))
+    both = next(propose_companions(recovery, "hang a", "outage", evaluator))
+    assert "fence the old master" in both.text
+    assert evaluator.replay(Scenario(both.settings), ["hang a"])["hang a"].down_worst_s < 60
+
+
+@pytest.mark.slow
+def test_automatic_failover_is_offered_with_its_companions() -> None:
+    """If this fails, the standard fix is rejected because it is harmful alone."""
+    outcomes = survey(NO_RECOVERY, "down a", trials=4)
+    evaluator = FixEvaluator(NO_RECOVERY, map, outcomes, profile=EVIDENCE)
+    (finding,) = complete_findings(rank_findings(NO_RECOVERY.spec, EVIDENCE, outcomes), evaluator)
+    assert finding.remedy.change.text.startswith("Enable automatic failover of db in Orchestrator,")
+    assert "It saves about" in finding.advice or "downtime falls" in finding.advice
+
+
+@pytest.mark.parametrize(
+    ("design", "words"),
+    [
+        (WEIGHTED, "pc.weight leaves the other Galera nodes 2 of 5 votes"),
+        (CROWDED, "no replica reaches more than 1 of the 3 masters"),
+        (cluster("[[a, a], [b, b], [c, c]]"), "the shard has no replica on another host"),
+    ],
+    ids=["weight", "masters", "replicas"],
+)
+def test_a_partition_is_blamed_on_the_missing_votes(design: Design, words: str) -> None:
+    """If this fails, a cause names the broken link, but not why no failover ends the outage."""
+    (outcome,) = survey(design, "isolate a")
+    assert words in build_finding(outcome, design.spec, "outage").cause
+
+
+def test_a_safeguard_is_not_blamed_for_a_lost_majority() -> None:
+    """If this fails, a reader may turn off super_read_only, and write outside the group."""
+    block = "group-replication: {db: {members: [a, b], super-read-only: yes, restart: 1s}}"
+    design = design_with(f"{block}\nmysql-router: {{db: [w1, w2]}}", "resolver: router")
+    outcomes = survey(design, "kill mysql@a")
+    evaluator = FixEvaluator(design, map, outcomes, profile=HOST_CRASHES)
+    cause = verify_cause(build_finding(outcomes[0], design.spec, "outage"), evaluator).cause
+    assert cause == "the group has lost its majority, and does not regain it by itself."
+
+
+def test_a_rated_flaw_precedes_a_generic_weakness() -> None:
+    """If this fails, the verdict leads with a fault that any design has, and that has no rate."""
+    design = design_with(PATRONI, "resolver: hosts, client: psycopg")
+    outcomes = survey(design, "down a", "logins postgresql@a")
+    findings = rank_findings(design.spec, EVIDENCE, outcomes)
+    worst = design_verdict(design.spec, outcomes, findings).worst
+    assert worst.startswith("Its worst flaw is an outage of")
+    assert worst.endswith("when the primary's host (a) dies.")
+
+
+@pytest.mark.parametrize(
+    ("design", "setting", "words"),
+    [
+        (VIP, "vip-manager.vip.dcs-endpoints=[c]", "all members of etcd in dcs-endpoints"),
+        (GALERA, "galera.db.begins-alone=[a]", "wsrep_cluster_address = gcomm://a,b,c"),
+    ],
+    ids=["endpoint", "bootstrap"],
+)
+def test_a_design_that_breaks_a_rule_is_not_sound(design: Design, setting: str, words: str) -> None:
+    """If this fails, a flaw that takes two faults to show is called inherent."""
+    assert "is sound" in design_verdict(design.spec, [], []).text
+    verdict = design_verdict(Design.of(design, [setting]).spec, [], []).text
+    assert "sound" not in verdict
+    assert verdict.endswith(f"Fix (not simulated): {words}.")
+
+
+def test_a_new_host_shows_its_gain() -> None:
+    """If this fails, a host is advised without a gain, where the annual estimates are imprecise."""
+    same = AnnualEffect(year_with(down_s=6000), year_with(down_s=6000))
+    remedy = Remedy(ProposedChange("Add a host", ()), "all is well", annual=same)
+    text = remedy._replace(gain=describe_gain("down_s", 70)).text
+    assert text.endswith("It saves about 70 s of downtime a year on these faults.")
