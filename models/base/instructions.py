@@ -185,7 +185,7 @@ class Renderer:
         if options.values:
             yield from self.apply(options)
         for (key, host), value in own.items():
-            values = {(self.by_host[key],): value}
+            values: Values = {(self.by_host[key],): value}
             yield from self.apply(change._replace(values=values, hosts=(host,)))
         for path, value in described.items():
             key = next(key for key in reversed(path) if key in self.advice)
