@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import lru_cache
 from typing import Final
 
 from sengu.experiments.spec.host_aliases import resolve_aliases
@@ -89,6 +90,7 @@ def override_mark(text: str) -> Mark:
     return Mark(f"{_SET}{format_value(path, limit=200)[1:-1]}", 0, 0)
 
 
+@lru_cache(maxsize=256)
 def _parse_override_value(text: str, mark: Mark) -> Node:
     if not text.strip():
         raise mark.error("no value after '='; write null for no value, or '' for an empty string")

@@ -61,8 +61,13 @@ def decode(data: bytes, name: str) -> str:
         raise SpecError(name, line, column, message) from None
 
 
+@lru_cache(maxsize=4)
 def parse_document(text: str, name: str) -> MappingNode:
-    """Parse a spec file; raise `SpecError` unless it contains exactly one mapping."""
+    """Parse a spec file; raise `SpecError` unless it contains exactly one mapping.
+
+    Results are cached: a command reads the same file several times, and a thousand hosts take a
+    second to parse.
+    """
     node = parse_value(text, name)
     if node is None:
         raise SpecError(name, 1, 1, "the file is empty")
@@ -74,13 +79,8 @@ def parse_document(text: str, name: str) -> MappingNode:
     return node
 
 
-@lru_cache(maxsize=4)
 def parse_value(text: str, name: str) -> Node | None:
-    """Parse one YAML value, or return None if there is none; raise `SpecError` if it is invalid.
-
-    Results are cached: a command reads the same file several times, and a thousand hosts take a
-    second to parse.
-    """
+    """Parse one YAML value, or return None if there is none; raise `SpecError` if it is invalid."""
     if len(text) > MAX_BYTES:
         raise size_error(name, f"has {len(text):,} characters", MAX_BYTES)
     text = text.removeprefix("\ufeff")

@@ -10,14 +10,17 @@ from __future__ import annotations
 import enum
 import types
 from collections.abc import Mapping
-from functools import cache
-from typing import Annotated, Any, Literal, TypeAlias, TypeVar, Union, get_args, get_origin
+from functools import cache, lru_cache
+from typing import Annotated, Any, Final, Literal, TypeAlias, TypeVar, Union, get_args, get_origin
 
 from typing_extensions import TypeAliasType
 
 from sengu.models.base.spec.base import StrictModel
 
 Shape: TypeAlias = tuple[Any, ...]
+
+_MAX_KEYS: Final = 8192
+"""The size of the caches by key; keys include the names of hosts."""
 
 
 def get_shape(annotation: Any) -> Shape:
@@ -34,11 +37,13 @@ def get_shape(annotation: Any) -> Shape:
     return () if annotation is type(None) else (annotation,)
 
 
+@lru_cache(_MAX_KEYS)
 def child_shape(shape: Shape, key: str | int) -> Shape:
     """Return the shape of the child at `key`, which is empty if it is unknown."""
     return tuple(part for type_ in shape for part in _child_shape_of_type(type_, key))
 
 
+@cache
 def spec_classes(shape: Shape) -> tuple[type[StrictModel], ...]:
     """Return the spec classes in a shape."""
     return tuple(
@@ -46,16 +51,18 @@ def spec_classes(shape: Shape) -> tuple[type[StrictModel], ...]:
     )
 
 
-def known_keys(shape: Shape) -> list[str]:
+@cache
+def known_keys(shape: Shape) -> tuple[str, ...]:
     """Return the file keys of all spec classes in a shape."""
     keys = {
         field.alias or name: None
         for model in spec_classes(shape)
         for name, field in model.model_fields.items()
     }
-    return list(keys)
+    return tuple(keys)
 
 
+@lru_cache(_MAX_KEYS)
 def known_key(key: str, shape: Shape) -> str:
     """Return the canonical spelling of a key, or the key itself if it is unknown.
 
@@ -125,11 +132,13 @@ def unit_of(key: str, shape: Shape) -> str:
     return next((model.units[key] for model in spec_classes(shape) if key in model.units), "")
 
 
+@cache
 def is_table(shape: Shape) -> bool:
     """Return whether the shape is a mapping with user-defined keys."""
     return any(_is_mapping(type_) for type_ in shape)
 
 
+@cache
 def is_list(shape: Shape) -> bool:
     """Return whether the shape accepts only a list."""
     origins: list[Any] = [get_origin(type_) for type_ in shape]
