@@ -9,9 +9,12 @@ from __future__ import annotations
 import time
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
-from typing import TypeVar
+from typing import Final, TypeVar
 
 T = TypeVar("T")
+
+_MIN_WINDOW: Final = 0.25
+"""Heuristic: a pace that was measured over a smaller share of the elapsed time is not reported."""
 
 
 class Pace:
@@ -35,7 +38,9 @@ class Pace:
         while len(self._marks) > 2 and self._marks[0][0] < half_s:
             self._marks.popleft()
         since_s, done_before = self._marks[0]
-        return (now_s - since_s) / (done - done_before) * left if done > done_before else None
+        if done <= done_before or now_s - since_s < _MIN_WINDOW * (now_s - self._began_s):
+            return None
+        return (now_s - since_s) / (done - done_before) * left
 
 
 class TaskProgress:

@@ -6,7 +6,9 @@ import re
 import subprocess
 from typing import Final
 
-_ESTIMATE: Final = re.compile(r"^sengu: ([\d,]+ runs, about .*|about .* left)\n", re.MULTILINE)
+_ESTIMATE: Final = re.compile(
+    r"^sengu: (([\d,]+ runs|annual estimate), about .*|about .* left)\n", re.MULTILINE
+)
 
 
 def drop_estimates(text: str) -> str:

@@ -59,6 +59,20 @@ def test_pipe_gets_a_new_estimate_after_a_slowdown(
     assert others[-1] == "sengu: about 5.1 min left"
 
 
+def test_one_quick_run_does_not_set_the_estimate(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """If this fails, a run whose incidents were remembered would promise a fifth of the time."""
+    now_s = 0.0
+    monkeypatch.setattr(time, "monotonic", lambda: now_s)
+    with progress.show_progress(0) as tracker:
+        finished = tracker.make_counter(30)
+        for run_s in (20, 1, *[5] * 28):
+            now_s += run_s
+            finished(1)
+    assert capsys.readouterr().err.startswith("sengu: 30 runs, about 1.6 min\n")
+
+
 def test_terminal_shows_interim_faults(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
