@@ -186,7 +186,6 @@ class Connections:
             self._connector_deadline_ns(sent_ns),
             sent_ns + self._tcp_timeout_ns,
         )
-        tries_ns = [sent_ns + after_ns for after_ns in self._retransmissions_ns]
         deadline_ns = deadline_ns if limit_ns is None else min(deadline_ns, limit_ns)
         is_reset = partial(self.network.refuses, self.host, server.process.host.name)
         while not self.is_reachable(server):
@@ -194,6 +193,7 @@ class Connections:
                 link.close()
                 return False
             yield Wait(deadline_ns, lambda: self.is_reachable(server) or is_reset())
+            tries_ns = (sent_ns + after_ns for after_ns in self._retransmissions_ns)
             retries_ns = [at_ns for at_ns in tries_ns if at_ns >= self.kernel.now]
             yield Wait(min([*retries_ns, deadline_ns]))
             if self.kernel.now >= deadline_ns:

@@ -149,7 +149,7 @@ class Loop:
 
     def _check_master(self) -> Work[None]:
         if self.tool.master_link.incarnation:
-            yield from self.tool.connections.sleep(self.tool.current_cycle().alive_check_ns)
+            yield from self.tool.connections.sleep(self.tool.current_cycle.alive_check_ns)
 
     def _on_master_checked(self) -> Work[None]:
         tool = self.tool
@@ -211,7 +211,7 @@ class Loop:
         tool = self.tool
         yield from self._query_master()
         yield from discover(tool)
-        yield from tool.connections.sleep(tool.current_cycle().errant_check_ns)
+        yield from tool.connections.sleep(tool.current_cycle.errant_check_ns)
 
     def _on_slaves_checked(self) -> Work[None]:
         """Query the replicas. A silent one blocks the loop, but a dead one does not."""
@@ -238,7 +238,7 @@ class Loop:
         else:
             yield from self._query_master()
         if self._is_reporting:
-            yield from tool.connections.sleep(tool.current_cycle().report_master_ns)
+            yield from tool.connections.sleep(tool.current_cycle.report_master_ns)
 
     def _on_master_reported(self) -> Work[None]:
         if self._is_reporting:

@@ -21,7 +21,7 @@ from sengu.models.mysqlfailover.spec import PINGTIME_NS, FailoverMode, MysqlFail
 from sengu.models.mysqlfailover.start import register, start_up, unregister, unregister_slaves
 from sengu.sim.grid import Regular, Stepped
 from sengu.sim.network import Network
-from sengu.sim.state import Entity, hidden, state
+from sengu.sim.state import Entity, computed, hidden, state
 from sengu.sim.ticker import Ticker
 from sengu.sim.watch import Watch
 
@@ -116,7 +116,7 @@ class MysqlFailover(Entity):
         self.thread = Thread(f"{self.path}/thread", process, self._on_exit)
         self.loop = Loop(self)
         self._configure()
-        grid = self.current_cycle().grid(kernel.now)
+        grid = self.current_cycle.grid(kernel.now)
         self.ticker = Ticker(kernel, f"{self.path}/loop", grid, self._is_tick_needed, self._tick)
         self.errant_check = Ticker(
             kernel, f"{self.path}/pedantic", grid, self._should_check_errant, self._check_errant
@@ -233,8 +233,9 @@ class MysqlFailover(Entity):
         """Whether each cycle probes a silent replica."""
         return self.cycle is not None and bool(self.cycle.probes_ns)
 
+    @computed
     def current_cycle(self) -> Cycle:
-        """Return the current duration of each step of a cycle. Steps take longer on slow hosts."""
+        """The current duration of each step of a cycle. Steps take longer on slow hosts."""
         times, own_factor = self.spec.query_times, self.process.host.slow_factor
         master_factor = own_factor * self.master.process.host.slow_factor
         slowest = max((slave.process.host.slow_factor for slave in self.slaves), default=1.0)
@@ -262,7 +263,7 @@ class MysqlFailover(Entity):
     def _is_tick_needed(self) -> bool:
         if self.busy or not self.process.running:
             return False
-        return not (self.is_healthy() and self.cycle == self.current_cycle())
+        return not (self.is_healthy() and self.cycle == self.current_cycle)
 
     def _tick(self) -> None:
         self._leave_grid(self.kernel.now)
@@ -305,7 +306,7 @@ class MysqlFailover(Entity):
     def enter_grid(self, began_ns: int) -> None:
         """Skip ticks from now on; the current healthy cycle started at ``began_ns``."""
         self.phase, self.busy = "calm", False
-        self.cycle, self.began_ns = self.current_cycle(), began_ns
+        self.cycle, self.began_ns = self.current_cycle, began_ns
         grid = self._build_grid()
         self.ticker.reschedule_ticks(grid)
         self.errant_check.reschedule_ticks(
@@ -337,7 +338,7 @@ class MysqlFailover(Entity):
         register(self, clear=self.command_line.force)
         self.errant_replicas = self.find_errant_replicas()
         if into_cycle_ns is None:
-            period_ns = self.current_cycle().period_ns
+            period_ns = self.current_cycle.period_ns
             into_cycle_ns = self.kernel.stream(self.path, "phase").between(0, period_ns)
         self.enter_grid(self.kernel.now - into_cycle_ns)
 

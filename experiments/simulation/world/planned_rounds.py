@@ -52,6 +52,8 @@ SwitchoverMode = Literal["no", "plain", "safely"]
 - "safely": a switchover, with writes stopped first if the manager would otherwise lose some.
 """
 
+_STYLES: Final = {kind: styles for system in SYSTEMS for kind, styles in system.lanes.items()}
+
 STEP_TIMEOUT_S: Final = 600.0
 """The time that operators wait for one step before they abandon the round (an assumption)."""
 
@@ -345,9 +347,8 @@ class Round:
 
     def _is_everything_running(self) -> bool:
         """Return whether all enabled programs run and all clusters are healthy."""
-        styles = {kind: styles for system in SYSTEMS for kind, styles in system.lanes.items()}
         is_healthy = all(
-            styles[lane.kind][lane.read()] in HEALTHY_STYLES for lane in self.world.cluster_lanes
+            _STYLES[lane.kind][lane.read()] in HEALTHY_STYLES for lane in self.world.cluster_lanes
         )
         # Autopilot removes a server after a long absence, and restores its vote only later.
         consul = self.world.clusters.get("consul")

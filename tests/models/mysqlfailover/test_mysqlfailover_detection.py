@@ -294,11 +294,11 @@ def test_a_slave_behind_a_black_hole_hides_the_masters_death() -> None:
 def test_a_dead_slave_makes_the_loop_longer() -> None:
     """If this fails, the report would skip its 3 s ping of an unreachable replica."""
     world = FailoverWorld(settled=SLEEP, daemon=True)
-    calm_s = world.tool.current_cycle().period_ns / 1e9
+    calm_s = world.tool.current_cycle.period_ns / 1e9
     world.servers["db03"].process.kill()
     world.run(100)
     assert world.phase() == "calm"
-    assert world.tool.current_cycle().period_ns / 1e9 == pytest.approx(calm_s + 3.0)
+    assert world.tool.current_cycle.period_ns / 1e9 == pytest.approx(calm_s + 3.0)
     assert not world.tool.busy
 
 

@@ -50,7 +50,7 @@ def test_vagrant_demo_of_2015() -> None:
 def test_korean_lab_of_2014() -> None:
     """Detection takes the remaining sleep plus 24 s, and a cycle takes 18 s."""
     world = FailoverWorld(settled=16.0)
-    period_s = world.tool.current_cycle().period_ns / 1e9
+    period_s = world.tool.current_cycle.period_ns / 1e9
     assert period_s == pytest.approx(18.0, abs=0.3)
     world.servers["db01"].process.kill()
     world.run(60)
@@ -68,8 +68,8 @@ def test_chinese_lab_of_2019() -> None:
     )
     first, second = world.tools.values()
     # Monitor 1 has just reported, at 15:10:26, and is disconnected; monitor 2 is 4 s behind.
-    first.settle(first.current_cycle().offsets_ns[3])
-    second.settle(first.current_cycle().period_ns - 1_000_000_000)
+    first.settle(first.current_cycle.offsets_ns[3])
+    second.settle(first.current_cycle.period_ns - 1_000_000_000)
     world.kernel.settle()
     world.at(5.0, world.servers["db01"].process.kill)
     world.run(260)

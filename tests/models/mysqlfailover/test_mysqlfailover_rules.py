@@ -65,9 +65,9 @@ def test_every_report_pings_a_dead_slave(is_dead: bool, period_s: float) -> None
 def test_the_slowest_slave_determines_the_query_time() -> None:
     """If this fails, one slow replica among fast ones would not lengthen the cycle."""
     world = FailoverWorld()
-    normal_ns = world.tool.current_cycle().errant_check_ns
+    normal_ns = world.tool.current_cycle.errant_check_ns
     world.hosts["db03"].slow_factor = 10.0
-    assert world.tool.current_cycle().errant_check_ns == 10 * normal_ns
+    assert world.tool.current_cycle.errant_check_ns == 10 * normal_ns
 
 
 def test_a_slave_that_dies_while_it_applies_its_relay_log_ends_the_tool() -> None:

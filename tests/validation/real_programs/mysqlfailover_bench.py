@@ -86,7 +86,7 @@ def run_bench_trial(bench: Bench, phase_share: float, number: int = 0) -> Outcom
     servers = cast("dict[str, MySqlServer]", {"master": master, "slave": slave})
     tool = MysqlFailover(process, network, bench.spec, servers)
     process.start()
-    period_ns = tool.current_cycle().period_ns
+    period_ns = tool.current_cycle.period_ns
     # Inject the fault a nanosecond from now, so that it never ties with a tick.
     tool.settle(round(phase_share * period_ns))
     if not bench.real:
