@@ -101,8 +101,8 @@ class DrawnYears(HarmDistribution):
     Their intervals describe the sample of incidents; more years would not narrow them.
     """
 
-    def __init__(self, model: AnnualModel, seed: int) -> None:
-        self.model, self.seed, self.harms = model, seed, model.harms
+    def __init__(self, model: AnnualModel, seed: int, *, rough: bool = False) -> None:
+        self.model, self.seed, self.harms, self._rough = model, seed, model.harms, rough
         self.causes = [model.sources[origin].cause for origin in model.origins]
         self._tallies: dict[tuple[float, int, bytes], _Tally] = {}
         if any(source.has_memory for source in model.sources):
@@ -111,7 +111,7 @@ class DrawnYears(HarmDistribution):
 
     @cached_property
     def lives(self) -> Lives:
-        return draw_lives(self.model, self.seed)
+        return draw_lives(self.model, self.seed, rough=self._rough)
 
     def without_excluded_work(self) -> DrawnYears:
         """Return the same years without the harm of planned work that SLOs exclude."""

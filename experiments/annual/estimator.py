@@ -26,7 +26,7 @@ FULL: Final = Effort(
 )
 """Heuristic: the effort of every figure that is printed. 10,000 events take about a CPU second."""
 
-ROUGH: Final = Effort(0.15, max_events=12_000, min_occupancy=0.05)
+ROUGH: Final = Effort(0.15, max_events=12_000, min_occupancy=0.05, min_overlap=0.03)
 """Heuristic: the effort with which candidate designs are screened."""
 
 _MANY_FAULTS: Final = 1000
@@ -91,12 +91,14 @@ def summarise_table(
     sources: Sequence[IncidentSource],
     seed: int,
     life_years: int = SERVICE_LIFE_YEARS,
+    *,
+    rough: bool = False,
 ) -> YearlyTotal:
     """Return the annual harm that a table of incidents implies at the rates of ``sources``.
 
     ``life_years`` applies only to the means, and only if the sources have no memory.
     """
-    distribution = DrawnYears(AnnualModel(table, sources, life_years), seed)
+    distribution = DrawnYears(AnnualModel(table, sources, life_years), seed, rough=rough)
     model = distribution.model
     first_year = AnnualModel(table, sources, years=1)
     return YearlyTotal(

@@ -31,10 +31,10 @@ class Lives(NamedTuple):
     shares: Floats
 
 
-def draw_lives(model: AnnualModel, seed: int) -> Lives:
+def draw_lives(model: AnnualModel, seed: int, *, rough: bool = False) -> Lives:
     """Draw service lives. Designs with the same sources meet the same faults."""
     table, count = model.table, model.occupancy.size
-    walk = Walk(table, model.sources, seed)
+    walk = Walk(table, model.sources, seed, rough=rough)
     years, paths = walk.lives * SERVICE_LIFE_YEARS, [*walk.paths]
     in_state = np.bincount(table.starts, minlength=count).astype(np.float64)
     for path in paths:

@@ -29,8 +29,8 @@ _MAX_LIVES: Final = 8192
 _MAX_FAULTS: Final = 1_000_000
 """Heuristic: the number of lives is halved until they have at most this many faults."""
 
-_JOINT_THINNING: Final = 4
-"""Heuristic: joint states are drawn with this many times fewer lives and faults."""
+_THINNING: Final = 4
+"""Heuristic: joint states and rough estimates are drawn with this many times fewer lives."""
 
 _LOOKS: Final = 8
 """The number of moments in each life at which the joint state is read."""
@@ -127,6 +127,7 @@ class Walk:
         seed: int,
         *,
         moves_only: bool = False,
+        rough: bool = False,
     ) -> None:
         self._table, self._outcomes = table, _Outcomes(table, moves_only=moves_only)
         representatives = np.array(table.representatives)
@@ -142,7 +143,7 @@ class Walk:
         lives = _MAX_LIVES
         while lives > 16 and lives * drawn_per_life > _MAX_FAULTS:
             lives //= 2
-        self.lives = max(16, lives // _JOINT_THINNING) if moves_only else lives
+        self.lives = max(16, lives // _THINNING) if moves_only or rough else lives
         arrivals = [
             _draw_arrivals(source, share, self.lives, make_generator(seed, source.name))
             for source, share in kept.values()

@@ -119,7 +119,7 @@ def estimate_study(
     try:
         with workers or nullcontext(Workers(TaskProgress())) as started:
             tasks = _plan_tables(study, directory, sources, rough=rough)
-            totals = _estimate_points(study, directory, tasks, started)
+            totals = _estimate_points(study, directory, tasks, started, rough=rough)
     except NotIntegrable as error:
         reason = str(error)
     else:
@@ -164,6 +164,8 @@ def _estimate_points(
     directory: Path | None,
     tasks: Mapping[tuple[int, ...], Tabulation | TableTask],
     workers: Workers,
+    *,
+    rough: bool,
 ) -> list[YearlyTotal]:
     missing = [task for task in tasks.values() if isinstance(task, TableTask)]
     work = partial(tabulate, on_progress=workers.progress, map_over=workers.map_incidents)
@@ -175,7 +177,7 @@ def _estimate_points(
         if tabulation.table is None:
             raise NotIntegrable(tabulation.fallback)
         for index, sources in zip(group, tabulation.sources, strict=True):
-            estimates[index] = summarise_table(tabulation.table, sources, study.seed)
+            estimates[index] = summarise_table(tabulation.table, sources, study.seed, rough=rough)
     return [estimates[index] for index in range(len(study.points))]
 
 
