@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
     from sengu.experiments.fmea.findings import Remedy
+
+FIXED: Final = " + fix"
+"""The suffix that names a design with the best fix."""
 
 
 class BestFix(NamedTuple):
@@ -42,14 +45,14 @@ def _list_helpful(review: Review) -> list[BestFix]:
         if remedy := finding.remedy:
             profile, after = next(iter(review.changed[remedy.change.settings].annual.items()))
             effect = AnnualEffect(review.annual[review.subject, profile], after)
-            fixes.append(BestFix(number, f"{review.subject} + fix", remedy, effect))
+            fixes.append(BestFix(number, review.subject + FIXED, remedy, effect))
     return [fix for fix in fixes if fix.effect.gains and fix.effect.net_gain_s > 0]
 
 
 def find_compared_fix(review: Review) -> BestFix | None:
     """Return the best fix, if it is shown beside several designs under one profile.
 
-    It never decides between them: it may help the other designs as much, and was not tried there.
+    It never decides between them: it may help the other designs as much.
     """
     is_compared = len(review.designs) > 1 and len(review.recommendations) == 1
     fix = find_best_fix(review) if is_compared else None

@@ -13,7 +13,7 @@ from sengu.experiments.commands.review.annual_figures import (
     list_headline_numbers,
     measure,
 )
-from sengu.experiments.commands.review.best_fix import find_compared_fix
+from sengu.experiments.commands.review.best_fix import FIXED, find_compared_fix
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WORST_YEAR, WRITES_LOST
 from sengu.experiments.study.analysis.promise import format_exact_percent
@@ -34,11 +34,13 @@ class Row(NamedTuple):
 
 
 def build_rows(review: Review) -> list[Row]:
-    """Return the rows, followed by one for the best fix."""
+    """Return the rows, followed by those of the designs with the best fix."""
     points = [(*point, review.designs[point[0]].spec, y) for point, y in review.annual.items()]
     if fix := find_compared_fix(review):
         spec = review.changed[fix.remedy.change.settings].spec
         points.append((fix.name, points[0][1], spec, fix.effect.after))
+    for name, fixed in review.also_fixed.items():
+        points += ((name + FIXED, under, fixed.spec, y) for under, y in fixed.annual.items())
     return [
         Row(point[0], point[1], [*_list_cells(review, *point)], point[0] not in review.designs)
         for point in points

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from itertools import product
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
@@ -14,10 +14,12 @@ from sengu.experiments.api.progress import print_status
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.faults.search.preview import Preview, preview
+from sengu.experiments.commands.review.best_fix import find_compared_fix
+from sengu.experiments.commands.review.differences import is_same_change
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
 from sengu.experiments.fmea.contrast import QUOTED
-from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
 from sengu.experiments.fmea.safeguards import describe_safeguards
@@ -81,6 +83,7 @@ class Review:
             and the master comes last, because it affects every design with one master.
         scenes: the scenes before, during and after each of these findings.
         changed: the subject with each fix applied, by the fix's settings.
+        also_fixed: the other designs to which the best fix applies as it is, with that fix.
         variations: the studies of ``--sensitivity``, by ``path=value``.
     """
 
@@ -96,6 +99,7 @@ class Review:
     scenes: Sequence[tuple[Scene, Scene, Scene]]
     changed: Mapping[tuple[str, ...], ChangedDesign]
     variations: Mapping[str, StudyResult]
+    also_fixed: Mapping[str, ChangedDesign] = field(default_factory=dict)
 
     @property
     def profiles(self) -> dict[str, ProfileSpec]:
@@ -142,7 +146,7 @@ def run_review(
         findings = [*complete_findings(designs[subject].findings[:SHOWN], evaluator)]
         findings.sort(key=lambda finding: finding.is_rare and finding.is_client_partition)
         changed = _estimate_fixes(plan, evaluator, findings)
-    return Review(
+    review = Review(
         plan=plan,
         stored=stored,
         results=Results(stored, asked=plan.slo),
@@ -159,6 +163,7 @@ def run_review(
             for setting, study in plan.variations.items()
         },
     )
+    return replace(review, also_fixed=_fix_other_designs(review, execution))
 
 
 def _collect_profiles(plan: PagePlan) -> dict[str, ProfileSpec]:
@@ -207,6 +212,21 @@ def _estimate_fixes(
         )
         for settings, spec in specs.items()
     }
+
+
+def _fix_other_designs(review: Review, execution: Execution) -> dict[str, ChangedDesign]:
+    """Try the best fix on each compared design in which it changes the same values."""
+    if (fix := find_compared_fix(review)) is None:
+        return {}
+    plan, settings, specs = review.plan, fix.remedy.change.settings, {}
+    change = review.designs[review.subject].spec, review.changed[settings].spec
+    for name in (name for name in plan.designs if name != review.subject):
+        after = FixEvaluator(plan.designs[name], map).build(Scenario(settings))
+        if after and is_same_change(change, (plan.designs[name].spec, after)):
+            specs[name] = after
+    with worker_map(execution.workers, execution.dask) as map_over:
+        annual = _estimate_years(specs, review.profiles, plan, map_over)
+    return {name: ChangedDesign(specs[name], {under: y}) for (name, under), y in annual.items()}
 
 
 def _recommend(

@@ -63,8 +63,14 @@ def build_verdict(review: Review) -> Verdict:
         return _judge_design(review)
     title, lines = _compare_designs(review)
     if fix := find_compared_fix(review):
-        subject = QUOTED.format(review.subject)
-        lines.append(("Best fix", f"Tried only on {subject}: {_describe_fix(review, fix)}"))
+        change = f"{fix.remedy.change.text} (finding\xa0{fix.number})."
+        unfit = [
+            name for name in review.designs if name not in (review.subject, *review.also_fixed)
+        ]
+        others = join_words([*map(QUOTED.format, unfit)], "or") if unfit else ""
+        lines.append(
+            ("“+ fix”", change + f" It does not apply as it is to {others}." * bool(unfit))
+        )
         lines += _describe_other_fix(review)
     return Verdict(title, lines)
 

@@ -8,9 +8,11 @@ from typing import Any
 import numpy as np
 import pytest
 
+import sengu
 from sengu.experiments.annual.estimate import REPLICATES, YearlyFault, YearlyTotal
 from sengu.experiments.annual.harm import coefficients_of
 from sengu.experiments.commands.review.best_fix import find_best_fix
+from sengu.experiments.commands.review.differences import is_same_change
 from sengu.experiments.commands.review.verdict import build_verdict
 from sengu.experiments.study.analysis.recommendation import recommend_by_year
 
@@ -37,6 +39,7 @@ def make_review(**fixes: YearlyTotal) -> Any:
             SimpleNamespace(remedy=SimpleNamespace(change=c, cost="a host")) for c in changes
         ],
         changed={name: SimpleNamespace(annual={"any": year}) for name, year in fixes.items()},
+        also_fixed={},
         results=SimpleNamespace(decisions=()),
         plan=SimpleNamespace(long_split_brain_s=60),
     )
@@ -47,8 +50,8 @@ def test_a_fix_of_one_design_does_not_decide(lost: int) -> None:
     """If this fails, a design would win through a fix that helps its rival just as much."""
     verdict = build_verdict(make_review(Fence=make_year(100, lost)))
     assert verdict.title.startswith("A trade-off")
-    fix = f"Fence (finding\xa01). Per year: lost writes 500\xa0→\xa0{lost}."
-    assert dict(verdict.lines)["Best fix"] == f"Tried only on “fast”: {fix}"
+    fix = "Fence (finding\xa01). It does not apply as it is to “safe”."
+    assert dict(verdict.lines)["“+ fix”"] == fix
 
 
 def test_a_larger_gain_in_downtime_is_named_too() -> None:
@@ -77,3 +80,15 @@ def test_a_trade_off_is_named_with_both_figures() -> None:
         "“safe” has fewer writes lost (50 against 500 a year)"
     )
     assert label == "Ruled out" and text.startswith("“bad”, because “fast” has less downtime (")
+
+
+@pytest.mark.parametrize(("fix", "applies"), [
+    ("redis.foo.min-replicas-to-write=1", True),
+    ("sentinel.foo.down-after-milliseconds=2s", False),
+])  # fmt: skip
+def test_a_fix_is_tried_where_it_is_the_same_change(fix: str, applies: bool) -> None:
+    """If this fails, a fix would go untried on a rival, or erase what distinguishes the two."""
+    first = sengu.design("sentinel-3-hosts")
+    other = first.set("sentinel.foo.down-after-milliseconds", "17s")
+    pairs = ((design.spec, sengu.Design.of(design, [fix]).spec) for design in (first, other))
+    assert is_same_change(*pairs) == applies
