@@ -21,13 +21,16 @@ if TYPE_CHECKING:
     source="https://github.com/cybertec-postgresql/vip-manager/blob/master/vipconfig/vip-manager.yml",
 )
 def single_etcd_endpoint(deployment: Deployment) -> Iterator[Breach]:
-    """Find files that all name the same single member of a larger etcd cluster."""
-    configs = deployment.of(VIP_MANAGER_FILES)
+    """Find one endpoint of a larger etcd cluster, unless it may be the host's own member."""
+    configs, inventory = deployment.of(VIP_MANAGER_FILES), deployment.inventory
     lines = [line for config in configs for line in config.root.each("dcs-endpoints")]
     urls = {url for line in lines for url in line.value.replace(",", " ").split()}
-    if len(urls) == 1 and host_aliases(urls).addresses and not any(map(is_placeholder, urls)):
-        for group, _ in deployment.inventory.quorums("etcd"):
-            if len(group.voters) > 1:
-                instead = "all members of etcd in dcs-endpoints"
-                yield Breach(lines[0].mark, f"dcs-endpoints: {urls.pop()}", instead)
-                return
+    if len(urls) != 1 or is_placeholder(url := urls.pop()):
+        return
+    servers = (
+        host for group in inventory.groups_of("patroni", "postgresql") for host in group.hosts
+    )
+    own = {word for host in servers for word in (host, *inventory.aliases(host))}
+    is_cluster = any(len(group.voters) > 1 for group, _ in inventory.quorums("etcd"))
+    if is_cluster and {*host_aliases([url]).addresses} - own:
+        yield Breach(lines[0].mark, f"dcs-endpoints: {url}", "all members of etcd in dcs-endpoints")

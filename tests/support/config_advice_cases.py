@@ -344,7 +344,11 @@ ADVICE = {
     ),
     "single-etcd-endpoint": Advice(
         "all members",
-        {"db": patroni(etcd=("etcd1", "etcd2", "etcd3")), "vip": vip_manager("etcd1")},
+        {
+            "db": (first := patroni(etcd=("etcd1", "etcd2", "etcd3"))),
+            "second": first.replace("db1", "db2").replace(A, B),
+            "vip": vip_manager("etcd1"),
+        },
         {"vip": vip_manager("etcd1", "etcd2", "etcd3")},
         f"down etcd1 at 60s for 10min; down {A} at 90s for 10min",
     ),

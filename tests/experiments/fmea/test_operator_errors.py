@@ -164,7 +164,11 @@ def test_a_rated_flaw_precedes_a_generic_weakness() -> None:
 @pytest.mark.parametrize(
     ("design", "setting", "words"),
     [
-        (VIP, "vip-manager.vip.dcs-endpoints=[c]", "all members of etcd in dcs-endpoints"),
+        (
+            Design.of(VIP, ["etcd.members=[a, w1, w2]"]),
+            "vip-manager.vip.dcs-endpoints=[w1]",
+            "all members of etcd in dcs-endpoints",
+        ),
         (GALERA, "galera.db.begins-alone=[a]", "wsrep_cluster_address = gcomm://a,b,c"),
     ],
     ids=["endpoint", "bootstrap"],
