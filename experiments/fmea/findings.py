@@ -39,6 +39,9 @@ FEW_WRITES: Final = 10
 NOTICEABLE: Final = OutageDuration(SOME_TIME, 15.0)
 """Heuristic: from this length on, a normal failover can outrank a rare fault."""
 
+TWO_DETECTIONS: Final = OutageDuration(SOME_TIME, 2 * LONG.seconds)
+"""Heuristic: a shorter wait after a rare fault is no flaw, since two timeouts may add up."""
+
 NO_FIX: Final = "None of the simulated changes helps."
 
 NO_RATE: Final = "The profile has no rate for this fault, so annual figures omit this gain."
@@ -358,7 +361,7 @@ def _explain_inherent(finding: Finding) -> str:
         is_bounded = finding.harm == "lost writes" and outcome.writes_lost < MANY_WRITES
         is_lag = is_bounded and "partitioned-master" in kinds
         return "replication is asynchronous" * is_lag
-    if fault_row(outcome).worst < LONG:
+    if fault_row(outcome).worst < (TWO_DETECTIONS if finding.is_rare else LONG):
         return "a failure must be detected before it is handled"
     if _is_planned([outcome, *finding.others]):
         if fault_row(outcome).worst.ends == PERSON and finding.reason:

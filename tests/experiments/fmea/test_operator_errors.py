@@ -181,6 +181,21 @@ def test_a_design_that_breaks_a_rule_is_not_sound(design: Design, setting: str, 
     assert verdict.endswith(f"Fix (not simulated): {words}.")
 
 
+def test_a_short_wait_after_a_rare_partition_is_no_flaw() -> None:
+    """If this fails, a sound design loses its verdict to a wait that occurs once in centuries."""
+    design = design_with(
+        PATRONI,
+        f"resolver: hosts, {TIMEOUTS}",
+        "applications.web.instances=[w2]",
+        "patroni.db.ttl=70s",
+    )
+    outcomes = survey(design, "cut east-west", "down a")
+    assert all(60 < outcome.down_worst_s < 120 for outcome in outcomes)
+    findings = [rank_findings(design.spec, EVIDENCE, [outcome])[0] for outcome in outcomes]
+    assert [bool(each.inherent) for each in findings] == [each.is_rare for each in findings]
+    assert {each.is_rare for each in findings} == {True, False}
+
+
 def test_a_new_host_shows_its_gain() -> None:
     """If this fails, a host is advised without a gain, where the annual estimates are imprecise."""
     same = AnnualEffect(year_with(down_s=6000), year_with(down_s=6000))
