@@ -67,7 +67,15 @@ def list_headline_numbers(review: Review, year: YearlyTotal) -> list[HeadlineNum
         if risks.estimate and (written_s := year.mean_of("split_written_s")) < split_s / 2:
             remark += f", both used for {format_seconds(written_s)}"
         risk = risk._replace(remark=remark)
+    elif unrated := _find_unrated_split_brain(review):
+        risk = risk._replace(remark=f"without finding {unrated}, which has no rate")
     return [_build_availability(year), downtime, risk, lost]
+
+
+def _find_unrated_split_brain(review: Review) -> int | None:
+    """Return the number of the first finding of a split brain that no annual figure includes."""
+    numbered = enumerate(review.findings, 1)
+    return next((n for n, f in numbered if f.harm == "split brain" and not f.frequency), None)
 
 
 def measure(review: Review, year: YearlyTotal, metric: Metric) -> float:

@@ -149,13 +149,6 @@ def subtract_paired(minuend: Floats, subtrahend: Floats) -> Floats:
     return differences
 
 
-def negate(interval: Interval) -> Interval:
-    """Return the interval with its sign reversed."""
-    low, high = (None if bound is None else -bound for bound in (interval.high, interval.low))
-    # Subtracting from 0.0 avoids a negative zero.
-    return replace(interval, estimate=0.0 - interval.estimate, low=low, high=high)
-
-
 def difference_of_means(
     minuend: Interval, subtrahend: Interval, *, correlation: float = 0.0, confidence: float = 0.95
 ) -> Interval:

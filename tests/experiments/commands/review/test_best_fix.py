@@ -11,6 +11,7 @@ import pytest
 import sengu
 from sengu.experiments.annual.estimate import REPLICATES, YearlyFault, YearlyTotal
 from sengu.experiments.annual.harm import coefficients_of
+from sengu.experiments.commands.review.annual_figures import list_headline_numbers
 from sengu.experiments.commands.review.best_fix import find_best_fix
 from sengu.experiments.commands.review.differences import is_same_change
 from sengu.experiments.commands.review.verdict import build_verdict
@@ -92,3 +93,16 @@ def test_a_fix_is_tried_where_it_is_the_same_change(fix: str, applies: bool) -> 
     other = first.set("sentinel.foo.down-after-milliseconds", "17s")
     pairs = ((design.spec, sengu.Design.of(design, [fix]).spec) for design in (first, other))
     assert is_same_change(*pairs) == applies
+
+
+@pytest.mark.parametrize(("frequency", "remark"), [
+    ("", "without finding 2, which has no rate"), ("about once a year", ""),
+])  # fmt: skip
+def test_the_risk_names_a_split_brain_that_it_omits(frequency: str, remark: str) -> None:
+    """If this fails, the page would report no split brain above a finding that shows one."""
+    review = make_review()
+    review.findings = [
+        SimpleNamespace(harm=harm, frequency=frequency) for harm in ("outage", "split brain")
+    ]
+    _, _, risk, _ = list_headline_numbers(review, make_year(0, 0))
+    assert risk.remark == remark
