@@ -129,7 +129,8 @@ def _spread_shards(shards: Shards, sites: Mapping[str, str]) -> Shards:
         replicas = [*shard]
         replicas.remove(master if master in shard else shard[0])
         placed = [host for nodes in spread.values() for host in nodes[1:]]
-        others = (*replicas, *sorted(sites, key=lambda host: (placed.count(host), host in current)))
+        load = {host: (placed.count(host), host in current, host in masters) for host in sites}
+        others = (*replicas, *sorted(sites, key=load.__getitem__))
         apart = min(others, key=partial(crowding, others=[master]))
         spread[index] = master, *(replicas if apart in replicas else (*replicas[:-1], apart))
     return tuple(spread[index] for index in range(len(shards)))
