@@ -175,6 +175,11 @@ _ONE_ENDPOINT: Final = {
     "vip-manager": {"vip": {"hosts": ["a", "b"], "dcs-endpoints": ["c"]}},
     "applications": {"app": ["c"]},
 }
+_TWO_NODES: Final = {
+    "hosts": ["a", "b", "c"],
+    "galera": {"db": ["a", "b"]},
+    "applications": {"app": ["c"]},
+}
 _FENCED: Final = "orchestrator.db.pre-failover-processes=power-off-old-master"
 _VIRTUAL_IP: Final = (
     "address.vip={hosts: [a, b]}",
@@ -201,6 +206,7 @@ DESIGNS: Final[Mapping[str, tuple[object, tuple[str, ...]]]] = {
     "one-operator": ("cloudnative-pg", ("cloudnative-pg.orders.synchronous={number: 2}",)),
     "no-rejoin": ("innodb-cluster", ("group-replication.db.group-replication-autorejoin-tries=0",)),
     "weighted": ("galera-haproxy", ("galera.db.weights={a: 3}",)),
+    "two-nodes": (_TWO_NODES, ()),
     "one-proxy": ("galera-haproxy", ("haproxy.proxy.hosts=[a]",)),
     "new-consul": ("deck-redis", ("consul.version=1.19.2",)),
     "ready": ("aurora", ("applications.shop.readiness-check={}",)),
