@@ -104,5 +104,5 @@ def test_the_risk_names_a_split_brain_that_it_omits(frequency: str, remark: str)
     review.findings = [
         SimpleNamespace(harm=harm, frequency=frequency) for harm in ("outage", "split brain")
     ]
-    _, _, risk, _ = list_headline_numbers(review, make_year(0, 0))
+    _, _, risk, _ = list_headline_numbers(review, YearlyTotal((), sample_size=100))
     assert risk.remark == remark
