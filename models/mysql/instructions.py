@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from sengu.models.base.instructions import (
@@ -21,8 +21,13 @@ _CHANNEL: Final = ("master-connect-retry", "master-retry-count")
 """The options of ``CHANGE MASTER TO``, which ``my.cnf`` does not have."""
 
 _SWITCHES: Final = ("rpl-semi-sync-master-enabled", "rpl-semi-sync-slave-enabled")
+_TIMEOUT: Final = "rpl-semi-sync-master-timeout"
 _AT_START: Final = ("gtid-mode", "skip-slave-start", "read-only", "super-read-only", *_SWITCHES)
 """The options that cannot, or must not, be set on all running servers."""
+
+
+def _quote(statements: Iterable[str]) -> tuple[str, ...]:
+    return tuple(f'mysql -e "{sql}"' for sql in statements)
 
 
 class MySqlRenderer(Renderer):
@@ -32,7 +37,7 @@ class MySqlRenderer(Renderer):
     line = "{name} = {value}"
     separator = "_"
     switch = ("OFF", "ON")
-    units: ClassVar = {"rpl-semi-sync-master-timeout": "ms"}
+    units: ClassVar = {_TIMEOUT: "ms"}
     members: ClassVar[tuple[str, ...]] = ("master", "slaves")
     joining = (
         "on {hosts}, restore a backup of the master, copy a replica's my.cnf with a new server_id, "
@@ -67,10 +72,13 @@ class MySqlRenderer(Renderer):
         """
         channel, others = change.split(*_AT_START)[1].split(*_CHANNEL)
         if change.split(*_SWITCHES)[0]:  # The plugins and their variables may not exist yet.
-            _, others = others.split("rpl-semi-sync-master-timeout")
-        assignments = [f"SET GLOBAL {name} = {value}" for name, value in self.spell(others).items()]
-        if assignments:
-            yield Step(change.where, tuple(f'mysql -e "{sql}"' for sql in assignments))
+            _, others = others.split(_TIMEOUT)
+        if plugins := [*self._list_new_plugins(change)]:
+            sql = (f"INSTALL PLUGIN rpl_semi_sync_{p} SONAME 'semisync_{p}.so'" for p in plugins)
+            text = "before its my.cnf changes; later starts log a harmless 'already exists'"
+            yield Step(f"on {change.new.master}, {text}", _quote(sql))
+        if others.values:
+            yield Step(change.where, self._set_globals(others))
         options = [
             f"{self.name(path).upper()} = {self.value(path, value)}"
             for path, value in channel.items()
@@ -107,10 +115,31 @@ class MySqlRenderer(Renderer):
         if change.values.get(("gtid-mode",)):
             yield "enforce_gtid_consistency = ON"
             yield f"{self.name(('log-slave-updates',), change.version)} = ON"
-        # "Semisynchronous Replication Installation". Either side may follow a failover.
+        yield from (f"plugin_load_add = semisync_{p}.so" for p in self._list_new_plugins(change))
+
+    def _list_new_plugins(self, change: BlockChange) -> Iterator[str]:
+        """Yield the sides of semi-sync that are turned on; each server may need both."""
         for key, side in zip(_SWITCHES, ("master", "slave"), strict=True):
             if change.values.get((key,)) and not getattr(change.old, key.replace("-", "_")):
-                yield f"plugin_load_add = semisync_{self.name((side,), change.version)}.so"
+                yield self.name((side,), change.version)
+
+    def _set_globals(self, change: BlockChange) -> tuple[str, ...]:
+        return _quote(f"SET GLOBAL {name} = {value}" for name, value in self.spell(change).items())
+
+    def _activate_semi_sync(self, change: BlockChange) -> Step:
+        """Return the last step of "Installing Semisynchronous Replication".
+
+        A restart of the master could cause a failover, or leave it read-only. Without a timeout,
+        it must not wait for replicas before they acknowledge. Tried with two servers of 8.0.33.
+        """
+        paths = ((key,) for key in (_TIMEOUT, *reversed(_SWITCHES)))
+        values = {path: change.values[path] for path in paths if path in change.values}
+        clients = self.name(("Rpl-semi-sync-master-clients",), change.version)
+        text = (
+            f"restart the replicas one at a time, but not the master. On {change.new.master}, once "
+            f"the status {clients} counts them"
+        )
+        return Step(text, self._set_globals(change._replace(values=values)))
 
     def _list_activations(self, change: BlockChange) -> Iterator[Step]:
         """Yield how the options that are only in the file take effect."""
@@ -125,7 +154,7 @@ class MySqlRenderer(Renderer):
             )
             yield Step(text, (command_for_version(sql, change.version),))
         elif keys & {*_SWITCHES}:
-            yield Step("restart the replicas, then the master")
+            yield self._activate_semi_sync(change)
         if keys & {"read-only", "super-read-only"}:
             yield Step(
                 "a server is then read-only after each start. On the running replicas, use SET "
