@@ -129,7 +129,10 @@ def _write_readiness_check(change: BlockChange) -> Iterator[Step]:
     name, check = change.name, change.new.readiness_check
     interval = format_with_suffix(check.interval)
     timing = f"default-server check inter {interval} fall {check.fall} rise {check.rise}"
-    where = f"in place of the backend's check options in the haproxy.cfg in front of {name}"
+    where = (
+        f"in the haproxy.cfg in front of {name}, above the backend's servers and in place of their "
+        "check options"
+    )
     if change.old.readiness_check is not None:
         yield Step(where, (timing,), "haproxy.cfg")
         return

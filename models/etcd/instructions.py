@@ -15,8 +15,10 @@ class _EtcdRenderer(Renderer):
     unit = "ms"
     members = ("members",)
     joining = (
-        "for {hosts}, one at a time and while a majority is up: run etcdctl member add, then start "
-        "etcd with initial-cluster-state: existing; add it to the endpoints of its clients"
+        "for {hosts}, one at a time and while a majority is up: run etcdctl member add --learner "
+        "(etcd 3.4; a voter that has not started can cost the quorum), start etcd with "
+        "initial-cluster-state: existing, and run etcdctl member promote; add it to the endpoints "
+        "of its clients"
     )
     leaving = "then run etcdctl member remove for the old member on {hosts}"
     risks: ClassVar = {"election-timeout": "a disk or CPU that lags by {value} starts an election"}
