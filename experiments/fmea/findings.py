@@ -98,11 +98,13 @@ class Remedy(NamedTuple):
     @property
     def text(self) -> str:
         """The change, its result, what remains and its costs, as sentences."""
+        has_gains = bool(self.annual and self.annual.gains)
         sentences = (
             f"{self.change.text}. Then {self.result}.",
             self.remains and f"It still happens when {self.remains}.",
             NO_RATE * self.is_unrated,
-            self.gain * (not (self.annual and self.annual.gains)),
+            "It also helps against other faults." * (self.is_unrated and has_gains),
+            self.gain * (not has_gains),
             self.annual.text if self.annual else "",
             self.cost and f"Cost: {self.cost}.",
             self.change.note and f"Note: {self.change.note}.",
@@ -422,10 +424,10 @@ def omit_rare(findings: Sequence[Finding]) -> list[Finding]:
 
 
 def select_flaws(findings: Sequence[Finding]) -> list[Finding]:
-    """Return ranked findings without the rare ones and, if a flaw remains, the generic ones."""
+    """Return ranked findings without the rare ones and, if a flaw remains, the inherent ones."""
     common = omit_rare(findings)
     has_flaw = not all(finding.assumed or _explain_inherent(finding) for finding in common)
-    return [finding for finding in common if not (has_flaw and finding.is_generic)]
+    return [finding for finding in common if not (has_flaw and _explain_inherent(finding))]
 
 
 def worst_finding(findings: Iterable[Finding]) -> Finding:

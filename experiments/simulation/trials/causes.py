@@ -183,9 +183,11 @@ class CauseRecorder:
 
     def _diagnose_outage(self) -> _OutageCause | None:
         """Return the current cause of the outage, or None if there is no outage."""
-        blocker = next(iter(self._trial.recorder.outage.ranked_blockers()), None)
-        if blocker is None:
+        if not (blockers := self._trial.recorder.outage.ranked_blockers()):
             return None
+        # A shard that still has its master may only be waiting for another shard.
+        tied = (each for each in blockers if each.stage == blockers[0].stage)
+        blocker = min(tied, key=_reaches_master)
         backend = blocker.needs if isinstance(blocker.needs, Process) else blocker.instance.process
         if cause := describe_stale_name(self._world, backend):
             return _OutageCause(cause, cause)
@@ -540,6 +542,11 @@ def _describe_hung_manager(manager: Manager) -> Cause:
     if not hosts:
         return NO_CAUSE
     return Cause(f"no failover takes place while {manager.title} hangs on {{}}", (tuple(hosts),))
+
+
+def _reaches_master(blocker: Blocker) -> bool:
+    server = blocker.needs.reached_server if isinstance(blocker.needs, Pool) else None
+    return server is not None and server.is_master
 
 
 def _describe_delay(stage: Stage, manager: Manager) -> Cause:

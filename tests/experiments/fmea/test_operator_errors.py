@@ -202,3 +202,35 @@ def test_a_new_host_shows_its_gain() -> None:
     remedy = Remedy(ProposedChange("Add a host", ()), "all is well", annual=same)
     text = remedy._replace(gain=describe_gain("down_s", 70)).text
     assert text.endswith("It saves about 70 s of downtime a year on these faults.")
+
+
+@pytest.mark.parametrize("fault", ["down b", "isolate b"])
+def test_the_shard_that_has_failed_is_blamed(fault: str) -> None:
+    """If this fails, a cause names a healthy shard that only waits for full coverage."""
+    (outcome,) = survey(cluster("[[a], [b], [c]]"), fault)
+    assert outcome.cause_of("outage") == "db-2 has no replica"
+
+
+def test_a_normal_failover_is_not_called_the_worst_flaw() -> None:
+    """If this fails, the verdict names a wait that the corrected design has too."""
+    design = design_with(
+        "group-replication: {db: [a, b, c]}\nmysql-router: {db: [w1, w2]}", "resolver: router"
+    )
+    outcomes = survey(design, "kill mysql@a", "stop-all db", "cut east-west")
+    findings = rank_findings(design.spec, EVIDENCE, outcomes)
+    assert (
+        "worst flaw is a lasting split brain"
+        in design_verdict(design.spec, outcomes, findings).worst
+    )
+
+
+@pytest.mark.parametrize("enabled", ["yes", "no"])
+def test_semi_sync_needs_no_restart_of_the_master(enabled: str) -> None:
+    """If this fails, applying a fix causes a failover, or blocks writes until a replica is back."""
+    keys = ("rpl-semi-sync-master-enabled", "rpl-semi-sync-slave-enabled")
+    settings = (f"mysql.db.{key}={enabled}" for key in keys)
+    before = Design.of(ORCHESTRATOR, [*settings, "mysql.db.rpl-semi-sync-master-timeout=10s"])
+    steps = [step for step in list_steps(before.spec, ORCHESTRATOR.spec) if step.lines]
+    assert ("INSTALL PLUGIN" in steps[0].lines[0]) == (enabled == "no")
+    assert "but not the master" in steps[-1].text
+    assert steps[-1].lines[-1] == 'mysql -e "SET GLOBAL rpl_semi_sync_source_enabled = ON"'
