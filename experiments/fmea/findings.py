@@ -40,7 +40,7 @@ NOTICEABLE: Final = OutageDuration(SOME_TIME, 15.0)
 """Heuristic: from this length on, a normal failover can outrank a rare fault."""
 
 TWO_DETECTIONS: Final = OutageDuration(SOME_TIME, 2 * LONG.seconds)
-"""Heuristic: a shorter wait after a rare fault is no flaw, since two timeouts may add up."""
+"""Heuristic: a shorter wait after a rare or unrated fault is no flaw: two timeouts may add up."""
 
 NO_FIX: Final = "None of the simulated changes helps."
 
@@ -186,7 +186,9 @@ class Finding(NamedTuple):
         if self.rejected:
             return f"None is worth making. The best change, {self.rejected.rejection}."
         is_hang = self.harm == "outage" and self.outcome.fault.startswith("hang ")
-        return NO_FIX + f" {HANG_ADVICE}" * (is_hang and "@" in self.outcome.fault)
+        return NO_FIX + f" {HANG_ADVICE}" * (
+            is_hang and self.is_lasting and "@" in self.outcome.fault
+        )
 
     @property
     def is_client_partition(self) -> bool:
@@ -363,7 +365,9 @@ def _explain_inherent(finding: Finding) -> str:
         is_bounded = finding.harm == "lost writes" and outcome.writes_lost < MANY_WRITES
         is_lag = is_bounded and "partitioned-master" in kinds
         return "replication is asynchronous" * is_lag
-    if fault_row(outcome).worst < (TWO_DETECTIONS if finding.is_rare else LONG):
+    if fault_row(outcome).worst < (
+        LONG if finding.per_year and not finding.is_rare else TWO_DETECTIONS
+    ):
         return "a failure must be detected before it is handled"
     if _is_planned([outcome, *finding.others]):
         if fault_row(outcome).worst.ends == PERSON and finding.reason:

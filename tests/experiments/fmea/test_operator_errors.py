@@ -234,3 +234,14 @@ def test_semi_sync_needs_no_restart_of_the_master(enabled: str) -> None:
     assert ("INSTALL PLUGIN" in steps[0].lines[0]) == (enabled == "no")
     assert "but not the master" in steps[-1].text
     assert steps[-1].lines[-1] == 'mysql -e "SET GLOBAL rpl_semi_sync_source_enabled = ON"'
+
+
+def test_a_hang_that_ends_by_itself_needs_no_watchdog() -> None:
+    """If this fails, a sound design is told to add the watchdog that it has."""
+    settings = "patroni.db.ttl=40s", "patroni.db.watchdog={mode: required, device: yes}"
+    design = design_with(PATRONI, f"resolver: hosts, {TIMEOUTS}", *settings)
+    (outcome,) = survey(design, "hang postgresql@a")
+    finding = build_finding(outcome, design.spec, "outage")
+    assert 60 < outcome.down_worst_s < 120
+    assert "watchdog" not in finding.advice
+    assert rank_findings(design.spec, EVIDENCE, [outcome])[0].inherent
