@@ -74,9 +74,9 @@ class MySqlRenderer(Renderer):
         if change.split(*_SWITCHES)[0]:  # The plugins and their variables may not exist yet.
             _, others = others.split(_TIMEOUT)
         if plugins := [*self._list_new_plugins(change)]:
-            sql = (f"INSTALL PLUGIN rpl_semi_sync_{p} SONAME 'semisync_{p}.so'" for p in plugins)
+            loads = (f"INSTALL PLUGIN rpl_semi_sync_{p} SONAME 'semisync_{p}.so'" for p in plugins)
             text = "before its my.cnf changes; later starts log a harmless 'already exists'"
-            yield Step(f"on {change.new.master}, {text}", _quote(sql))
+            yield Step(f"on {change.new.master}, {text}", _quote(loads))
         if others.values:
             yield Step(change.where, self._set_globals(others))
         options = [
@@ -133,7 +133,7 @@ class MySqlRenderer(Renderer):
         it must not wait for replicas before they acknowledge. Tried with two servers of 8.0.33.
         """
         paths = ((key,) for key in (_TIMEOUT, *reversed(_SWITCHES)))
-        values = {path: change.values[path] for path in paths if path in change.values}
+        values: dict[Path, Any] = {p: change.values[p] for p in paths if p in change.values}
         clients = self.name(("Rpl-semi-sync-master-clients",), change.version)
         text = (
             f"restart the replicas one at a time, but not the master. On {change.new.master}, once "
