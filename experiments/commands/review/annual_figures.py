@@ -68,7 +68,7 @@ def list_headline_numbers(review: Review, year: YearlyTotal) -> list[HeadlineNum
             remark += f", both used for {format_seconds(written_s)}"
         risk = risk._replace(remark=remark)
     elif unrated := _find_unrated_split_brain(review):
-        risk = risk._replace(remark=f"without finding {unrated}, which has no rate")
+        risk = risk._replace(remark=f"excludes finding {unrated}, which has no rate")
     return [_build_availability(year), downtime, risk, lost]
 
 

@@ -83,7 +83,7 @@ class Review:
             and the master comes last, because it affects every design with one master.
         scenes: the scenes before, during and after each of these findings.
         changed: the subject with each fix applied, by the fix's settings.
-        also_fixed: the other designs to which the best fix applies as it is, with that fix.
+        also_fixed: the other designs to which the best fix applies unchanged, with that fix.
         variations: the studies of ``--sensitivity``, by ``path=value``.
     """
 

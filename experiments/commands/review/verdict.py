@@ -69,7 +69,7 @@ def build_verdict(review: Review) -> Verdict:
         ]
         others = join_words([*map(QUOTED.format, unfit)], "or") if unfit else ""
         lines.append(
-            ("“+ fix”", change + f" It does not apply as it is to {others}." * bool(unfit))
+            ("“+ fix”", change + f" It cannot be applied unchanged to {others}." * bool(unfit))
         )
         lines += _describe_other_fix(review)
     return Verdict(title, lines)

@@ -237,7 +237,7 @@ def test_semi_sync_needs_no_restart_of_the_master(enabled: str) -> None:
 
 
 def test_a_hang_that_ends_by_itself_needs_no_watchdog() -> None:
-    """If this fails, a sound design is told to add the watchdog that it has."""
+    """If this fails, the advice is to add a watchdog to a design that has one."""
     settings = "patroni.db.ttl=40s", "patroni.db.watchdog={mode: required, device: yes}"
     design = design_with(PATRONI, f"resolver: hosts, {TIMEOUTS}", *settings)
     (outcome,) = survey(design, "hang postgresql@a")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
@@ -51,7 +52,7 @@ def test_a_fix_of_one_design_does_not_decide(lost: int) -> None:
     """If this fails, a design would win through a fix that helps its rival just as much."""
     verdict = build_verdict(make_review(Fence=make_year(100, lost)))
     assert verdict.title.startswith("A trade-off")
-    fix = "Fence (finding\xa01). It does not apply as it is to “safe”."
+    fix = "Fence (finding\xa01). It cannot be applied unchanged to “safe”."
     assert dict(verdict.lines)["“+ fix”"] == fix
 
 
@@ -96,7 +97,7 @@ def test_a_fix_is_tried_where_it_is_the_same_change(fix: str, applies: bool) -> 
 
 
 @pytest.mark.parametrize(("frequency", "remark"), [
-    ("", "without finding 2, which has no rate"), ("about once a year", ""),
+    ("", "excludes finding 2, which has no rate"), ("about once a year", ""),
 ])  # fmt: skip
 def test_the_risk_names_a_split_brain_that_it_omits(frequency: str, remark: str) -> None:
     """If this fails, the page would report no split brain above a finding that shows one."""
@@ -106,3 +107,16 @@ def test_the_risk_names_a_split_brain_that_it_omits(frequency: str, remark: str)
     ]
     _, _, risk, _ = list_headline_numbers(review, YearlyTotal((), sample_size=100))
     assert risk.remark == remark
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("few_trials")
+def test_the_table_has_each_design_with_the_best_fix(tmp_path: Path) -> None:
+    """If this fails, the page would show the fix on one design, although it suits the other too."""
+    first = sengu.design("sentinel-3-hosts").set("redis.foo.appendonly", False, name="first")
+    other = first.set("sentinel.foo.down-after-milliseconds", "17s", name="other")
+    crash = {"fault": "kill", "on": "redis", "every": "1y", "source": "assumed"}
+    crashes = sengu.profile({"title": "Crashes", "faults": {"crash": crash}})
+    sengu.review([first, other], profiles=crashes, out=tmp_path / "page.html", workers=1)
+    page = (tmp_path / "page.html").read_text(encoding="utf-8")
+    assert "<b>first + fix</b>" in page and "<b>other + fix</b>" in page
