@@ -26,7 +26,7 @@ FULL: Final = Effort(
 )
 """Heuristic: the effort of every figure that is printed. 10,000 events take about a CPU second."""
 
-ROUGH: Final = Effort(0.15, max_events=12_000, min_occupancy=0.05, min_overlap=0.03)
+ROUGH: Final = Effort(0.15, max_events=12_000, min_occupancy=0.05)
 """Heuristic: the effort with which candidate designs are screened."""
 
 _MANY_FAULTS: Final = 1000

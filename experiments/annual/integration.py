@@ -58,6 +58,9 @@ _TARGETED: Final = [DOWN, SPLIT, LOST, LONG, MEASURED.index("false_removals")]
 _TOLERANCES: Final = np.array([1.0, 2.0, 3.0, 1.5, 3.0])
 """Heuristic: the acceptable error of each targeted harm, in multiples of `Effort.error_share`."""
 
+_NEGLIGIBLE_OVERLAP: Final = 0.001
+"""Heuristic: overlaps are not simulated if their exposure is below this share of the downtime."""
+
 
 class Effort(NamedTuple):
     """When to stop sampling.
@@ -69,7 +72,6 @@ class Effort(NamedTuple):
         overtime: the multiple of ``max_events`` that a larger error justifies.
         years: the number of whole years where the model does not apply.
         joint_worlds: the size of the sample of joint states, if the design has several parts.
-        min_overlap: overlaps are skipped if their exposure is a smaller share of the downtime.
     """
 
     error_share: float
@@ -78,7 +80,6 @@ class Effort(NamedTuple):
     overtime: int = 1
     years: int = 2 * SERVICE_LIFE_YEARS
     joint_worlds: int = 8
-    min_overlap: float = 0.001
 
 
 class _Candidate(NamedTuple):
@@ -188,7 +189,7 @@ class Integration:
         if self._overlaps is None:
             overlaps = self._plan_overlaps(model)
             down_s = model.frequencies @ model.harms[:, DOWN]
-            if overlaps.exposure_s > effort.min_overlap * down_s:
+            if overlaps.exposure_s > _NEGLIGIBLE_OVERLAP * down_s:
                 self._runner.run([overlaps.refine()])
                 self._overlaps = overlaps
                 model = AnnualModel(self.table(), self.sources)

@@ -27,8 +27,6 @@ def one_trial_each() -> Iterator[None]:
         patch.setattr(comparison, "TRIALS", 1)
         patch.setattr(review, "TRIALS", 1)
         for name in ("FULL", "ROUGH"):
-            patch.setattr(
-                estimator, name, estimator.Effort(1.0, 1, min_occupancy=0.5, min_overlap=1.0)
-            )
+            patch.setattr(estimator, name, estimator.Effort(1.0, 1, min_occupancy=0.5))
         patch.setattr(preview, "BUDGET", 2)
         yield

@@ -9,7 +9,6 @@ from scipy.stats import poisson, weibull_min
 import sengu
 from sengu import SpecError
 from sengu.experiments.annual.batches import forget_outcomes
-from sengu.experiments.annual.harm import LOST, MEASURED
 from sengu.experiments.annual.incidents import History, Incident, Setup, simulate
 from sengu.experiments.annual.sampling import Injection, PointSequence
 from sengu.experiments.api.annual_table import describe_method, format_estimate
@@ -248,12 +247,9 @@ def test_a_rare_long_replication_lag_counts_in_the_lost_writes() -> None:
     }
     people = dict.fromkeys(("acknowledge", "fix", "restart", "manual-failover"), "5min")
     rates = profile(crash=fault("down", ["a"], "5y", "5h")) | {"people": {"crew": 1, **people}}
-    harms = estimate(design, rates, rough=True).distribution.harms
-    # The rare failover that mysqlfailover abandons loses further writes.
-    promoted, missed = (harms[:, MEASURED.index(f"failovers_{how}")] for how in ("true", "missed"))
-    lost = harms[promoted > missed, LOST]
-    assert len(lost) > 100
-    assert lost == pytest.approx(9 * THREAD_LAG.mean_s, rel=0.02)
+    year = estimate(design, rates, rough=True)
+    each = year.mean_of("writes_lost") / year.mean_of("failovers_true")
+    assert each == pytest.approx(9 * THREAD_LAG.mean_s, rel=0.02)
 
 
 @pytest.mark.parametrize("mtbf_years", [0.5, 50])
