@@ -139,7 +139,7 @@ class Integration:
 
         Raises NotIntegrable if the model does not apply.
         """
-        self._planned_cost = max(self._planned_cost, effort.max_events)
+        self._planned_cost = max(self._planned_cost, effort.max_events * effort.overtime)
         self._runner.on_progress = lambda: on_progress(min(1.0, self.cost / self._planned_cost))
         while self._refine(effort, self._explore(effort)):
             pass

@@ -147,7 +147,6 @@ def _scripts_and_tuning(release: Path) -> dict[str, Any]:
 
 
 @one_trial_each()
-@one_trial_each()
 def _operations(release: Path) -> dict[str, Any]:
     depot = sengu.design(release / "designs/depot.yaml")
     valley = sengu.profile(release / "designs/our-valley.yaml")
