@@ -505,6 +505,9 @@ class PostgresqlServer(ReplicatedData):
         self.socket.drain()
         received, self.head = self.head, flushed
         self._discard(received)
+        if self.receiver.primary_incarnation:
+            # After a backend's crash the server starts again at once, so no watch sees it stop.
+            self.receiver.reconnect()
         self.phase, self.clean = "down", self.checkpointed
         if not self.clean and self.spec.synchronous_commit == "off":
             self.discard_unflushed()

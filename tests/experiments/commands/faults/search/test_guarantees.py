@@ -79,6 +79,14 @@ def test_a_deposed_primary_acknowledges_nothing(faults: tuple[str, ...], seed: i
     assert sum(server.is_master for server in trial.world.stores["pg"].servers.values()) == 1
 
 
+def test_commits_wait_for_a_standby_in_crash_recovery() -> None:
+    """A standby whose backend has crashed would still confirm commits, without storing them."""
+    design = sengu.Design.of("patroni-3-hosts", STRICT).spec
+    faults = ("kill-backend postgresql@b at 60s", "isolate a at 63s for 90s")
+    trial = run_trial(TrialConfig(design, parse_script(design, faults), 340 * NS_PER_S))
+    assert GOALS["lost-writes"].measure(trial) == 0
+
+
 def test_the_same_search_finds_the_loss_without_synchronous_mode() -> None:
     """The guarantees above would hold only because the search is too weak to break anything."""
     design = sengu.Design.of("patroni-3-hosts").spec
