@@ -47,12 +47,15 @@ class FaultContrast(NamedTuple):
 class ContrastSummary(NamedTuple):
     """A sentence that contrasts designs, and the quoted names of those that fare best.
 
-    ``differ`` is true if the designs differ, even if none is best.
+    ``differ`` is true if the designs differ, even if none is best. A sentence about a fault also
+    has that fault as a clause, and its outcomes.
     """
 
     text: str
     best: frozenset[str] = frozenset()
     differ: bool = False
+    fault: str = ""
+    sides: Sides | None = None
 
 
 class Difference(NamedTuple):
@@ -67,6 +70,7 @@ class Difference(NamedTuple):
     contrast: FaultContrast
     on: str
     order: tuple[float, ...]
+    sides: Sides
 
 
 def contrast_designs(
@@ -175,8 +179,9 @@ def _join_differences(differences: Sequence[Difference]) -> ContrastSummary:
     subject = f"{'one of ' * (len(short) < len(targets))}{join_words(short, 'or')}"
     if first.aliases and not others:
         subject += f" ({', '.join(first.aliases)})"
-    text = f"When {first.clause.template.format(subject)}, {first.contrast.text}."
-    return ContrastSummary(text, first.contrast.best, differ=True)
+    fault = first.clause.template.format(subject)
+    text = f"When {fault}, {first.contrast.text}."
+    return ContrastSummary(text, first.contrast.best, differ=True, fault=fault, sides=first.sides)
 
 
 def _select_differences(differences: Sequence[Difference]) -> list[list[Difference]]:
@@ -217,7 +222,9 @@ def _find_difference(row: MatchedFault, designs: Mapping[str, DesignSpec]) -> Di
     ranks = {name: _rank(outcome.fault, names[name]) for name, outcome in sides.items()}
     clauses = {name: build_clause(outcome.fault, names[name]) for name, outcome in sides.items()}
     # A smaller design may stand in with an equivalent fault, which is another fault in the others.
-    main = min(sides, key=lambda name: (not sides[name].fault.startswith(f"{kind} "), ranks[name]))
+    alike = [name for name in sides if sides[name].fault.startswith(f"{kind} ")]
+    of_sites = [name for name in alike if sides[name].fault.split()[1] in names[name].sites]
+    main = min(of_sites or alike or sides, key=ranks.__getitem__)
     aliases = tuple(
         f"{outcome.fault.partition(' ')[2]} in {name}"
         for name, outcome in sides.items()
@@ -230,7 +237,7 @@ def _find_difference(row: MatchedFault, designs: Mapping[str, DesignSpec]) -> Di
             f"{contrast.text}; {join_words(absent)} {has} no such {noun}", contrast.best | {*absent}
         )
     order = (bool(absent), harm, ranks[main], "@" in target, kind != "down", kind == "partition")
-    return Difference(clauses[main], aliases, contrast, target.rpartition("@")[2], order)
+    return Difference(clauses[main], aliases, contrast, target.rpartition("@")[2], order, sides)
 
 
 def _contrast_outages(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:

@@ -136,6 +136,15 @@ def test_a_comparison_names_the_fault_of_all_designs():
     assert first.text.startswith("When east is partitioned from the rest, “three” recovers")
 
 
+def test_a_comparison_does_not_call_the_only_site_a_host():
+    """A design in one site would be said not to survive the loss of its master's host."""
+    one = Design.of(SENTINEL, ["hosts.b=east", "hosts.c=east", "applications.web.instances=[b]"])
+    three = Design.of(one, ["hosts.b=west", "hosts.c=north"])
+    outcomes = {"one": survey(one, "down a", "down east"), "three": survey(three, "down a")}
+    first, *_ = contrast_designs({"one": one.spec, "three": three.spec}, outcomes)
+    assert first.text.startswith("When the only site (east) is lost, “three” recovers")
+
+
 def test_a_change_to_one_store_replays_only_its_faults():
     """The cost of a fix would grow with the number of data stores."""
     design = parse_design("""
