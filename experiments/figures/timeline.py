@@ -64,7 +64,7 @@ _BACKGROUND: Final = {"facecolor": palette.WHITE, "edgecolor": "none", "pad": 0}
 _HARMFUL_STATES: Final = ("down", "split-brain", "degraded")
 _STATE_LABELS: Final = {
     "good": "served",
-    "unprotected": "served, no redundancy",
+    "unprotected": "served, unprotected",
     "split-brain": "split brain",
     "none": "",
     "cut": "partitioned",

@@ -47,7 +47,7 @@ _REQUEST_OFFSET: Final = 15
 
 _SERVICE_STATUS: Final = {
     "good": ProcessState("users are served", "nominal"),
-    "unprotected": ProcessState("served, no redundancy", "recovering"),
+    "unprotected": ProcessState("served, unprotected", "recovering"),
     "degraded": ProcessState("some requests fail", "alarmed"),
     "down": ProcessState("outage", "failed"),
     "split-brain": ProcessState("TWO MASTERS", "doubled"),

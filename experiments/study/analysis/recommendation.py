@@ -348,8 +348,9 @@ class _Evidence:
 
 
 def _describe_excess(metric: Metric, amount: float) -> str:
-    formatter = format_percent if metric == SPLIT_BRAIN_RISK else metric.format
-    return f"{formatter(amount)} more {metric.name}" + " a year" * bool(metric.column)
+    if metric == SPLIT_BRAIN_RISK:
+        return f"{short_number(100 * amount)} percentage points more {metric.name}"
+    return f"{metric.format(amount)} more {metric.name}" + " a year" * bool(metric.column)
 
 
 def describe_leaders(
