@@ -19,8 +19,11 @@ from sengu.models.base.system import ProposedChange
 from sengu.models.haproxy.system import HAPROXY
 
 
-def describe_safeguards(evaluator: FixEvaluator) -> Iterator[str]:
-    """Yield remarks that name the assumed safeguards, with what happens without each."""
+def describe_safeguards(evaluator: FixEvaluator, *, with_minor: bool = True) -> Iterator[str]:
+    """Yield remarks that name the assumed safeguards, with what happens without each.
+
+    A safeguard is *minor* if no single fault is much worse without it.
+    """
     design, minor = evaluator.design, []
     for safeguard, settings in assumed_safeguards(design.spec, design.assumptions).items():
         if regressions := evaluator.regressions(ProposedChange(safeguard.name, settings)):
@@ -31,7 +34,7 @@ def describe_safeguards(evaluator: FixEvaluator) -> Iterator[str]:
             yield f"This assumes {safeguard.name} (off by default). Without it, {effect}."
         else:
             minor.append(safeguard.name)
-    if minor:
+    if minor and with_minor:
         absent = "it" if len(minor) == 1 else "any one of them"
         yield (
             f"This assumes {join_words(minor, 'and')} (off by default). "

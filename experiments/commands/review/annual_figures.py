@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.annual.harm import NEGLIGIBLE
@@ -15,8 +15,10 @@ from sengu.experiments.api.annual_table import (
 )
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fmea.annual_effect import AnnualEffect
+from sengu.experiments.fmea.clauses import describe_fault
+from sengu.experiments.fmea.exposure import FaultRates
 from sengu.experiments.fmea.placements import INITIAL
-from sengu.experiments.results.formatting import format_percent, format_seconds
+from sengu.experiments.results.formatting import format_percent, format_rate, format_seconds
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, WORST_YEAR, Metric
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.spec.phrases import join_words, pluralise
@@ -30,6 +32,9 @@ if TYPE_CHECKING:
     from sengu.experiments.results.formatting import Formatter
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.models.base.system import ProposedChange
+
+_FAR_MORE: Final = 3
+"""Heuristic: a finding names a second fault if that is this many times as frequent."""
 
 
 class HeadlineNumber(NamedTuple):
@@ -163,15 +168,23 @@ def _find_source_of_gain(effect: AnnualEffect) -> str:
 
 
 def describe_exposure(review: Review, finding: Finding) -> str:
-    """Say how often a finding's master placement applies, if any finding has a moved master."""
+    """Say how often the master is where a finding has it, if a failover has moved it there."""
     design = review.designs[review.subject].spec
     shares = review.annual[review.subject, next(iter(review.profiles))].placements
-    if not (shares and any(other.placement != INITIAL for other in review.findings)):
+    if not shares or finding.placement == INITIAL:
         return ""
-    masters, share = next(iter(shares.items()))
-    hosts = [*dict.fromkeys(address.rpartition("@")[2] for address in masters)]
-    if finding.placement != INITIAL:
-        hosts, share = [finding.placement.host], finding.placement.share_in(design, shares)
-    subject = "masters are" if len(masters) > 1 and finding.placement == INITIAL else "master is"
-    percent = format_percent(round(share, 2))
-    return f"The {subject} on {join_words(hosts)}, as here, {percent} of the time."
+    percent = format_percent(round(finding.placement.share_in(design, shares), 2))
+    return f"Failovers leave {finding.placement.host} as the master for {percent} of the time."
+
+
+def describe_commoner_fault(review: Review, finding: Finding) -> str:
+    """Name a fault of a finding that is far more frequent than its costliest one, if any is."""
+    design = review.designs[review.subject].spec
+    rates = FaultRates(design, next(iter(review.profiles.values())))
+    commonest = max(finding.others, key=lambda each: rates.frequency(each.fault), default=None)
+    if commonest is None or finding.placement != INITIAL:
+        return ""
+    per_year = rates.frequency(commonest.fault).per_year
+    if per_year <= _FAR_MORE * (finding.per_year or 0.0):
+        return ""
+    return f"It also happens when {describe_fault(commonest, design)}: {format_rate(per_year)}."

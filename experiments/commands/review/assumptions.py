@@ -87,7 +87,7 @@ def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
         )
     widest = max((design.spec for design in review.designs.values()), key=lambda d: len(d.sites))
     subject = f"In “{review.subject}”: " * (len(review.designs) > 1)
-    for name, profile in review.profiles.items():
+    for number, (name, profile) in enumerate(review.profiles.items()):
         year, sites = (
             review.annual[review.subject, name],
             describe_assumed_sites(widest, name, profile),
@@ -95,7 +95,8 @@ def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
         if subject and (downtime := format_rate_range(year, "down_s")):
             sites += f" Their uncertainty puts the downtime of “{review.subject}” at {downtime}."
         yield "Failure rates", f"Profile {name}. {sites}"
-        if cause := main_cause(year, profile):
+        # Under the first profile, the chart of causes has the share.
+        if (cause := main_cause(year, profile)) and (number or cause.endswith("assumed.")):
             yield "Main cause", capitalise_first(subject + cause)
         if len(review.annual) == 1:
             notes = (
@@ -107,7 +108,7 @@ def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
     for point in review.plan.study.points[:1] if review.plan.slo else ():
         names = list_targets(point.design)
         if text := describe_unmodelled_faults(point.design, point.profile, names):
-            yield "Not modelled", f"{capitalise_first(text)}."
+            yield "Not modelled", f"{capitalise_first(text.removesuffix(' (not modelled)'))}."
     yield from (("Safeguards", text) for text in review.designs[review.subject].safeguards)
     yield from _list_load_caveats(review)
     if any(0 < summary.years < FEW_YEARS - 0.5 for summary in review.summaries):

@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 
 if TYPE_CHECKING:
-    from sengu.experiments.commands.review.review import Review
+    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.commands.review.review import ChangedDesign, Review
     from sengu.experiments.fmea.findings import Remedy
 
 FIXED: Final = " + fix"
@@ -50,10 +51,30 @@ def _list_helpful(review: Review) -> list[BestFix]:
 
 
 def find_compared_fix(review: Review) -> BestFix | None:
-    """Return the best fix, if it is shown beside several designs under one profile.
-
-    It never decides between them: it may help the other designs as much.
-    """
+    """Return the best fix, if it is shown beside several designs under one profile."""
     is_compared = len(review.designs) > 1 and len(review.recommendations) == 1
     fix = find_best_fix(review) if is_compared else None
     return fix if fix and fix.name not in review.designs else None
+
+
+def list_fixed_designs(review: Review) -> dict[str, ChangedDesign]:
+    """Return each compared design to which the best fix applies, with that fix."""
+    if (fix := find_compared_fix(review)) is None:
+        return {}
+    fixed = {review.subject: review.changed[fix.remedy.change.settings], **review.also_fixed}
+    return {name: fixed[name] for name in review.designs if name in fixed}
+
+
+def estimate_fixed_designs(review: Review) -> dict[str, YearlyTotal]:
+    """Return the estimates of `list_fixed_designs`, by the name of their rows."""
+    fixed = list_fixed_designs(review)
+    return {name + FIXED: year for name in fixed for year in fixed[name].annual.values()}
+
+
+def find_best_with_fix(review: Review) -> str | None:
+    """Return the design that the best fix leaves with the least harm, if none is best as given."""
+    years = estimate_fixed_designs(review)
+    is_decided = any(advice.design for advice in review.recommendations.values())
+    if not years or is_decided or review.results.decisions:
+        return None
+    return min(years, key=lambda name: years[name].mean_of("trouble_s")).removesuffix(FIXED)

@@ -7,11 +7,12 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Mapping, Sequence
+from itertools import count
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.commands.review.best_fix import find_compared_fix
+from sengu.experiments.commands.review.best_fix import estimate_fixed_designs
 from sengu.experiments.figures.labels import log_tick_values
 from sengu.experiments.figures.palette import DESIGNS, DOWN
 from sengu.experiments.results.formatting import (
@@ -88,7 +89,7 @@ def select_years(review: Review) -> dict[str, YearlyTotal]:
     if len(review.designs) == 1:
         return {profile: year for (_, profile), year in review.annual.items()}
     years = {name: review.annual[name, next(iter(review.profiles))] for name in review.designs}
-    return years | ({fix.name: fix.effect.after} if (fix := find_compared_fix(review)) else {})
+    return years | estimate_fixed_designs(review)
 
 
 def plot_exceedance(years: Mapping[str, YearlyTotal], slo: float | None) -> Chart | None:
@@ -107,7 +108,7 @@ def plot_exceedance(years: Mapping[str, YearlyTotal], slo: float | None) -> Char
     ends_s = [shortest_s, longest_s, *([budgets[slo]] if slo else [])]
     low_s, high_s = min(ends_s) / 1.3, max(ends_s) * 1.6
     x = _make_time_axis("downtime in a year", low_s, high_s)
-    odds = {1.0: "all", **{1 / count: f"1 in {count}" for count in (2, 5, 10, 20, _RAREST)}}
+    odds = {1.0: "all", **{1 / n: f"1 in {n}" for n in (2, 5, 10, 20, _RAREST)}}
     y = _make_axis(
         "years with more downtime", 1 / _RAREST, 1, [*odds], odds.__getitem__, True, True
     )
@@ -177,24 +178,32 @@ def _mark_clipped(across: list[Point], up: list[Point]) -> list[list[Point]]:
 
 
 def place_labels(series: Sequence[Series]) -> list[tuple[Series, Point, str]]:
-    """Return each label's position and text anchor; a label that would overlap moves up."""
+    """Return each label's position and text anchor.
+
+    A label moves to the left of its point, and then up, until it is clear of all others.
+    """
     placed: list[tuple[Series, Point, str]] = []
     boxes: list[tuple[float, float, float]] = []
     points = [(item.point, item) for item in series if item.point]
     for (x, y), item in sorted(points, key=lambda pair: -pair[0][1]):
         width = 7.5 * len(item.label)
-        covers_point = any(
-            8 < at_x - x < 14 + width and 0 <= y - at_y < 24 for (at_x, at_y), _ in points
+        others = [
+            (at_x - 5, at_x + 5, at_y) for (at_x, at_y), _ in points if (at_x, at_y) != (x, y)
+        ]
+        lefts = [left for left in (x + 8, x - 8 - width) if LEFT <= left <= WIDTH - width]
+        left, baseline = next(
+            (left, baseline)
+            for baseline in count(y - 7, -15)
+            for left in lefts or [x + 8]
+            if not any(
+                abs(baseline - at) < 15 and left < end and start < left + width
+                for start, end, at in boxes + others
+            )
         )
-        is_left = x + 8 + width > WIDTH or (covers_point and x - width > LEFT)
-        left, baseline = x - 8 - width if is_left else x + 8, y - 7
-        while any(
-            abs(baseline - at) < 14 and left < end and start < left + width
-            for start, end, at in boxes
-        ):
-            baseline -= 14
         boxes.append((left, left + width, baseline))
-        placed.append((item, (x - 8 if is_left else left, baseline), "end" if is_left else "start"))
+        placed.append(
+            (item, (x + 8 if left > x else x - 8, baseline), "start" if left > x else "end")
+        )
     return placed
 
 
@@ -209,7 +218,11 @@ def list_cause_bars(year: YearlyTotal) -> list[Bar]:
     if (others_s := sum(down_s for _, down_s in causes[len(shown) :])) >= 0.01 * total_s > 0:
         shown.append(("other causes", others_s))
     longest_s = max((down_s for _, down_s in shown), default=0.0)
-    return [Bar(label, down_s / longest_s, format_seconds(down_s)) for label, down_s in shown]
+    unit, unit_s = ("min", 60) if longest_s >= 60 else ("s", 1)
+    return [
+        Bar(label, down_s / longest_s, f"{short_number(down_s / unit_s)} {unit}")
+        for label, down_s in shown
+    ]
 
 
 def _find_top(values: Sequence[Interval]) -> float:

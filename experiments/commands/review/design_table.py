@@ -13,7 +13,7 @@ from sengu.experiments.commands.review.annual_figures import (
     list_headline_numbers,
     measure,
 )
-from sengu.experiments.commands.review.best_fix import FIXED, find_compared_fix
+from sengu.experiments.commands.review.best_fix import FIXED, list_fixed_designs
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WORST_YEAR, WRITES_LOST
 from sengu.experiments.study.analysis.promise import format_exact_percent
@@ -30,32 +30,19 @@ class Row(NamedTuple):
     design: str
     profile: str
     cells: list[tuple[float, HeadlineNumber]]
-    is_fix: bool
 
 
 def build_rows(review: Review) -> list[Row]:
     """Return the rows, followed by those of the designs with the best fix."""
     points = [(*point, review.designs[point[0]].spec, y) for point, y in review.annual.items()]
-    if fix := find_compared_fix(review):
-        spec = review.changed[fix.remedy.change.settings].spec
-        points.append((fix.name, points[0][1], spec, fix.effect.after))
-    for name, fixed in review.also_fixed.items():
+    for name, fixed in list_fixed_designs(review).items():
         points += ((name + FIXED, under, fixed.spec, y) for under, y in fixed.annual.items())
-    return [
-        Row(point[0], point[1], [*_list_cells(review, *point)], point[0] not in review.designs)
-        for point in points
-    ]
+    return [Row(point[0], point[1], [*_list_cells(review, *point)]) for point in points]
 
 
 def is_best(rows: list[Row], row: Row, column: int) -> bool:
-    """Return whether a cell prints the least value under its profile, and another cell does not.
-
-    The row of a fix does not compete.
-    """
-    rivals = [other for other in rows if other.profile == row.profile and not other.is_fix]
-    if row not in rivals:
-        return False
-    cells = [other.cells[column] for other in rivals]
+    """Return whether a cell prints the least value under its profile, and another cell does not."""
+    cells = [other.cells[column] for other in rows if other.profile == row.profile]
     known = [(value, number.estimate) for value, number in cells if value < math.inf]
     return len({text for _, text in known}) > 1 and row.cells[column][1].estimate == min(known)[1]
 

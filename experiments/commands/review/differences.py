@@ -32,10 +32,11 @@ def describe_layout(design: DesignSpec) -> str:
         f"{name(key for key, host in design.hosts.items() if host.site == site)} at {site}"
         for site in design.sites
     )
-    programs = (
-        f"{system.plural if len(hosts) > 1 else system.singular} on {name(hosts)}"
-        for system, hosts in _group_hosts_by_system(design).items()
-    )
+    together: dict[tuple[str, ...], list[str]] = {}
+    for system, hosts in _group_hosts_by_system(design).items():
+        noun = system.plural if len(hosts) > 1 and " " in system.singular else system.singular
+        together.setdefault(tuple(sorted({*hosts})), []).append(noun)
+    programs = (f"{join_words(systems)} on {name(hosts)}" for hosts, systems in together.items())
     return f"{'; '.join(programs)}. Sites: {'; '.join(sites)}."
 
 

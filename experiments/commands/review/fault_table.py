@@ -1,4 +1,4 @@
-"""The table of single faults on the review page; only lasting impacts are coloured."""
+"""The tables of single faults on the review page; only lasting impacts are coloured."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.clauses import build_clause
+from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
 from sengu.experiments.fmea.exposure import FaultRates
 from sengu.experiments.fmea.table import group_equal_outcomes
 from sengu.experiments.fmea.wording import fault_row
@@ -59,13 +60,52 @@ def build_fault_rows(review: Review, name: str) -> Iterator[list[Cell]]:
         ]
 
 
+def build_contrast(review: Review) -> tuple[list[list[Cell]], list[str]]:
+    """Return a row for each fault that distinguishes the designs, and any other remarks.
+
+    The cells are the fault, and its effect on each design.
+    """
+    specs = {name: design.spec for name, design in review.designs.items()}
+    outcomes = {name: design.outcomes for name, design in review.designs.items()}
+    contrasts = contrast_designs(specs, outcomes)
+    hosts = {host for spec in specs.values() for host in spec.hosts}
+
+    def name_host(fault: str) -> str:
+        return "host " * (fault.partition(" ")[0] in hosts) + fault
+
+    rows = [
+        [
+            Cell(name_host(each.fault)),
+            *(_summarise(each.sides.get(QUOTED.format(name))) for name in specs),
+        ]
+        for each in contrasts
+        if each.sides
+    ]
+    return rows, [each.text for each in contrasts if not each.sides]
+
+
+def _summarise(outcome: FaultOutcome | None) -> Cell:
+    """Return the harms of a fault in one cell."""
+    if outcome is None:
+        return Cell("does not apply")
+    row = fault_row(outcome)
+    harms = (
+        row.worst.text and f"down {row.worst.text}" + f" ({row.affected_users})" * bool(row.share),
+        not row.two_masters.is_brief and f"two masters {row.two_masters.text}",
+        row.writes_lost and f"{short_number(row.writes_lost)} writes lost",
+        row.unprotected and not row.is_lasting and "an operator must restore redundancy",
+    )
+    colour = "split" if not row.two_masters.is_brief else "" if row.worst.is_brief else "down"
+    return Cell("\n".join(harm for harm in harms if harm) or "no outage", colour)
+
+
 def _describe_rate(group: Sequence[FaultOutcome], rates: FaultRates) -> str:
     frequencies = [rates.frequency(outcome.fault) for outcome in group]
     if per_year := sum(frequency.per_year for frequency in frequencies):
         return format_rate(per_year)
     if any(frequency.excludes_blips for frequency in frequencies):
-        return "only briefly"
-    return "see the appendix" if any(rates.covers(each.fault) for each in group) else "no rate"
+        return "only for seconds"
+    return "see the appendix" if any(rates.covers(each.fault) for each in group) else "rate unknown"
 
 
 def _describe_group(group: Sequence[FaultOutcome], design: DesignSpec) -> str:

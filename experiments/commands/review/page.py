@@ -21,7 +21,7 @@ from sengu.experiments.commands.review import (
     verdict,
 )
 from sengu.experiments.commands.review.differences import describe_layout, list_own_options
-from sengu.experiments.commands.review.fault_table import build_fault_rows
+from sengu.experiments.commands.review.fault_table import build_contrast, build_fault_rows
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
@@ -45,6 +45,7 @@ _HELPERS: Final = {
     "list_own_options": list_own_options,
     "describe_layout": describe_layout,
     "draw": draw,
+    "build_contrast": build_contrast,
     "build_fault_rows": build_fault_rows,
     "design_table": design_table,
     "format_odds": format_odds,

@@ -14,7 +14,7 @@ from sengu.experiments.api.progress import print_status
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.faults.search.preview import Preview, preview
-from sengu.experiments.commands.review.best_fix import find_compared_fix
+from sengu.experiments.commands.review.best_fix import find_best_with_fix, find_compared_fix
 from sengu.experiments.commands.review.differences import is_same_change
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
@@ -78,7 +78,7 @@ class Review:
         designs: the single-fault results, by design.
         annual: the annual estimate, by (design, profile); the source of all headline means.
         recommendations: the recommendation under each profile; empty for a single design.
-        subject: the design whose findings are shown: see `_choose_subject`.
+        subject: the design whose findings are shown: see `find_best_with_fix`, `_choose_subject`.
         findings: the subject's top findings, with their fixes. A rare partition between clients
             and the master comes last, because it affects every design with one master.
         scenes: the scenes before, during and after each of these findings.
@@ -95,10 +95,10 @@ class Review:
     annual: Mapping[tuple[str, str], YearlyTotal]
     recommendations: Mapping[str, Recommendation]
     subject: str
-    findings: Sequence[Finding]
-    scenes: Sequence[tuple[Scene, Scene, Scene]]
-    changed: Mapping[tuple[str, ...], ChangedDesign]
     variations: Mapping[str, StudyResult]
+    findings: Sequence[Finding] = ()
+    scenes: Sequence[tuple[Scene, Scene, Scene]] = ()
+    changed: Mapping[tuple[str, ...], ChangedDesign] = field(default_factory=dict)
     also_fixed: Mapping[str, ChangedDesign] = field(default_factory=dict)
 
     @property
@@ -138,14 +138,7 @@ def run_review(
         annual = stored.figures.totals or _estimate_years(
             specs, _collect_profiles(plan), plan, map_over
         )
-        recommendations = _recommend(stored, annual)
-        subject = _choose_subject(annual, recommendations)
-        design, evaluator = plan.designs[subject], evaluators[subject]
-        evaluator.map_over = map_over
-        evaluator.reuse_baseline(annual[subject, plan.study.points[0].profile_name])
-        findings = [*complete_findings(designs[subject].findings[:SHOWN], evaluator)]
-        findings.sort(key=lambda finding: finding.is_rare and finding.is_client_partition)
-        changed = _estimate_fixes(plan, evaluator, findings)
+    recommendations = _recommend(stored, annual)
     review = Review(
         plan=plan,
         stored=stored,
@@ -154,16 +147,29 @@ def run_review(
         designs=designs,
         annual=annual,
         recommendations=recommendations,
-        subject=subject,
-        findings=findings,
-        scenes=[_record_key_scenes(finding, design) for finding in findings],
-        changed=changed,
+        subject=_choose_subject(annual, recommendations),
         variations={
             setting: simulate_study(replace(study, replications=years), execution)
             for setting, study in plan.variations.items()
         },
     )
-    return replace(review, also_fixed=_fix_other_designs(review, execution))
+    review = _add_findings(review, evaluators[review.subject], execution)
+    if (best := find_best_with_fix(review)) and best != review.subject:
+        review = _add_findings(replace(review, subject=best), evaluators[best], execution)
+    return review
+
+
+def _add_findings(review: Review, evaluator: FixEvaluator, execution: Execution) -> Review:
+    """Return a review with the top findings of its subject, and the effect of their fixes."""
+    plan, subject = review.plan, review.subject
+    with worker_map(execution.workers, execution.dask) as evaluator.map_over:
+        evaluator.reuse_baseline(review.annual[subject, plan.study.points[0].profile_name])
+        findings = [*complete_findings(review.designs[subject].findings[:SHOWN], evaluator)]
+        findings.sort(key=lambda finding: finding.is_rare and finding.is_client_partition)
+        changed = _estimate_fixes(plan, evaluator, findings)
+        scenes = [_record_key_scenes(finding, plan.designs[subject]) for finding in findings]
+        review = replace(review, findings=findings, scenes=scenes, changed=changed)
+        return replace(review, also_fixed=_fix_other_designs(review, evaluator.map_over))
 
 
 def _collect_profiles(plan: PagePlan) -> dict[str, ProfileSpec]:
@@ -181,7 +187,7 @@ def _review_design(
     verdict = design_verdict(spec, outcomes, findings)
     print_status(f"{name}: {verdict.text}")
     chains = preview(spec, plan.design_arguments[name], study.seed)
-    safeguards = [*describe_safeguards(evaluator)]
+    safeguards = [*describe_safeguards(evaluator, with_minor=False)]
     return DesignReview(spec, outcomes, findings, verdict, chains, safeguards), evaluator
 
 
@@ -214,7 +220,7 @@ def _estimate_fixes(
     }
 
 
-def _fix_other_designs(review: Review, execution: Execution) -> dict[str, ChangedDesign]:
+def _fix_other_designs(review: Review, map_over: MapInOrder) -> dict[str, ChangedDesign]:
     """Try the best fix on each compared design in which it changes the same values."""
     if (fix := find_compared_fix(review)) is None:
         return {}
@@ -224,8 +230,7 @@ def _fix_other_designs(review: Review, execution: Execution) -> dict[str, Change
         after = FixEvaluator(plan.designs[name], map).build(Scenario(settings))
         if after and is_same_change(change, (plan.designs[name].spec, after)):
             specs[name] = after
-    with worker_map(execution.workers, execution.dask) as map_over:
-        annual = _estimate_years(specs, review.profiles, plan, map_over)
+    annual = _estimate_years(specs, review.profiles, plan, map_over)
     return {name: ChangedDesign(specs[name], {under: y}) for (name, under), y in annual.items()}
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import format_mean
@@ -11,12 +12,16 @@ from sengu.experiments.commands.review.annual_figures import (
     measure,
 )
 from sengu.experiments.commands.review.best_fix import (
+    FIXED,
     BestFix,
+    estimate_fixed_designs,
     find_best_fix,
+    find_best_with_fix,
     find_compared_fix,
     find_downtime_fix,
+    list_fixed_designs,
 )
-from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
+from sengu.experiments.fmea.contrast import QUOTED
 from sengu.experiments.fmea.verdict import MAX_NAMED
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import (
@@ -37,11 +42,13 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.spec.phrases import capitalise_first, join_words
 from sengu.experiments.study.analysis.promise import error_budget_s, format_exact_percent
+from sengu.experiments.study.analysis.recommendation import HEADLINE, recommend_by_year
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.commands.review.review import DesignReview, Review
     from sengu.experiments.study.analysis.promise import Promise
+    from sengu.experiments.study.analysis.recommendation import Recommendation
 
 _NOTABLE_RISK: Final = 0.01
 """Heuristic: the title omits a smaller split-brain risk."""
@@ -63,16 +70,42 @@ def build_verdict(review: Review) -> Verdict:
         return _judge_design(review)
     title, lines = _compare_designs(review)
     if fix := find_compared_fix(review):
+        if decision := _decide_with_fix(review):
+            title, lines = decision, [("Without a fix", f"{title}.")]
         change = f"{fix.remedy.change.text} (finding\xa0{fix.number})."
-        unfit = [
-            name for name in review.designs if name not in (review.subject, *review.also_fixed)
-        ]
-        others = join_words([*map(QUOTED.format, unfit)], "or") if unfit else ""
-        lines.append(
-            ("“+ fix”", change + f" It cannot be applied unchanged to {others}." * bool(unfit))
-        )
-        lines += _describe_other_fix(review)
+        unfit = [QUOTED.format(n) for n in review.designs if n not in list_fixed_designs(review)]
+        change += f" It does not fit {join_words(unfit, 'or')}." if unfit else ""
+        lines = [("The fix", change), *_describe_other_fix(review), *lines]
     return Verdict(title, lines)
+
+
+def _decide_with_fix(review: Review) -> str:
+    """Return the title for all rows of the table; empty if the fix settles nothing."""
+    if (best := find_best_with_fix(review)) is None:
+        return ""
+    years, name = _name_years(review), QUOTED.format(best + FIXED)
+    long_s = review.plan.long_split_brain_s
+    recommend = partial(recommend_by_year, long_split_brain_s=long_s, headline=HEADLINE)
+    advice = recommend(years)
+    wins = advice.decisive
+    if any(wins[other, name] for other in years if other != name):
+        # Compare like with like if possible: each design with the fix, where that applies.
+        unfixed = {*map(QUOTED.format, list_fixed_designs(review))}
+        like = recommend({row: year for row, year in years.items() if row not in unfixed})
+        offs = [each for each in (like, advice) if each.outcome == "trade-off"]
+        return f"A trade-off: {_describe_sides(review, offs[0])}" if offs else ""
+    if all(wins[name, QUOTED.format(other)] for other in review.designs):
+        return f"Take “{best}” with one fix: {_describe_year(review, best + FIXED)}"
+    return ""
+
+
+def _describe_year(review: Review, name: str) -> str:
+    """Return the downtime and the split-brain risk of a design with the fix."""
+    year, long_s = estimate_fixed_designs(review)[name], review.plan.long_split_brain_s
+    split = f"no split brain over {format_seconds(long_s)}"
+    if risk := year.risk(long_s).estimate:
+        split = f"a split-brain risk of {format_risk(risk)}"
+    return f"{format_mean(year, 'down_s')} of downtime a year, and {split}"
 
 
 def describe_slo(slo: Promise) -> str:
@@ -94,13 +127,6 @@ def describe_slo(slo: Promise) -> str:
     return f"Undecided. {rate}. That {side} {limit}, but {doubt}."
 
 
-def describe_contrast(review: Review) -> list[str]:
-    """Describe the single faults that distinguish the designs."""
-    specs = {name: design.spec for name, design in review.designs.items()}
-    outcomes = {name: design.outcomes for name, design in review.designs.items()}
-    return [sentence.text for sentence in contrast_designs(specs, outcomes)]
-
-
 def _judge_design(review: Review) -> Verdict:
     design, years = review.designs[review.subject], [*review.annual.values()]
     if len(years) > 1:
@@ -119,8 +145,11 @@ def _judge_design(review: Review) -> Verdict:
         verb = "are single points" if len(hosts) > 1 else "is a single point"
         title = f"{named} {verb} of failure. {title}"
     lines = [("SLO", describe_slo(slo)) for slo in review.results.slo_results if len(years) == 1]
-    lines += [("Redundancy", design.verdict.survives), ("Weakness", design.verdict.worst)]
-    lines += [("Best fix", _describe_fix(review, fix))] if (fix := find_best_fix(review)) else []
+    lines.append(("Redundancy", design.verdict.survives))
+    fix = find_best_fix(review)
+    lines.append(
+        ("Best fix", _describe_fix(review, fix)) if fix else ("Weakness", design.verdict.worst)
+    )
     return Verdict(title, lines + _describe_other_fix(review))
 
 
@@ -162,7 +191,9 @@ def _compare_designs(review: Review) -> Verdict:
         title = f"Take {(name := recommended.pop())}{_describe_lead(review, name)}"
     elif is_trade_off and len(recommendations) == 1:
         defeats = [("Ruled out", _describe_defeat(review, name)) for name in beaten]
-        return Verdict(f"A trade-off: {_describe_sides(review)}", defeats)
+        return Verdict(
+            f"A trade-off: {_describe_sides(review, *recommendations.values())}", defeats
+        )
     elif 0 < len(beaten) < len(names):
         title = f"Rule out {join_words(beaten)}; no other design is clearly best"
     elif is_trade_off:
@@ -178,10 +209,10 @@ def _compare_designs(review: Review) -> Verdict:
     return Verdict(title, lines)
 
 
-def _describe_sides(review: Review) -> str:
+def _describe_sides(review: Review, advice: Recommendation) -> str:
     """Name the two sides of a trade-off, each with its figure and that of the other side."""
-    (advice,) = review.recommendations.values()
-    years, beaten = _name_years(review), _list_beaten(review)
+    years = _name_years(review)
+    beaten = [name for name in years if advice.list_dominating(name)]
 
     def rank(side: tuple[str, str, Metric]) -> tuple[bool, int, float, float]:
         name, other, metric = side
@@ -219,7 +250,8 @@ def _describe_defeat(review: Review, name: str) -> str:
 def _describe_lead(review: Review, name: str) -> str:
     """Quantify the recommended design's lead over the next best, if it has one in one profile."""
     advice, *other_profiles = review.recommendations.values()
-    others = {other: year for other, year in _name_years(review).items() if other != name}
+    years = _name_years(review)
+    others = {other: years[other] for other in map(QUOTED.format, review.designs) if other != name}
     for metric in () if other_profiles else _BY_WEIGHT:
         if all(metric in advice.decisive.get((name, other), ()) for other in others):
             _, rival = min((measure(review, year, metric), each) for each, year in others.items())
@@ -228,7 +260,10 @@ def _describe_lead(review: Review, name: str) -> str:
 
 
 def _name_years(review: Review) -> dict[str, YearlyTotal]:
-    return {QUOTED.format(design): year for (design, _), year in review.annual.items()}
+    """Return the estimate of each row of the table, by its quoted name."""
+    years = {design: year for (design, _), year in review.annual.items()}
+    years |= estimate_fixed_designs(review)
+    return {QUOTED.format(name): year for name, year in years.items()}
 
 
 def _contrast(review: Review, name: str, other: str, metric: Metric) -> str:

@@ -131,7 +131,7 @@ def test_every_picture_has_alt_text(text: str) -> None:
     drawings = [attrs for tag, attrs in elements if tag == "svg" and attrs.get("role") == "img"]
     assert len(images) >= 3, "causes, stages, an incident"
     assert all(len(attrs["alt"]) > 20 for attrs in images)
-    assert len(drawings) == 2 + 2 + 2, "two charts; each design as a sketch, and in full"
+    assert len(drawings) == 1 + 2 + 2, "a chart; each design as a sketch, and in full"
     assert all(attrs["aria-label"] for attrs in drawings)
 
 
@@ -143,7 +143,7 @@ def test_several_designs_get_a_recommendation(text: str) -> None:
     assert front.count("downtime a year in a bad year (1 in 20) split-brain risk lost writes") == 1
     assert "deck-redis 5 hosts · move-sentinels: yes" in front
     assert any(attrs.get("class") == "best" for _, attrs in read(text).elements)
-    assert "Downtime against split-brain risk" in front and "good and bad years" in front
+    assert "Downtime against split-brain risk" in front and "Annual downtime by cause" in front
     assert "Where the designs differ" in front and "What breaks in “deck-redis" in front
 
 
@@ -226,10 +226,10 @@ applications: {web: [a, b]}
     )
     assert "99.99 % of a year" in " ".join(read(text).words("svg").split())
     assert "whole simulated" not in text
-    assert "Design: Redis on a and b; Sentinels on a, b and c;" in front
+    assert "Design: Redis and application instances on a and b; Sentinel on a, b and c." in front
     assert "Sites: a at east; b and c at west." in front
     assert "Write rate: 100 a second" in front
-    assert "Weakness: The worst case is a lasting split brain" in front
+    assert re.search(r"Best fix: .* 1 split brain When east and west are partitioned", front)
     assert re.search(r"Not counted: .*when redis on a is restarted", front)
     assert "east and west are partitioned once in 4 years" in front
     assert re.search(r"Why: Sentinel.* promote.* Fix: \w.* Then .* Cost: \w", front)

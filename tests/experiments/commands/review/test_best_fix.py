@@ -47,13 +47,26 @@ def make_review(**fixes: YearlyTotal) -> Any:
     )
 
 
-@pytest.mark.parametrize("lost", [50, 200])
-def test_a_fix_of_one_design_does_not_decide(lost: int) -> None:
-    """If this fails, a design would win through a fix that helps its rival just as much."""
+@pytest.mark.parametrize(("lost", "title"), [
+    (50, "Take “fast” with one fix: 1.7 min of downtime a year, and no split brain over 60 s"),
+    (200, "A trade-off: “fast + fix” has less downtime (1.7 min against 5 min a year); “safe” has"),
+])  # fmt: skip
+def test_a_fix_decides_only_if_no_row_is_better(lost: int, title: str) -> None:
+    """If this fails, the title would contradict the table below it."""
     verdict = build_verdict(make_review(Fence=make_year(100, lost)))
-    assert verdict.title.startswith("A trade-off")
-    fix = "Fence (finding\xa01). It cannot be applied unchanged to “safe”."
-    assert dict(verdict.lines)["“+ fix”"] == fix
+    assert verdict.title.startswith(title)
+    assert dict(verdict.lines)["The fix"] == "Fence (finding\xa01). It does not fit “safe”."
+    assert dict(verdict.lines)["Without a fix"].startswith("A trade-off: “fast” has less downtime")
+
+
+@pytest.mark.parametrize(("down_s", "title"), [
+    (20, "Take “safe” with one fix"), (200, "A trade-off: “fast + fix” has less downtime"),
+])  # fmt: skip
+def test_a_fix_that_helps_the_rival_counts_for_it(down_s: int, title: str) -> None:
+    """If this fails, a design would win through a fix that helps its rival as much or more."""
+    review = make_review(Fence=make_year(100, 50))
+    review.also_fixed = {"safe": SimpleNamespace(annual={"any": make_year(down_s, 5)})}
+    assert build_verdict(review).title.startswith(title)
 
 
 def test_a_larger_gain_in_downtime_is_named_too() -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from itertools import combinations
 from types import SimpleNamespace
 from typing import Any
 
@@ -49,11 +50,13 @@ def test_designs_without_harm_have_no_charts() -> None:
 @pytest.mark.parametrize(("risk", "axis"), [(0.2, "split-brain risk"), (0, "lost writes a year")])
 def test_the_trade_off_shows_the_harm_that_occurs(risk: float, axis: str) -> None:
     """If this fails, designs without split brain would all lie on one axis, with one label."""
-    years = {name: make_year(120, risk, lost=5) for name in ("same", "alike")}
+    years = {name: make_year(120, risk, lost=5) for name in ("same", "alike", "equal")}
     chart = charts.plot_trade_off(years, 60)
     assert chart is not None and chart.y.title == axis
-    first, second = (position for _, position, _ in charts.place_labels(chart.series))
-    assert abs(first[1] - second[1]) >= 14
+    for (_, one, side), (_, other, other_side) in combinations(
+        charts.place_labels(chart.series), 2
+    ):
+        assert side != other_side or abs(one[1] - other[1]) >= 14
 
 
 def test_a_clipped_interval_ends_in_an_arrow() -> None:
