@@ -369,7 +369,7 @@ ADVICE = {
         {
             **PROXIED_PATRONI,
             "proxy": proxy(marked=""),
-            "application": url(f"{PRIMARY}&socketTimeout=900"),
+            "application": "url=jdbc:postgresql://127.0.0.1/shop?socketTimeout=900",
         },
         PROXIED_PATRONI,
         DEAD_HOST,

@@ -20,6 +20,7 @@ from sengu.experiments.results.schema import TABLES
 from sengu.experiments.study import execution, worker_map
 from sengu.experiments.study.workers import InlineExecutor
 from tests.support.estimates import drop_estimates
+from tests.support.notes import DECK_REDIS_NOTE
 
 DESIGNS = ["deck-redis", "deck-redis-never-moved"]
 SHORT = ["--profile", "cloud-2015", "--horizon", "5d"]
@@ -121,6 +122,9 @@ def cluster(tmp_path: Path) -> Iterator[Cluster]:
         process.wait()
 
 
+NOTES = "".join(DECK_REDIS_NOTE.replace("deck-redis", name) for name in DESIGNS)
+
+
 def wait_until(condition: object) -> None:
     end_s = time.monotonic() + 60
     while not condition():  # type: ignore[operator]
@@ -159,7 +163,7 @@ def test_a_decision_stays_the_same_when_a_worker_dies(cluster: Cluster, tmp_path
     process = start_on_cluster(cluster, remote)
     cluster.workers[0].kill()
     output, errors = process.communicate(timeout=600)
-    assert (process.returncode, drop_estimates(errors)) == (0, "")
+    assert (process.returncode, drop_estimates(errors)) == (0, NOTES)
     # Use a subprocess, because this process is limited to one trial per fault.
     local_command = [
         sys.executable,
@@ -183,6 +187,6 @@ def test_a_dead_scheduler_is_reported_in_one_line(cluster: Cluster, tmp_path: Pa
     process = start_on_cluster(cluster, out)
     cluster.scheduler.kill()
     _, errors = process.communicate(timeout=600)
-    (line,) = errors.splitlines()
+    (line,) = errors.removeprefix(NOTES).splitlines()
     assert process.returncode == 1
     assert "Dask" in line and f"`sengu resume {out}` continues" in line
