@@ -75,6 +75,8 @@ def build_clause(fault: str, design: DesignSpec) -> FaultClause:
             return FaultClause("{} are partitioned", f"{first} and {second}")
     if kind == "partition" and "," in target:
         return FaultClause("{} are partitioned from the rest", join_words(target.split(",")))
+    if kind == "partition" and target in design.sites and target not in design.hosts:
+        return FaultClause(f"the site {_CLAUSES[kind]}", target)
     process, _, host = target.partition("@")
     if process == host:
         target = f"the process on {host}"

@@ -182,7 +182,8 @@ class Finding(NamedTuple):
         if self.remedy:
             return self.remedy.text
         if self.inherent:
-            return f"None is needed: {self.inherent}."
+            reason = f": {self.inherent}" * (self.inherent not in self.cause)
+            return f"None is proposed. Sound designs share this limit{reason}."
         if self.rejected:
             return f"None is worth making. The best change, {self.rejected.rejection}."
         is_hang = self.harm == "outage" and self.outcome.fault.startswith("hang ")

@@ -35,6 +35,7 @@ class DesignVerdict(NamedTuple):
 
     survives: str
     worst: str
+    is_sound: bool = False
 
     @property
     def text(self) -> str:
@@ -65,7 +66,7 @@ def design_verdict(
     if violation := _describe_violation(design):
         return DesignVerdict(f"The design {survives}", violation)
     rest = "What remains is inherent in its kind." if findings else _describe_worst(design, ())
-    return DesignVerdict(f"The design is sound: it {survives}", rest)
+    return DesignVerdict(f"The design is sound: it {survives}", rest, is_sound=True)
 
 
 def _describe_violation(design: DesignSpec) -> str:

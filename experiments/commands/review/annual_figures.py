@@ -52,6 +52,7 @@ class Effect(NamedTuple):
     label: str
     before: str
     after: str
+    is_worse: bool
 
 
 def format_risk(risk: float) -> str:
@@ -72,12 +73,12 @@ def list_headline_numbers(review: Review, year: YearlyTotal) -> list[HeadlineNum
         if risks.estimate and (written_s := year.mean_of("split_written_s")) < split_s / 2:
             remark += f", both used for {format_seconds(written_s)}"
         risk = risk._replace(remark=remark)
-    elif unrated := _find_unrated_split_brain(review):
+    elif unrated := find_unrated_split_brain(review):
         risk = risk._replace(remark=f"excludes finding {unrated}, which has no rate")
     return [_build_availability(year), downtime, risk, lost]
 
 
-def _find_unrated_split_brain(review: Review) -> int | None:
+def find_unrated_split_brain(review: Review) -> int | None:
     """Return the number of the first finding of a split brain that no annual figure includes."""
     numbered = enumerate(review.findings, 1)
     return next((n for n, f in numbered if f.harm == "split brain" and not f.frequency), None)
@@ -133,10 +134,18 @@ def describe_yearly_cost(year: YearlyTotal, hosts: int, prices: Prices) -> str:
 def list_effects(effect: AnnualEffect, long_s: float) -> list[Effect]:
     """Return the annual figures that a fix changes decisively: its gains, then its losses."""
     harms, years = [*effect.gains, *effect.losses], (effect.before, effect.after)
+
+    def describe(harm: str) -> Effect:
+        is_risk = harm == "long_split_brains"
+        before, after = (
+            format_risk(year.risk(long_s).estimate) if is_risk else format_mean(year, harm)
+            for year in years
+        )
+        label = "split-brain risk" if is_risk else HEADLINE[harm]
+        return Effect(label, before, after, harm in effect.losses)
+
     effects = [
-        Effect("split-brain risk", *(format_risk(year.risk(long_s).estimate) for year in years))
-        if harm == "long_split_brains"
-        else Effect(HEADLINE[harm], *(format_mean(year, harm) for year in years))
+        describe(harm)
         for harm in harms
         if harm != "split_brain_s" or "long_split_brains" not in harms
     ]
@@ -167,24 +176,19 @@ def _find_source_of_gain(effect: AnnualEffect) -> str:
     return cause_label(max(gains, key=gains.__getitem__))
 
 
-def describe_exposure(review: Review, finding: Finding) -> str:
-    """Say how often the master is where a finding has it, if a failover has moved it there."""
-    design = review.designs[review.subject].spec
-    shares = review.annual[review.subject, next(iter(review.profiles))].placements
-    if not shares or finding.placement == INITIAL:
-        return ""
-    percent = format_percent(round(finding.placement.share_in(design, shares), 2))
-    return f"Failovers leave {finding.placement.host} as the master for {percent} of the time."
-
-
-def describe_commoner_fault(review: Review, finding: Finding) -> str:
-    """Name a fault of a finding that is far more frequent than its costliest one, if any is."""
-    design = review.designs[review.subject].spec
-    rates = FaultRates(design, next(iter(review.profiles.values())))
-    commonest = max(finding.others, key=lambda each: rates.frequency(each.fault), default=None)
-    if commonest is None or finding.placement != INITIAL:
-        return ""
-    per_year = rates.frequency(commonest.fault).per_year
-    if per_year <= _FAR_MORE * (finding.per_year or 0.0):
-        return ""
-    return f"It also happens when {describe_fault(commonest, design)}: {format_rate(per_year)}."
+def describe_frequency(review: Review, finding: Finding) -> str:
+    """Say how often a finding occurs; empty if the profile has only shorter or similar faults."""
+    design, (profile, *_) = review.designs[review.subject].spec, review.profiles
+    rates = FaultRates(design, review.profiles[profile])
+    if not finding.per_year:
+        is_covered = any(rates.covers(each.fault) for each in (finding.outcome, *finding.others))
+        return "" if is_covered else "unknown, so the annual figures omit this fault."
+    text, shares = f"{finding.frequency}.", review.annual[review.subject, profile].placements
+    if finding.placement != INITIAL:
+        share = format_percent(round(finding.placement.share_in(design, shares), 2))
+        moved = f" Failovers leave {finding.placement.host} as the master for {share} of the time."
+        return text + moved if shares else text
+    other = max(finding.others, key=lambda each: rates.frequency(each.fault), default=None)
+    if other and (per_year := rates.frequency(other.fault).per_year) > _FAR_MORE * finding.per_year:
+        text += f" It also happens when {describe_fault(other, design)}: {format_rate(per_year)}."
+    return text

@@ -94,7 +94,10 @@ def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
         )
         if subject and (downtime := format_rate_range(year, "down_s")):
             sites += f" Their uncertainty puts the downtime of “{review.subject}” at {downtime}."
-        yield "Failure rates", f"Profile {name}. {sites}"
+        statuses = [entry.status for entry in list_profile_entries(profile, review)]
+        count = sum("assumed" in status for status in statuses)
+        assumed = f", with assumed values in {count} of {len(statuses)} entries" * bool(count)
+        yield "Failure rates", f"Profile {name}{assumed}. {sites}"
         # Under the first profile, the chart of causes has the share.
         if (cause := main_cause(year, profile)) and (number or cause.endswith("assumed.")):
             yield "Main cause", capitalise_first(subject + cause)
@@ -128,6 +131,8 @@ def _list_load_caveats(review: Review) -> Iterator[tuple[str, str]]:
     rates = [FaultRates(design, profile) for profile in review.profiles.values()]
     unrated = (each for each in outcomes if not any(rate.covers(each.fault) for rate in rates))
     worst = max(unrated, key=lambda outcome: outcome.writes_lost, default=None)
+    if any(finding.outcome is worst for finding in review.findings):
+        return
     has_planned = any(profile.planned for profile in review.profiles.values())
     if worst and worst.writes_lost >= MANY_WRITES and not has_planned:
         example = f"when {describe_fault(worst, design)}, {describe_effect(worst, 'lost writes')}"

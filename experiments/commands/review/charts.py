@@ -37,6 +37,9 @@ _RAREST: Final = 100
 
 _MAX_CAUSES: Final = 6
 
+_MINUTES_FROM_S: Final = 300
+"""All bars have one unit: minutes if the longest has this length, and else seconds."""
+
 _LOG_FROM_RATIO: Final = 8
 """Heuristic: on a linear axis with a wider span, the best designs would be hard to tell apart."""
 
@@ -92,7 +95,7 @@ def select_years(review: Review) -> dict[str, YearlyTotal]:
     return years | estimate_fixed_designs(review)
 
 
-def plot_exceedance(years: Mapping[str, YearlyTotal], slo: float | None) -> Chart | None:
+def plot_exceedance(years: Mapping[str, YearlyTotal]) -> Chart | None:
     """Plot how often a year exceeds each amount of downtime; None without any downtime."""
     shares = np.geomspace(0.99, 1 / _RAREST, 80)
     curves = [
@@ -103,10 +106,8 @@ def plot_exceedance(years: Mapping[str, YearlyTotal], slo: float | None) -> Char
     if longest_s < 1:
         return None
     shortest_s = max(1.0, min(float(curve[curve >= 1].min(initial=longest_s)) for curve in curves))
-    targets = [slo] if slo else [0.99999, 0.9999, 0.999]
-    budgets = {share: error_budget_s("year", share) for share in targets}
-    ends_s = [shortest_s, longest_s, *([budgets[slo]] if slo else [])]
-    low_s, high_s = min(ends_s) / 1.3, max(ends_s) * 1.6
+    budgets = {share: error_budget_s("year", share) for share in (0.99999, 0.9999, 0.999)}
+    low_s, high_s = shortest_s / 1.3, longest_s * 1.6
     x = _make_time_axis("downtime in a year", low_s, high_s)
     odds = {1.0: "all", **{1 / n: f"1 in {n}" for n in (2, 5, 10, 20, _RAREST)}}
     y = _make_axis(
@@ -119,7 +120,7 @@ def plot_exceedance(years: Mapping[str, YearlyTotal], slo: float | None) -> Char
         for index, curve in enumerate(curves)
     ]
     marks = {
-        x.locate(budget_s): format_exact_percent(share) + " of a year" * bool(slo)
+        x.locate(budget_s): format_exact_percent(share)
         for share, budget_s in budgets.items()
         if low_s < budget_s < high_s
     }
@@ -218,9 +219,9 @@ def list_cause_bars(year: YearlyTotal) -> list[Bar]:
     if (others_s := sum(down_s for _, down_s in causes[len(shown) :])) >= 0.01 * total_s > 0:
         shown.append(("other causes", others_s))
     longest_s = max((down_s for _, down_s in shown), default=0.0)
-    unit, unit_s = ("min", 60) if longest_s >= 60 else ("s", 1)
+    unit, unit_s = ("min", 60) if longest_s >= _MINUTES_FROM_S else ("s", 1)
     return [
-        Bar(label, down_s / longest_s, f"{short_number(down_s / unit_s)} {unit}")
+        Bar(label, down_s / longest_s, f"{short_number(round(down_s / unit_s, 1))} {unit}")
         for label, down_s in shown
     ]
 

@@ -47,6 +47,11 @@ def is_best(rows: list[Row], row: Row, column: int) -> bool:
     return len({text for _, text in known}) > 1 and row.cells[column][1].estimate == min(known)[1]
 
 
+def has_heavy_tail(rows: list[Row]) -> bool:
+    """Return whether a row has more downtime on average than in a bad year."""
+    return any(row.cells[0][0] > row.cells[1][0] for row in rows)
+
+
 def _list_cells(
     review: Review, name: str, profile: str, design: DesignSpec, year: YearlyTotal
 ) -> Iterator[tuple[float, HeadlineNumber]]:

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import format_mean
 from sengu.experiments.commands.review.annual_figures import (
+    find_unrated_split_brain,
     format_risk,
     list_effects,
     measure,
@@ -22,6 +23,7 @@ from sengu.experiments.commands.review.best_fix import (
     list_fixed_designs,
 )
 from sengu.experiments.fmea.contrast import QUOTED
+from sengu.experiments.fmea.findings import FEW_WRITES
 from sengu.experiments.fmea.verdict import MAX_NAMED
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import (
@@ -56,6 +58,9 @@ _NOTABLE_RISK: Final = 0.01
 _BY_WEIGHT: Final = (DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST, WORST_YEAR, SPLIT_BRAIN)
 """The headline metrics, in the order in which a title prefers them."""
 
+_MINOR: Final = {DOWNTIME: 0.5, WORST_YEAR: 0.5, WRITES_LOST: FEW_WRITES}
+"""Heuristic: a fix that costs no more than this a year, in minutes or writes, is no trade-off."""
+
 
 class Verdict(NamedTuple):
     """The title of the page, and the lines below it, each with a label such as "Why"."""
@@ -71,10 +76,10 @@ def build_verdict(review: Review) -> Verdict:
     title, lines = _compare_designs(review)
     if fix := find_compared_fix(review):
         if decision := _decide_with_fix(review):
-            title, lines = decision, [("Without a fix", f"{title}.")]
+            title, lines = decision, []
         change = f"{fix.remedy.change.text} (finding\xa0{fix.number})."
-        unfit = [QUOTED.format(n) for n in review.designs if n not in list_fixed_designs(review)]
-        change += f" It does not fit {join_words(unfit, 'or')}." if unfit else ""
+        if len(list_fixed_designs(review)) < len(review.designs):
+            change += " It was tried only where it applies unchanged."
         lines = [("The fix", change), *_describe_other_fix(review), *lines]
     return Verdict(title, lines)
 
@@ -88,7 +93,11 @@ def _decide_with_fix(review: Review) -> str:
     recommend = partial(recommend_by_year, long_split_brain_s=long_s, headline=HEADLINE)
     advice = recommend(years)
     wins = advice.decisive
-    if any(wins[other, name] for other in years if other != name):
+    if any(
+        measure(review, years[name], metric) - measure(review, year, metric) > _MINOR.get(metric, 0)
+        for other, year in years.items()
+        for metric in wins.get((other, name), ())
+    ):
         # Compare like with like if possible: each design with the fix, where that applies.
         unfixed = {*map(QUOTED.format, list_fixed_designs(review))}
         like = recommend({row: year for row, year in years.items() if row not in unfixed})
@@ -102,10 +111,12 @@ def _decide_with_fix(review: Review) -> str:
 def _describe_year(review: Review, name: str) -> str:
     """Return the downtime and the split-brain risk of a design with the fix."""
     year, long_s = estimate_fixed_designs(review)[name], review.plan.long_split_brain_s
-    split = f"no split brain over {format_seconds(long_s)}"
+    split = f", and no split brain over {format_seconds(long_s)}"
     if risk := year.risk(long_s).estimate:
-        split = f"a split-brain risk of {format_risk(risk)}"
-    return f"{format_mean(year, 'down_s')} of downtime a year, and {split}"
+        split = f", and a split-brain risk of {format_risk(risk)}"
+    elif find_unrated_split_brain(review):
+        split = ""
+    return f"{format_mean(year, 'down_s')} of downtime a year{split}"
 
 
 def describe_slo(slo: Promise) -> str:
@@ -140,17 +151,24 @@ def _judge_design(review: Review) -> Verdict:
             title += f", and a split brain {format_odds(risk, 'year')}"
         elif not year.mean_of("down_s"):
             title = "No simulated fault of this profile causes downtime"
+        elif not _list_single_points(design):
+            title += "".join(map(_name_slo_verdict, review.results.slo_results))
     if hosts := _list_single_points(design):
         named = join_words(hosts) if len(hosts) <= MAX_NAMED else f"{len(hosts)} hosts"
         verb = "are single points" if len(hosts) > 1 else "is a single point"
         title = f"{named} {verb} of failure. {title}"
     lines = [("SLO", describe_slo(slo)) for slo in review.results.slo_results if len(years) == 1]
     lines.append(("Redundancy", design.verdict.survives))
-    fix = find_best_fix(review)
-    lines.append(
-        ("Best fix", _describe_fix(review, fix)) if fix else ("Weakness", design.verdict.worst)
-    )
+    if fix := find_best_fix(review):
+        lines.append(("Best fix", _describe_fix(review, fix)))
+    elif not design.verdict.is_sound:
+        lines.append(("Weakness", design.verdict.worst))
     return Verdict(title, lines + _describe_other_fix(review))
+
+
+def _name_slo_verdict(slo: Promise) -> str:
+    verb = {"yes": "met", "no": "not met"}.get(slo.answer)
+    return f"; the SLO of {format_exact_percent(slo.share)} is {verb}" if verb else ""
 
 
 def _list_single_points(design: DesignReview) -> list[str]:
@@ -161,7 +179,7 @@ def _list_single_points(design: DesignReview) -> list[str]:
 
 def _describe_fix(review: Review, fix: BestFix) -> str:
     effects = list_effects(fix.effect, review.plan.long_split_brain_s)
-    figures = "; ".join(f"{label} {old}\xa0→\xa0{new}" for label, old, new in effects)
+    figures = "; ".join(f"{label} {old}\xa0→\xa0{new}" for label, old, new, _ in effects)
     return f"{fix.remedy.change.text} (finding\xa0{fix.number}). Per year: {figures}."
 
 

@@ -224,7 +224,7 @@ applications: {web: [a, b]}
         r"\d+ months? in \d+ misses the monthly",
         front,
     )
-    assert "99.99 % of a year" in " ".join(read(text).words("svg").split())
+    assert "99.99 %" in " ".join(read(text).words("svg").split())
     assert "whole simulated" not in text
     assert "Design: Redis and application instances on a and b; Sentinel on a, b and c." in front
     assert "Sites: a at east; b and c at west." in front

@@ -133,7 +133,8 @@ def test_a_comparison_names_the_fault_of_all_designs():
     outcomes = {"two": survey(two, "cut east-west")}
     outcomes["three"] = survey(three, "cut east-west", "partition east")
     first, *_ = contrast_designs({"two": two.spec, "three": three.spec}, outcomes)
-    assert first.text.startswith("When east is partitioned from the rest, “three” recovers")
+    fault = "the site east is partitioned from the rest"
+    assert first.text.startswith(f"When {fault}, “three” recovers")
 
 
 def test_a_comparison_does_not_call_the_only_site_a_host():

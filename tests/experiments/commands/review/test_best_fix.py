@@ -38,7 +38,7 @@ def make_review(**fixes: YearlyTotal) -> Any:
         annual={(name, "any"): year for name, year in years.items()},
         recommendations={"any": recommend_by_year({f"“{k}”": v for k, v in years.items()})},
         findings=[
-            SimpleNamespace(remedy=SimpleNamespace(change=c, cost="a host")) for c in changes
+            SimpleNamespace(harm="outage", remedy=SimpleNamespace(change=c)) for c in changes
         ],
         changed={name: SimpleNamespace(annual={"any": year}) for name, year in fixes.items()},
         also_fixed={},
@@ -49,14 +49,15 @@ def make_review(**fixes: YearlyTotal) -> Any:
 
 @pytest.mark.parametrize(("lost", "title"), [
     (50, "Take “fast” with one fix: 1.7 min of downtime a year, and no split brain over 60 s"),
+    (58, "Take “fast” with one fix"),
     (200, "A trade-off: “fast + fix” has less downtime (1.7 min against 5 min a year); “safe” has"),
 ])  # fmt: skip
 def test_a_fix_decides_only_if_no_row_is_better(lost: int, title: str) -> None:
     """If this fails, the title would contradict the table below it."""
     verdict = build_verdict(make_review(Fence=make_year(100, lost)))
     assert verdict.title.startswith(title)
-    assert dict(verdict.lines)["The fix"] == "Fence (finding\xa01). It does not fit “safe”."
-    assert dict(verdict.lines)["Without a fix"].startswith("A trade-off: “fast” has less downtime")
+    fix = "Fence (finding\xa01). It was tried only where it applies unchanged."
+    assert verdict.lines == [("The fix", fix)]
 
 
 @pytest.mark.parametrize(("down_s", "title"), [

@@ -32,19 +32,19 @@ def make_year(down_s: float, risk: float = 0.0, lost: float = 0.0) -> Any:
     )
 
 
-def test_the_curve_and_the_slo_are_where_their_axes_say() -> None:
+def test_the_curve_and_the_nines_are_where_their_axes_say() -> None:
     """If this fails, a reader would take a wrong probability or error budget from the chart."""
-    chart = charts.plot_exceedance({"a": make_year(600)}, 0.9999)
+    chart = charts.plot_exceedance({"a": make_year(600)})
     assert chart is not None and chart.title == "A median year has 6.9 min; 1 in 20 has over 30 min"
     xs, ys = zip(*chart.series[0].lines[0], strict=True)
     assert np.interp(chart.x.locate(600), xs, ys) == pytest.approx(chart.y.locate(1 / np.e), abs=1)
-    assert [*chart.marks] == [pytest.approx(chart.x.locate(52.6 * 60), abs=0.2)]
+    assert [*chart.marks] == pytest.approx([chart.x.locate(s) for s in (315.6, 3156)], abs=0.2)
 
 
 def test_designs_without_harm_have_no_charts() -> None:
     """If this fails, a profile without faults would end in a division by zero."""
     years = {"a": make_year(0), "b": make_year(0)}
-    assert charts.plot_exceedance(years, 0.999) is charts.plot_trade_off(years, 60) is None
+    assert charts.plot_exceedance(years) is charts.plot_trade_off(years, 60) is None
 
 
 @pytest.mark.parametrize(("risk", "axis"), [(0.2, "split-brain risk"), (0, "lost writes a year")])
