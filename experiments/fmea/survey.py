@@ -26,7 +26,7 @@ from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.experiments.study.worker_map import worker_map
 from sengu.experiments.study.workers import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.base.aliases import aliases
+from sengu.models.base.aliases import unlisted
 from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.sim.clock import NS_PER_S, format_duration
 
@@ -56,7 +56,7 @@ MIN_SPLIT_BRAIN_S: Final = 0.5
 _HARMFUL: Final = ("down", "split-brain")
 
 
-@aliases(ends_by_hand="needs_operator")
+@unlisted("ends_by_hand")
 @dataclass(frozen=True)
 class FaultOutcome:
     """A fault, and its consequences in each trial.
@@ -161,6 +161,10 @@ class FaultOutcome:
     def needs_operator(self, recovery: Callable[[Consequences], Return]) -> bool:
         """Return whether a recovery needs an operator in any trial."""
         return any(recovery(trial) == "by a person" for trial in self.trials)
+
+    def ends_by_hand(self, what: Callable[[Consequences], Return]) -> bool:
+        """Call `needs_operator`; this is its released name and keyword."""
+        return self.needs_operator(what)
 
     @property
     def protection(self) -> Return:

@@ -135,7 +135,7 @@ def test_a_lost_quorum_is_the_cause(store, fault, words):
 def test_released_members_of_an_outcome_work():
     """A program that reads causes as text, or uses an old name, would fail."""
     (outcome,) = survey(MONITORED, "down db1")
-    assert outcome.ends_by_hand(lambda trial: "by a person")
+    assert outcome.ends_by_hand(what=lambda trial: "by a person")
     assert outcome.cause_of("outage", hints=True) == outcome.trials[0].causes["outage"]
     assert outcome.trials[0].causes["outage"].startswith(outcome.cause_of("outage"))
     assert AnnualEffect(year_with(down_s=60), year_with(down_s=600)).may_lose
