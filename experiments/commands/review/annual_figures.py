@@ -71,7 +71,8 @@ def list_headline_numbers(review: Review, year: YearlyTotal) -> list[HeadlineNum
     if (split_s := year.mean_of("split_brain_s")) >= NEGLIGIBLE["split_brain_s"]:
         remark = f"two masters for {format_mean(year, 'split_brain_s')} a year"
         if risks.estimate and (written_s := year.mean_of("split_written_s")) < split_s / 2:
-            remark += f", both used for {format_seconds(written_s)}"
+            used = f"both used for {format_seconds(written_s)}"
+            remark += f", {used if written_s >= 1 else 'but only one in use'}"
         risk = risk._replace(remark=remark)
     elif unrated := find_unrated_split_brain(review):
         risk = risk._replace(remark=f"excludes finding {unrated}, which has no rate")

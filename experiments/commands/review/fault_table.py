@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import product
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.clauses import build_clause
 from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
+from sengu.experiments.fmea.counterparts import match_faults
 from sengu.experiments.fmea.exposure import FaultRates
+from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.table import group_equal_outcomes
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import format_rate, short_number
@@ -27,6 +30,35 @@ class Cell(NamedTuple):
 
     text: str
     colour: str = ""
+
+
+class AvoidedFinding(NamedTuple):
+    """A finding, the outcome of its fault in each design, and the designs without its harm."""
+
+    finding: Finding
+    outcomes: tuple[FaultOutcome | None, ...]
+    rivals: list[str]
+
+
+def list_avoided_findings(review: Review) -> list[AvoidedFinding]:
+    """Return the split brains and lost writes that have no rate, and that another design avoids.
+
+    That design has one master, and loses at most a tenth of the writes.
+    """
+    unrated = [f for f in review.findings if f.harm != "outage" and not (f.per_year or f.settings)]
+    rows = match_faults([design[:2] for design in review.designs.values()]) if unrated else []
+    avoided = []
+    for finding, row in product(unrated, rows):
+        if finding.outcome is row.found[[*review.designs].index(review.subject)]:
+            rivals = [
+                QUOTED.format(name)
+                for name, outcome in zip(review.designs, row.found, strict=True)
+                if outcome
+                and fault_row(outcome).two_masters.is_brief
+                and outcome.writes_lost <= finding.outcome.writes_lost / 10
+            ]
+            avoided.append((finding.title, AvoidedFinding(finding, row.found, rivals)))
+    return [each for each in dict(avoided).values() if each.rivals]
 
 
 def build_fault_rows(review: Review, name: str) -> Iterator[list[Cell]]:
@@ -81,6 +113,11 @@ def build_contrast(review: Review) -> tuple[list[list[Cell]], list[str]]:
         for each in contrasts
         if each.sides
     ]
+    shown = [each.sides.get(QUOTED.format(review.subject)) for each in contrasts if each.sides]
+    for finding, found, _ in list_avoided_findings(review):
+        if not any(finding.outcome is outcome for outcome in shown):
+            fault = name_host(build_clause(finding.outcome.fault, specs[review.subject]).text)
+            rows.append([Cell(fault), *map(_summarise, found)])
     return rows, [each.text for each in contrasts if not each.sides]
 
 

@@ -80,7 +80,8 @@ class Review:
         recommendations: the recommendation under each profile; empty for a single design.
         subject: the design whose findings are shown: see `find_best_with_fix`, `_choose_subject`.
         findings: the subject's top findings, with their fixes. A rare partition between clients
-            and the master comes last, because it affects every design with one master.
+            and the master comes last, because it affects every design with one master. A rare
+            outage without a fix is left to the appendix.
         scenes: the scenes before, during and after each of these findings.
         changed: the subject with each fix applied, by the fix's settings.
         also_fixed: the other designs to which the best fix applies unchanged, with that fix.
@@ -165,11 +166,16 @@ def _add_findings(review: Review, evaluator: FixEvaluator, execution: Execution)
     with worker_map(execution.workers, execution.dask) as evaluator.map_over:
         evaluator.reuse_baseline(review.annual[subject, plan.study.points[0].profile_name])
         findings = [*complete_findings(review.designs[subject].findings[:SHOWN], evaluator)]
-        findings.sort(key=lambda finding: finding.is_rare and finding.is_client_partition)
+        findings.sort(key=lambda f: (f.is_rare and f.is_client_partition, _is_unfixed_wait(f)))
+        findings[1:] = (f for f in findings[1:] if f.remedy or f.harm != "outage" or not f.is_rare)
         changed = _estimate_fixes(plan, evaluator, findings)
         scenes = [_record_key_scenes(finding, plan.designs[subject]) for finding in findings]
         review = replace(review, findings=findings, scenes=scenes, changed=changed)
         return replace(review, also_fixed=_fix_other_designs(review, evaluator.map_over))
+
+
+def _is_unfixed_wait(finding: Finding) -> bool:
+    return finding.harm == "outage" and not (finding.remedy or finding.is_lasting)
 
 
 def _collect_profiles(plan: PagePlan) -> dict[str, ProfileSpec]:

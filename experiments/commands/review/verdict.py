@@ -22,6 +22,7 @@ from sengu.experiments.commands.review.best_fix import (
     find_downtime_fix,
     list_fixed_designs,
 )
+from sengu.experiments.commands.review.fault_table import list_avoided_findings
 from sengu.experiments.fmea.contrast import QUOTED
 from sengu.experiments.fmea.findings import FEW_WRITES
 from sengu.experiments.fmea.verdict import MAX_NAMED
@@ -52,11 +53,14 @@ if TYPE_CHECKING:
     from sengu.experiments.study.analysis.promise import Promise
     from sengu.experiments.study.analysis.recommendation import Recommendation
 
-_NOTABLE_RISK: Final = 0.01
-"""Heuristic: the title omits a smaller split-brain risk."""
+_NOTABLE_RISK, _HIGH_RISK = 0.01, 0.05
+"""Heuristic: the split-brain risks from which the title names them, without and with an SLO."""
 
 _BY_WEIGHT: Final = (DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST, WORST_YEAR, SPLIT_BRAIN)
 """The headline metrics, in the order in which a title prefers them."""
+
+_CLOSE: Final = 3
+"""Heuristic: a design is a close rival with less than this multiple of downtime and split brain."""
 
 _MINOR: Final = {DOWNTIME: 0.5, WORST_YEAR: 0.5, WRITES_LOST: FEW_WRITES}
 """Heuristic: a fix that costs no more than this a year, in minutes or writes, is no trade-off."""
@@ -73,69 +77,66 @@ def build_verdict(review: Review) -> Verdict:
     """Return the verdict on a single design or, for several designs, the recommendation."""
     if len(review.designs) == 1:
         return _judge_design(review)
-    title, lines = _compare_designs(review)
+    title, lines = _decide_with_fix(review) or _compare_designs(review)
     if fix := find_compared_fix(review):
-        if decision := _decide_with_fix(review):
-            title, lines = decision, []
         change = f"{fix.remedy.change.text} (finding\xa0{fix.number})."
-        if len(list_fixed_designs(review)) < len(review.designs):
-            change += " It was tried only where it applies unchanged."
-        lines = [("The fix", change), *_describe_other_fix(review), *lines]
+        lines = [*lines, ("The fix", change), *_describe_other_fix(review)]
     return Verdict(title, lines)
 
 
-def _decide_with_fix(review: Review) -> str:
-    """Return the title for all rows of the table; empty if the fix settles nothing."""
+def _decide_with_fix(review: Review) -> Verdict | None:
+    """Return the verdict on all rows of the table, unless the fix settles nothing."""
     if (best := find_best_with_fix(review)) is None:
-        return ""
-    years, name = _name_years(review), QUOTED.format(best + FIXED)
-    long_s = review.plan.long_split_brain_s
+        return None
+    years, long_s = _name_years(review), review.plan.long_split_brain_s
     recommend = partial(recommend_by_year, long_split_brain_s=long_s, headline=HEADLINE)
-    advice = recommend(years)
-    wins = advice.decisive
-    if any(
-        measure(review, years[name], metric) - measure(review, year, metric) > _MINOR.get(metric, 0)
-        for other, year in years.items()
-        for metric in wins.get((other, name), ())
-    ):
-        # Compare like with like if possible: each design with the fix, where that applies.
-        unfixed = {*map(QUOTED.format, list_fixed_designs(review))}
-        like = recommend({row: year for row, year in years.items() if row not in unfixed})
-        offs = [each for each in (like, advice) if each.outcome == "trade-off"]
-        return f"A trade-off: {_describe_sides(review, offs[0])}" if offs else ""
-    if all(wins[name, QUOTED.format(other)] for other in review.designs):
-        return f"Take “{best}” with one fix: {_describe_year(review, best + FIXED)}"
-    return ""
+    wins = (advice := recommend(years)).decisive
+    rivals = [QUOTED.format(other) for other in review.designs if other != best]
+    for row, suffix in ((best, ""), (best + FIXED, " with one fix")):
+        name = QUOTED.format(row)
+        is_costly = any(
+            measure(review, years[name], m) - measure(review, year, m) > _MINOR.get(m, 0)
+            for other, year in years.items()
+            for m in wins.get((other, name), ())
+        )
+        if not is_costly and all(wins[name, other] for other in rivals):
+            leads = {other: min(wins[name, other], key=_BY_WEIGHT.index) for other in rivals}
+            lines = [
+                ("Why", f"It has {m.less} than {other} ({_contrast(review, name, other, m)}).")
+                for other, m in leads.items()
+            ]
+            return Verdict(f"Take “{best}”{suffix}: {_describe_year(review, years[name])}", lines)
+    # Compare like with like if possible: each design with the fix, where that applies.
+    unfixed = {*map(QUOTED.format, list_fixed_designs(review))}
+    like = recommend({row: year for row, year in years.items() if row not in unfixed})
+    offs = [each for each in (like, advice) if each.outcome == "trade-off"]
+    return Verdict(f"A trade-off: {_describe_sides(review, offs[0])}", []) if offs else None
 
 
-def _describe_year(review: Review, name: str) -> str:
-    """Return the downtime and the split-brain risk of a design with the fix."""
-    year, long_s = estimate_fixed_designs(review)[name], review.plan.long_split_brain_s
-    split = f", and no split brain over {format_seconds(long_s)}"
-    if risk := year.risk(long_s).estimate:
-        split = f", and a split-brain risk of {format_risk(risk)}"
-    elif find_unrated_split_brain(review):
-        split = ""
-    return f"{format_mean(year, 'down_s')} of downtime a year{split}"
+def _describe_year(review: Review, year: YearlyTotal) -> str:
+    """Return the downtime and, unless it omits a finding, the split-brain risk."""
+    downtime = f"{format_mean(year, 'down_s')} of downtime a year"
+    if find_unrated_split_brain(review):
+        return downtime
+    if risk := year.risk(long_s := review.plan.long_split_brain_s).estimate:
+        return f"{downtime}, and a split-brain risk of {format_risk(risk)}"
+    return f"{downtime}, and no split brain over {format_seconds(long_s)}"
 
 
 def describe_slo(slo: Promise) -> str:
     """Describe how often an SLO is missed, and whether that is acceptable."""
     budget = format_elapsed(error_budget_s("month", slo.share))
-    target = f"the monthly SLO of {format_exact_percent(slo.share)} ({budget} of downtime)"
-    limit = f"the tolerance of {format_odds(slo.at_most, 'month')}"
-    rate = f"{capitalise_first(slo.rate)} misses {target}"
-    if slo.answer == "yes":
-        return f"Met. {rate}. That is within {limit}."
-    if slo.answer == "no":
-        return f"Not met. {rate}. That exceeds {limit}."
+    target = f"monthly SLO of {format_exact_percent(slo.share)} ({budget} of downtime)"
+    limit = format_odds(slo.at_most, "month")
+    rate = f"The {target} is missed in {slo.rate}; the tolerance is {limit}."
+    if status := {"yes": "Met", "no": "Not met"}.get(slo.answer):
+        return f"{status}. {rate}"
     doubt = "the sample is too small to be sure"
     if slo.to_count:
         doubt = f"the answer depends on the uncertain rate of {cause_label(slo.to_count)}"
     if not slo.months.seen:
-        return f"Undecided. No simulated month misses {target}, but {doubt}."
-    side = "is within" if slo.months.share <= slo.at_most else "exceeds"
-    return f"Undecided. {rate}. That {side} {limit}, but {doubt}."
+        return f"Undecided. No simulated month misses the {target}, but {doubt}."
+    return f"Undecided. {rate} But {doubt}."
 
 
 def _judge_design(review: Review) -> Verdict:
@@ -147,12 +148,14 @@ def _judge_design(review: Review) -> Verdict:
     else:
         (year,) = years
         title = f"On average {format_mean(year, 'down_s')} of downtime a year"
-        if (risk := year.risk(review.plan.long_split_brain_s).estimate) >= _NOTABLE_RISK:
+        risk = year.risk(review.plan.long_split_brain_s).estimate
+        slo = "".join(map(_name_slo_verdict, review.results.slo_results))
+        if risk >= (_HIGH_RISK if slo else _NOTABLE_RISK):
             title += f", and a split brain {format_odds(risk, 'year')}"
         elif not year.mean_of("down_s"):
             title = "No simulated fault of this profile causes downtime"
         elif not _list_single_points(design):
-            title += "".join(map(_name_slo_verdict, review.results.slo_results))
+            title += slo
     if hosts := _list_single_points(design):
         named = join_words(hosts) if len(hosts) <= MAX_NAMED else f"{len(hosts)} hosts"
         verb = "are single points" if len(hosts) > 1 else "is a single point"
@@ -206,7 +209,9 @@ def _compare_designs(review: Review) -> Verdict:
     if len(recommended) > 1:
         title = "The better design depends on the failure profile"
     elif any(recommended):
-        title = f"Take {(name := recommended.pop())}{_describe_lead(review, name)}"
+        if verdict := _recommend_design(review, name := recommended.pop()):
+            return verdict
+        title = f"Take {name}"
     elif is_trade_off and len(recommendations) == 1:
         defeats = [("Ruled out", _describe_defeat(review, name)) for name in beaten]
         return Verdict(
@@ -265,6 +270,28 @@ def _describe_defeat(review: Review, name: str) -> str:
     return f"{name}, because {winner} has {join_words(leads)}."
 
 
+def _recommend_design(review: Review, name: str) -> Verdict | None:
+    """Recommend a design by its lead, with the harms that the figures omit and a rival avoids.
+
+    If that rival is close, the title names both sides. Returns None if no one metric leads.
+    """
+    if not (lead := _describe_lead(review, name)):
+        return None
+    avoided, years = list_avoided_findings(review), _name_years(review)
+    avoided.sort(key=lambda each: each.finding.harm != "lost writes")
+    lines = [
+        ("Not counted", f"{each.finding.title} Not so in {join_words(each.rivals)}.")
+        for each in avoided
+    ]
+    for finding, _, rivals in avoided:
+        for rival in rivals:
+            if years[rival].in_trouble_s < _CLOSE * years[name].in_trouble_s:
+                harm = "a split brain" if finding.harm == "split brain" else "a loss of writes"
+                cost = f"{rival} avoids {harm} of unknown frequency"
+                return Verdict(f"A trade-off: {name} has {lead}; {cost}", lines)
+    return Verdict(f"Take {name}: it has {lead}", lines)
+
+
 def _describe_lead(review: Review, name: str) -> str:
     """Quantify the recommended design's lead over the next best, if it has one in one profile."""
     advice, *other_profiles = review.recommendations.values()
@@ -273,7 +300,7 @@ def _describe_lead(review: Review, name: str) -> str:
     for metric in () if other_profiles else _BY_WEIGHT:
         if all(metric in advice.decisive.get((name, other), ()) for other in others):
             _, rival = min((measure(review, year, metric), each) for each, year in others.items())
-            return f": it has {metric.less} ({_contrast(review, name, rival, metric)})"
+            return f"{metric.less} ({_contrast(review, name, rival, metric)})"
     return ""
 
 

@@ -221,7 +221,7 @@ applications: {web: [a, b]}
     assert len(title) < 75, "one line"
     assert re.search(
         r"split-brain risk \d+ %.* SLO: (Met|Not met|Undecided) "
-        r"\d+ months? in \d+ misses the monthly",
+        r"The monthly SLO of 99.99 % .* is missed in \d+ months? in \d+",
         front,
     )
     assert "99.99 %" in " ".join(read(text).words("svg").split())

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -56,8 +57,7 @@ def test_a_fix_decides_only_if_no_row_is_better(lost: int, title: str) -> None:
     """If this fails, the title would contradict the table below it."""
     verdict = build_verdict(make_review(Fence=make_year(100, lost)))
     assert verdict.title.startswith(title)
-    fix = "Fence (finding\xa01). It was tried only where it applies unchanged."
-    assert verdict.lines == [("The fix", fix)]
+    assert dict(verdict.lines)["The fix"] == "Fence (finding\xa01)."
 
 
 @pytest.mark.parametrize(("down_s", "title"), [
@@ -134,3 +134,24 @@ def test_the_table_has_each_design_with_the_best_fix(tmp_path: Path) -> None:
     sengu.review([first, other], profiles=crashes, out=tmp_path / "page.html", workers=1)
     page = (tmp_path / "page.html").read_text(encoding="utf-8")
     assert "<b>first + fix</b>" in page and "<b>other + fix</b>" in page
+
+
+@pytest.mark.usefixtures("few_trials")
+@pytest.mark.parametrize(("pauses", "title"), [
+    ("10d", "A trade-off: “fast” has less downtime .*; “safe” avoids a loss of writes of unknown"),
+    ("1y", "Take “fast”: it has less downtime"),
+])  # fmt: skip
+def test_a_harm_without_a_rate_is_weighed(pauses: str, title: str, tmp_path: Path) -> None:
+    """If this fails, the page would recommend a design that loses writes, without saying so."""
+    lone = {"hosts": ["a"], "redis": {"shop": ["a"]}, "applications": {"web": ["a"]}}
+    fast = sengu.design(lone).named("fast")
+    safe = fast.set("redis.shop.appendonly", True, name="safe")
+    faults = {
+        kind: {"fault": kind, "on": ["a"], "every": every, "lasts": "1min", "source": "assumed"}
+        for kind, every in {"disk-stall": "30d", "hang": pauses}.items()
+    }
+    stalls = sengu.profile({"title": "Stalls", "faults": faults})
+    sengu.review([fast, safe], profiles=stalls, out=tmp_path / "page.html", workers=1)
+    page = " ".join((tmp_path / "page.html").read_text(encoding="utf-8").split())
+    assert re.search(f"<h1>{title}", page)
+    assert "acknowledged writes are lost. Not so in “safe”." in page
