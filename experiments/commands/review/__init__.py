@@ -3,11 +3,12 @@
 plan          the studies that a page needs, and the command that reproduces it
 review        runs them, and collects findings, scenes and fixes
 verdict       the title, and the sentences below it
+choice        the design to take, or the trade-off
 best_fix      the fixes to recommend
 annual_figures  the tiles or the table, and the annual effect of each fix
 charts        the exceedance curve, downtime against risk, and downtime by cause
 assumptions   what a reader must check before trusting the result
-fault_table   the table of single faults, in plain words
+fault_table   the tables of single faults, in plain words
 differences   a design's layout, and how it differs from another
 appendix      the collapsed sections: the tables and figures of the other commands
 page          renders the page from ``templates/``

@@ -62,7 +62,11 @@ def list_fixed_designs(review: Review) -> dict[str, ChangedDesign]:
     if (fix := find_compared_fix(review)) is None:
         return {}
     fixed = {review.subject: review.changed[fix.remedy.change.settings], **review.also_fixed}
-    return {name: fixed[name] for name in review.designs if name in fixed}
+    return {
+        name: fixed[name]
+        for name in review.designs
+        if name in fixed and name + FIXED not in review.designs
+    }
 
 
 def estimate_fixed_designs(review: Review) -> dict[str, YearlyTotal]:

@@ -1,0 +1,229 @@
+"""The choice between several designs, in the title of the review page."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from sengu.experiments.api.annual_table import format_mean
+from sengu.experiments.commands.review.annual_figures import (
+    find_unrated_split_brain,
+    format_risk,
+    measure,
+)
+from sengu.experiments.commands.review.best_fix import (
+    FIXED,
+    estimate_fixed_designs,
+    find_best_with_fix,
+    list_fixed_designs,
+)
+from sengu.experiments.commands.review.fault_table import list_avoided_findings
+from sengu.experiments.fmea.contrast import QUOTED
+from sengu.experiments.fmea.findings import FEW_WRITES
+from sengu.experiments.results.formatting import (
+    format_seconds,
+)
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    HARM,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WORST_YEAR,
+    WRITES_LOST,
+    Metric,
+)
+from sengu.experiments.spec.phrases import capitalise_first, join_words
+from sengu.experiments.study.analysis.recommendation import HEADLINE, recommend_by_year
+
+if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.commands.review.review import Review
+    from sengu.experiments.study.analysis.recommendation import Recommendation
+
+_BY_WEIGHT: Final = (DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST, WORST_YEAR, SPLIT_BRAIN)
+"""The headline metrics, in the order in which a title prefers them."""
+
+_CLOSE: Final = 3
+"""Heuristic: a design is a close rival with less than this multiple of downtime and split brain."""
+
+_MINOR: Final = {DOWNTIME: 0.5, WORST_YEAR: 0.5, WRITES_LOST: FEW_WRITES}
+"""Heuristic: among rows with a fix, a disadvantage up to this many minutes or writes is minor."""
+
+
+class Verdict(NamedTuple):
+    """The title of the page, and the lines below it, each with a label such as "Why"."""
+
+    title: str
+    lines: list[tuple[str, str]]
+
+
+def choose_design(review: Review) -> Verdict:
+    """Return the design to take, or the trade-off, with the reasons."""
+    return _decide_with_fix(review) or _compare_designs(review)
+
+
+def _decide_with_fix(review: Review) -> Verdict | None:
+    """Return the verdict on all rows of the table, unless the fix settles nothing."""
+    if (best := find_best_with_fix(review)) is None:
+        return None
+    years, long_s = _name_years(review), review.plan.long_split_brain_s
+    recommend = partial(recommend_by_year, long_split_brain_s=long_s, headline=HEADLINE)
+    wins = (advice := recommend(years)).decisive
+    rivals = [QUOTED.format(other) for other in review.designs if other != best]
+    for row, suffix in ((best, ""), (best + FIXED, " with one fix")):
+        name = QUOTED.format(row)
+        is_costly = any(
+            measure(review, years[name], m) - measure(review, year, m) > _MINOR.get(m, 0)
+            for other, year in years.items()
+            for m in wins.get((other, name), ())
+        )
+        if not is_costly and all(wins[name, other] for other in rivals):
+            leads = {other: min(wins[name, other], key=_BY_WEIGHT.index) for other in rivals}
+            lines = [
+                ("Why", f"It has {m.less} than {other} ({_contrast(review, name, other, m)}).")
+                for other, m in leads.items()
+            ]
+            return Verdict(f"Take “{best}”{suffix}: {_describe_year(review, years[name])}", lines)
+    # Compare like with like if possible: each design with the fix, where that applies.
+    unfixed = {*map(QUOTED.format, list_fixed_designs(review))}
+    like = recommend({row: year for row, year in years.items() if row not in unfixed})
+    offs = [each for each in (like, advice) if each.outcome == "trade-off"]
+    return Verdict(f"A trade-off: {_describe_sides(review, offs[0])}", []) if offs else None
+
+
+def _describe_year(review: Review, year: YearlyTotal) -> str:
+    """Return the downtime and, unless it omits a finding, the split-brain risk."""
+    downtime = f"{format_mean(year, 'down_s')} of downtime a year"
+    if find_unrated_split_brain(review):
+        return downtime
+    if risk := year.risk(long_s := review.plan.long_split_brain_s).estimate:
+        return f"{downtime}, and a split-brain risk of {format_risk(risk)}"
+    return f"{downtime}, and no split brain over {format_seconds(long_s)}"
+
+
+def _list_beaten(review: Review) -> list[str]:
+    """Return the designs that another one beats under every profile."""
+    return [
+        name
+        for name in map(QUOTED.format, review.designs)
+        if all(advice.list_dominating(name) for advice in review.recommendations.values())
+    ]
+
+
+def _compare_designs(review: Review) -> Verdict:
+    recommendations = review.recommendations
+    recommended = {advice.design for advice in recommendations.values()}
+    names = [QUOTED.format(name) for name in review.designs]
+    beaten = _list_beaten(review)
+    is_trade_off = any(advice.outcome == "trade-off" for advice in recommendations.values())
+    if len(recommended) > 1:
+        title = "The better design depends on the failure profile"
+    elif any(recommended):
+        if verdict := _recommend_design(review, name := recommended.pop()):
+            return verdict
+        title = f"Take {name}"
+    elif is_trade_off and len(recommendations) == 1:
+        defeats = [("Ruled out", _describe_defeat(review, name)) for name in beaten]
+        return Verdict(
+            f"A trade-off: {_describe_sides(review, *recommendations.values())}", defeats
+        )
+    elif 0 < len(beaten) < len(names):
+        title = f"Rule out {join_words(beaten)}; no other design is clearly best"
+    elif is_trade_off:
+        title = "A trade-off: no design is best in every respect"
+    else:
+        title = "The simulation does not show that one design is better"
+    lines = [
+        (f"Under {profile}", advice.text)
+        if len(recommendations) > 1
+        else ("Why", capitalise_first(advice.reason))
+        for profile, advice in recommendations.items()
+    ]
+    return Verdict(title, lines)
+
+
+def _describe_sides(review: Review, advice: Recommendation) -> str:
+    """Name the two sides of a trade-off, each with its figure and that of the other side."""
+    years = _name_years(review)
+    beaten = [name for name in years if advice.list_dominating(name)]
+
+    def rank(side: tuple[str, str, Metric]) -> tuple[bool, int, float, float]:
+        name, other, metric = side
+        own, others = (measure(review, years[each], metric) for each in (name, other))
+        return metric not in advice.decisive[name, other], _BY_WEIGHT.index(metric), own, -others
+
+    def describe(name: str, other: str, metric: Metric) -> str:
+        verb = "has" if metric in advice.decisive[name, other] else "may have"
+        return f"{name} {verb} {metric.less} ({_contrast(review, name, other, metric)})"
+
+    sides = [
+        (*pair, metric)
+        for pair, wins in advice.decisive.items()
+        for metric in (*wins, *advice.possible.get(pair, ()))
+        if pair[0] not in beaten and pair[1] not in beaten
+    ] or [(*pair, metric) for pair, wins in advice.decisive.items() for metric in wins]
+    leader, _, metric = first = min(sides, key=rank)
+    second = min((side for side in sides if side[1] == leader), key=rank, default=None)
+    if second and (leader, second[0], metric) in sides:
+        first = leader, second[0], metric
+    return "; ".join(describe(*side) for side in (first, second) if side)
+
+
+def _describe_defeat(review: Review, name: str) -> str:
+    """Say which design beats another, and by how much."""
+    (advice,) = review.recommendations.values()
+    winner = advice.list_dominating(name)[0]
+    leads = [
+        f"{metric.less} ({_contrast(review, winner, name, metric)})"
+        for metric in sorted(advice.decisive[winner, name], key=_BY_WEIGHT.index)[:2]
+    ]
+    return f"{name}, because {winner} has {join_words(leads)}."
+
+
+def _recommend_design(review: Review, name: str) -> Verdict | None:
+    """Recommend a design by its lead, with the harms that the figures omit and a rival avoids.
+
+    If that rival is close, the title names both sides. Returns None if no one metric leads.
+    """
+    if not (lead := _describe_lead(review, name)):
+        return None
+    avoided, years = list_avoided_findings(review), _name_years(review)
+    avoided.sort(key=lambda each: each.finding.harm != "lost writes")
+    lines = [
+        ("Not counted", f"{each.finding.title} Not so in {join_words(each.rivals)}.")
+        for each in avoided
+    ]
+    for finding, _, rivals in avoided:
+        for rival in rivals:
+            if years[rival].in_trouble_s < _CLOSE * years[name].in_trouble_s:
+                harm = "a split brain" if finding.harm == "split brain" else "a loss of writes"
+                cost = f"{rival} avoids {harm} of unknown frequency"
+                return Verdict(f"A trade-off: {name} has {lead}; {cost}", lines)
+    return Verdict(f"Take {name}: it has {lead}", lines)
+
+
+def _describe_lead(review: Review, name: str) -> str:
+    """Quantify the recommended design's lead over the next best, if it has one in one profile."""
+    advice, *other_profiles = review.recommendations.values()
+    years = _name_years(review)
+    others = {other: years[other] for other in map(QUOTED.format, review.designs) if other != name}
+    for metric in () if other_profiles else _BY_WEIGHT:
+        if all(metric in advice.decisive.get((name, other), ()) for other in others):
+            _, rival = min((measure(review, year, metric), each) for each, year in others.items())
+            return f"{metric.less} ({_contrast(review, name, rival, metric)})"
+    return ""
+
+
+def _name_years(review: Review) -> dict[str, YearlyTotal]:
+    """Return the estimate of each row of the table, by its quoted name."""
+    years = {design: year for (design, _), year in review.annual.items()}
+    years |= estimate_fixed_designs(review)
+    return {QUOTED.format(name): year for name, year in years.items()}
+
+
+def _contrast(review: Review, name: str, other: str, metric: Metric) -> str:
+    """Format a metric of two designs: ``27 s against 44 s a year``."""
+    years = _name_years(review)
+    number = format_risk if metric == SPLIT_BRAIN_RISK else metric.format
+    own, others = (number(measure(review, years[each], metric)) for each in (name, other))
+    return f"{own} against {others}" + " a year" * (metric in HARM)
