@@ -41,10 +41,7 @@ class AvoidedFinding(NamedTuple):
 
 
 def list_avoided_findings(review: Review) -> list[AvoidedFinding]:
-    """Return the split brains and lost writes that have no rate, and that another design avoids.
-
-    That design has one master, and loses at most a tenth of the writes.
-    """
+    """Return the split brains and lost writes that have no rate, and that another design avoids."""
     unrated = [f for f in review.findings if f.harm != "outage" and not (f.per_year or f.settings)]
     rows = match_faults([design[:2] for design in review.designs.values()]) if unrated else []
     avoided = []
@@ -53,12 +50,23 @@ def list_avoided_findings(review: Review) -> list[AvoidedFinding]:
             rivals = [
                 QUOTED.format(name)
                 for name, outcome in zip(review.designs, row.found, strict=True)
-                if outcome
-                and fault_row(outcome).two_masters.is_brief
-                and outcome.writes_lost <= finding.outcome.writes_lost / 10
+                if outcome and _avoids(finding, outcome, review.designs[name].findings)
             ]
             avoided.append((finding.title, AvoidedFinding(finding, row.found, rivals)))
     return [each for each in dict(avoided).values() if each.rivals]
+
+
+def _avoids(finding: Finding, outcome: FaultOutcome, own: Sequence[Finding]) -> bool:
+    """Return whether a design has one master, and loses at most a tenth of a finding's writes.
+
+    That must hold in its ``outcome`` of the fault, and in its ``own`` findings of the same harm,
+    which include those after a failover.
+    """
+    return all(
+        fault_row(each).two_masters.is_brief
+        and each.writes_lost <= finding.outcome.writes_lost / 10
+        for each in (outcome, *(other.outcome for other in own if other.harm == finding.harm))
+    )
 
 
 def build_fault_rows(review: Review, name: str) -> Iterator[list[Cell]]:

@@ -13,10 +13,14 @@ import pytest
 import sengu
 from sengu.experiments.annual.estimate import REPLICATES, YearlyFault, YearlyTotal
 from sengu.experiments.annual.harm import coefficients_of
+from sengu.experiments.commands.review import fault_table
 from sengu.experiments.commands.review.annual_figures import list_headline_numbers
 from sengu.experiments.commands.review.best_fix import find_best_fix
 from sengu.experiments.commands.review.differences import is_same_change
+from sengu.experiments.commands.review.review import DesignReview
 from sengu.experiments.commands.review.verdict import build_verdict
+from sengu.experiments.fmea.counterparts import MatchedFault
+from sengu.experiments.fmea.wording import NO_HARM
 from sengu.experiments.study.analysis.recommendation import recommend_by_year
 
 
@@ -155,3 +159,23 @@ def test_a_harm_without_a_rate_is_weighed(pauses: str, title: str, tmp_path: Pat
     page = " ".join((tmp_path / "page.html").read_text(encoding="utf-8").split())
     assert re.search(f"<h1>{title}", page)
     assert "acknowledged writes are lost. Not so in “safe”." in page
+
+
+@pytest.mark.parametrize(("later_loss", "rivals"), [(0, [["“other”"]]), (900, [])])
+def test_a_rival_must_avoid_a_harm_after_a_failover_too(
+    later_loss: int, rivals: list[list[str]], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """If this fails, a design would be credited with avoiding a harm that it only postpones."""
+    loss, none, later = (SimpleNamespace(writes_lost=lost) for lost in (1000, 0, later_loss))
+    own, others = (
+        SimpleNamespace(harm="lost writes", per_year=None, settings=(), title="", outcome=outcome)
+        for outcome in (loss, later)
+    )
+    designs = {
+        name: DesignReview(None, (), [finding], None, None)
+        for name, finding in (("own", own), ("other", others))
+    }
+    monkeypatch.setattr(fault_table, "match_faults", lambda _: [MatchedFault("cut", (loss, none))])
+    monkeypatch.setattr(fault_table, "fault_row", lambda outcome: NO_HARM)
+    review = SimpleNamespace(subject="own", findings=[own], designs=designs)
+    assert [each.rivals for each in fault_table.list_avoided_findings(review)] == rivals
