@@ -89,7 +89,7 @@ def demo(
         inject(design, FAULT, until="300s").figure().save(out / "incident.png")
         finding = _find_worst(design, execution.workers)
         assert finding.remedy is not None
-        fix = finding.remedy._replace(annual=None)
+        fix = finding.remedy._replace(annual=None, gain="")
         designs = design, Design.of(design, fix.change.settings).named("fixed")
         result, _ = simulate_designs(designs, PROFILE, request, execution, out, force=force)
     Results(result).figure("ccdf").save(out / "downtime.png")

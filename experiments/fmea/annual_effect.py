@@ -45,10 +45,13 @@ def is_negligible(harm: str, weighted_s: float) -> bool:
 
 
 def describe_gain(harm: str, weighted_s: float) -> str:
-    """Describe an annual gain that single faults have shown, in seconds of downtime."""
+    """Describe an annual gain that single faults have shown, in seconds of downtime.
+
+    It assumes that no failover ever moves the master from where the finding has it.
+    """
     amount = formatter_for(harm)(weighted_s / _WEIGHTS_S[harm])
     noun = "of " * harm.endswith("_s") + HEADLINE[harm]
-    return f"It saves about {amount} {noun} a year on these faults."
+    return f"It saves up to about {amount} {noun} a year on these faults."
 
 
 class AnnualEffect(NamedTuple):
