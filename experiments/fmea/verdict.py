@@ -29,13 +29,19 @@ if TYPE_CHECKING:
 MAX_NAMED: Final = 4
 """Heuristic: more hosts than this are counted, not named."""
 
+_SOUND: Final = "The design is sound"
+
 
 class DesignVerdict(NamedTuple):
     """The losses that a design survives, and its worst single fault."""
 
     survives: str
     worst: str
-    is_sound: bool = False
+
+    @property
+    def is_sound(self) -> bool:
+        """Whether the verdict calls the design sound."""
+        return self.survives.startswith(_SOUND)
 
     @property
     def text(self) -> str:
@@ -66,7 +72,7 @@ def design_verdict(
     if violation := _describe_violation(design):
         return DesignVerdict(f"The design {survives}", violation)
     rest = "What remains is inherent in its kind." if findings else _describe_worst(design, ())
-    return DesignVerdict(f"The design is sound: it {survives}", rest, is_sound=True)
+    return DesignVerdict(f"{_SOUND}: it {survives}", rest)
 
 
 def _describe_violation(design: DesignSpec) -> str:
