@@ -4,7 +4,7 @@ Every command that recommends a change gets its costs from here. The design is s
 without the change on the same seeds, so a fault that the change does not affect has the same
 consequences; it is not simulated if it touches only other data stores. Each fault is screened with
 one seed, and replayed with all seeds if that trial is worse or ends differently, or if the outcome
-depends on the phases of timers.
+depends on the phases of timers. A change with erratic effects is screened with all seeds.
 """
 
 from __future__ import annotations
@@ -281,18 +281,29 @@ class FixEvaluator:
     def regressions(
         self, change: ProposedChange, placement: Placement = INITIAL
     ) -> list[Regression]:
-        """Return the single faults that a change makes worse, the most serious first."""
+        """Return the single faults that a change makes worse, the most serious first.
+
+        One trial of each fault selects the suspects. If a suspect now needs an operator in only
+        some trials, one trial would miss similar faults, and all trials select them instead.
+        """
         scenarios = Scenario(change.settings, placement), Scenario((), placement)
+        regressions, is_erratic = self._screen(scenarios, placement, self.seeds[:1])
+        return self._screen(scenarios, placement, self.seeds)[0] if is_erratic else regressions
+
+    def _screen(
+        self, scenarios: tuple[Scenario, Scenario], placement: Placement, seeds: range
+    ) -> tuple[list[Regression], bool]:
+        """Return the regressions that some seeds reveal, and whether one of them is erratic."""
         changed, unchanged = map(self.build, scenarios)
         if changed is None or unchanged is None:
-            return []
+            return [], False
         kinds = ("",) if placement == INITIAL else PLACEMENT_FAULTS
         untouched = self._list_untouched(*scenarios)
         screens = []
         for scenario in scenarios:
             faults = [name for name in self.faults(scenario) if name.startswith(kinds)]
             touched = (name for name in faults if name not in untouched)
-            screens.append(self.replay(scenario, touched, self.seeds[:1]).values())
+            screens.append(self.replay(scenario, touched, seeds).values())
         suspects = [
             (after.fault, before.fault if before else "")
             for _, (after, before) in match_faults([(changed, screens[0]), (unchanged, screens[1])])
@@ -308,7 +319,14 @@ class FixEvaluator:
             _find_regression(earlier.get(before), now[after], changed, rates)
             for after, before in dict(suspects).items()
         )
-        return sorted(filter(None, regressions), key=lambda regression: regression.priority)
+        is_erratic = any(
+            len({trial.serving == "by a person" for trial in now[after].trials}) > 1
+            and earlier[before].service != "by a person"
+            for after, before in suspects
+            if before
+        )
+        found = sorted(filter(None, regressions), key=lambda regression: regression.priority)
+        return found, is_erratic
 
     def _is_race(self, outcome: FaultOutcome | None) -> bool:
         """Return whether a fault is a quick restart, or its known trials end in different ways."""

@@ -13,6 +13,7 @@ import warnings
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import redirect_stderr, redirect_stdout
+from functools import cached_property
 from pathlib import Path
 from random import Random
 from typing import Any, Final, NamedTuple, get_args
@@ -165,8 +166,14 @@ class Audit:
                 yield Claim("version", self._has_options(changed), text)
                 yield Claim("effect", is_fixed, text)
                 after = self._outcomes(changed)
-                stated = self._faults_named_in(remedy["costs"], changed)
+                stated = self._faults_named_in(remedy["costs"], changed) | self._lasting_faults
                 yield from self._check_costs(self._outcomes(), after, stated, text)
+
+    @cached_property
+    def _lasting_faults(self) -> set[str]:
+        """The faults that already last in some trial of a full table, which `TRIALS` may miss."""
+        outcomes = sengu.faults(self.path, workers=1).outcomes
+        return {outcome.fault for outcome in outcomes if outcome.service == "by a person"}
 
     def check_improvements(self) -> Iterator[Claim]:
         """Check the changes of `sengu.improve`; their benefit is estimated with another seed."""
