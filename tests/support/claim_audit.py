@@ -13,7 +13,6 @@ import warnings
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import redirect_stderr, redirect_stdout
-from functools import cached_property
 from pathlib import Path
 from random import Random
 from typing import Any, Final, NamedTuple, get_args
@@ -22,6 +21,7 @@ import sengu
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.cli import main
 from sengu.experiments.fmea.clauses import describe_fault
+from sengu.experiments.fmea.evaluator import TRIALS as FULL_TRIALS
 from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.fmea.table import finding_command
@@ -97,7 +97,7 @@ class Audit:
 
     def __init__(self, seed: int, directory: Path) -> None:
         self.seed, self.path = seed, directory / f"design-{seed}.yaml"
-        self._tables: dict[tuple[str, ...], sengu.Faults] = {}
+        self._tables: dict[tuple[tuple[str, ...], int], sengu.Faults] = {}
 
     def run(self, check: Callable[[Audit], Iterator[Claim]]) -> list[Claim]:
         """Return every claim of one check. An internal error counts as a false claim."""
@@ -117,15 +117,17 @@ class Audit:
         """Return ``changes``, plus the overrides that place the master as in the finding."""
         return *changes, *finding.placement.settings(sengu.Design.of(self.path, changes).spec)
 
-    def _table(self, settings: tuple[str, ...] = ()) -> sengu.Faults:
-        if settings not in self._tables:
-            table = sengu.faults(self.path, trials=TRIALS, workers=1, settings=settings)
-            self._tables[settings] = table
-        return self._tables[settings]
+    def _table(self, settings: tuple[str, ...] = (), trials: int = TRIALS) -> sengu.Faults:
+        if (settings, trials) not in self._tables:
+            table = sengu.faults(self.path, trials=trials, workers=1, settings=settings)
+            self._tables[settings, trials] = table
+        return self._tables[settings, trials]
 
-    def _outcomes(self, settings: tuple[str, ...] = ()) -> dict[str, FaultOutcome]:
+    def _outcomes(
+        self, settings: tuple[str, ...] = (), trials: int = TRIALS
+    ) -> dict[str, FaultOutcome]:
         """Return the outcome of each fault. Losing a one-host site is like losing the host."""
-        table = self._table(settings)
+        table = self._table(settings, trials)
         outcomes = {outcome.fault: outcome for outcome in table.outcomes}
         for name, host in table.design.spec.hosts.items():
             if f"down {name}" in outcomes:
@@ -165,15 +167,10 @@ class Audit:
                 is_fixed = harms is not None and harms[harm] <= max(limit, 1.01 * remedy["harm"])
                 yield Claim("version", self._has_options(changed), text)
                 yield Claim("effect", is_fixed, text)
-                after = self._outcomes(changed)
-                stated = self._faults_named_in(remedy["costs"], changed) | self._lasting_faults
-                yield from self._check_costs(self._outcomes(), after, stated, text)
-
-    @cached_property
-    def _lasting_faults(self) -> set[str]:
-        """The faults that already last in some trial of a full table, which `TRIALS` may miss."""
-        outcomes = sengu.faults(self.path, workers=1).outcomes
-        return {outcome.fault for outcome in outcomes if outcome.service == "by a person"}
+                # With fewer trials, a fault that lasts in some of them could seem new or be missed.
+                before, after = (self._outcomes(each, FULL_TRIALS) for each in ((), changed))
+                stated = self._faults_named_in(remedy["costs"], changed)
+                yield from self._check_costs(before, after, stated, text)
 
     def check_improvements(self) -> Iterator[Claim]:
         """Check the changes of `sengu.improve`; their benefit is estimated with another seed."""
