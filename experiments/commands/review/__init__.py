@@ -8,7 +8,8 @@ best_fix      the fixes to recommend
 annual_figures  the tiles or the table, and the annual effect of each fix
 charts        the exceedance curve, downtime against risk, and downtime by cause
 assumptions   what a reader must check before trusting the result
-fault_table   the tables of single faults, in plain words
+fault_table   the table of single faults, in plain words
+contrast_table  the single faults that distinguish the designs
 differences   a design's layout, and how it differs from another
 appendix      the collapsed sections: the tables and figures of the other commands
 page          renders the page from ``templates/``

@@ -17,12 +17,10 @@ from sengu.experiments.commands.review.best_fix import (
     find_best_with_fix,
     list_fixed_designs,
 )
-from sengu.experiments.commands.review.fault_table import list_avoided_findings
+from sengu.experiments.commands.review.contrast_table import list_avoided_findings
 from sengu.experiments.fmea.contrast import QUOTED
 from sengu.experiments.fmea.findings import FEW_WRITES
-from sengu.experiments.results.formatting import (
-    format_seconds,
-)
+from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     HARM,

@@ -1,16 +1,12 @@
-"""The tables of single faults on the review page; only lasting impacts are coloured."""
+"""The table of single faults on the review page; only lasting impacts are coloured."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from itertools import product
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.clauses import build_clause
-from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
-from sengu.experiments.fmea.counterparts import match_faults
 from sengu.experiments.fmea.exposure import FaultRates
-from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.table import group_equal_outcomes
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import format_rate, short_number
@@ -30,43 +26,6 @@ class Cell(NamedTuple):
 
     text: str
     colour: str = ""
-
-
-class AvoidedFinding(NamedTuple):
-    """A finding, the outcome of its fault in each design, and the designs without its harm."""
-
-    finding: Finding
-    outcomes: tuple[FaultOutcome | None, ...]
-    rivals: list[str]
-
-
-def list_avoided_findings(review: Review) -> list[AvoidedFinding]:
-    """Return the split brains and lost writes that have no rate, and that another design avoids."""
-    unrated = [f for f in review.findings if f.harm != "outage" and not (f.per_year or f.settings)]
-    rows = match_faults([design[:2] for design in review.designs.values()]) if unrated else []
-    avoided = []
-    for finding, row in product(unrated, rows):
-        if finding.outcome is row.found[[*review.designs].index(review.subject)]:
-            rivals = [
-                QUOTED.format(name)
-                for name, outcome in zip(review.designs, row.found, strict=True)
-                if outcome and _avoids(finding, outcome, review.designs[name].findings)
-            ]
-            avoided.append((finding.title, AvoidedFinding(finding, row.found, rivals)))
-    return [each for each in dict(avoided).values() if each.rivals]
-
-
-def _avoids(finding: Finding, outcome: FaultOutcome, own: Sequence[Finding]) -> bool:
-    """Return whether a design has one master, and loses at most a tenth of a finding's writes.
-
-    That must hold in its ``outcome`` of the fault, and in its ``own`` findings of the same harm,
-    which include those after a failover.
-    """
-    return all(
-        fault_row(each).two_masters.is_brief
-        and each.writes_lost <= finding.outcome.writes_lost / 10
-        for each in (outcome, *(other.outcome for other in own if other.harm == finding.harm))
-    )
 
 
 def build_fault_rows(review: Review, name: str) -> Iterator[list[Cell]]:
@@ -98,50 +57,6 @@ def build_fault_rows(review: Review, name: str) -> Iterator[list[Cell]]:
             Cell(short_number(row.writes_lost) if row.writes_lost else ""),
             Cell(row.recovery_cell),
         ]
-
-
-def build_contrast(review: Review) -> tuple[list[list[Cell]], list[str]]:
-    """Return a row for each fault that distinguishes the designs, and any other remarks.
-
-    The cells are the fault, and its effect on each design.
-    """
-    specs = {name: design.spec for name, design in review.designs.items()}
-    outcomes = {name: design.outcomes for name, design in review.designs.items()}
-    contrasts = contrast_designs(specs, outcomes)
-    hosts = {host for spec in specs.values() for host in spec.hosts}
-
-    def name_host(fault: str) -> str:
-        return "host " * (fault.partition(" ")[0] in hosts) + fault
-
-    rows = [
-        [
-            Cell(name_host(each.fault)),
-            *(_summarise(each.sides.get(QUOTED.format(name))) for name in specs),
-        ]
-        for each in contrasts
-        if each.sides
-    ]
-    shown = [each.sides.get(QUOTED.format(review.subject)) for each in contrasts if each.sides]
-    for finding, found, _ in list_avoided_findings(review):
-        if not any(finding.outcome is outcome for outcome in shown):
-            fault = name_host(build_clause(finding.outcome.fault, specs[review.subject]).text)
-            rows.append([Cell(fault), *map(_summarise, found)])
-    return rows, [each.text for each in contrasts if not each.sides]
-
-
-def _summarise(outcome: FaultOutcome | None) -> Cell:
-    """Return the harms of a fault in one cell."""
-    if outcome is None:
-        return Cell("does not apply")
-    row = fault_row(outcome)
-    harms = (
-        row.worst.text and f"down {row.worst.text}" + f" ({row.affected_users})" * bool(row.share),
-        not row.two_masters.is_brief and f"two masters {row.two_masters.text}",
-        row.writes_lost and f"{short_number(row.writes_lost)} writes lost",
-        row.unprotected and not row.is_lasting and "an operator must restore redundancy",
-    )
-    colour = "split" if not row.two_masters.is_brief else "" if row.worst.is_brief else "down"
-    return Cell("\n".join(harm for harm in harms if harm) or "no outage", colour)
 
 
 def _describe_rate(group: Sequence[FaultOutcome], rates: FaultRates) -> str:

@@ -20,8 +20,9 @@ from sengu.experiments.commands.review import (
     design_table,
     verdict,
 )
+from sengu.experiments.commands.review.contrast_table import build_contrast
 from sengu.experiments.commands.review.differences import describe_layout, list_own_options
-from sengu.experiments.commands.review.fault_table import build_contrast, build_fault_rows
+from sengu.experiments.commands.review.fault_table import build_fault_rows
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables

@@ -13,7 +13,7 @@ import pytest
 import sengu
 from sengu.experiments.annual.estimate import REPLICATES, YearlyFault, YearlyTotal
 from sengu.experiments.annual.harm import coefficients_of
-from sengu.experiments.commands.review import fault_table
+from sengu.experiments.commands.review import contrast_table
 from sengu.experiments.commands.review.annual_figures import list_headline_numbers
 from sengu.experiments.commands.review.best_fix import find_best_fix
 from sengu.experiments.commands.review.differences import is_same_change
@@ -175,7 +175,9 @@ def test_a_rival_must_avoid_a_harm_after_a_failover_too(
         name: DesignReview(None, (), [finding], None, None)
         for name, finding in (("own", own), ("other", others))
     }
-    monkeypatch.setattr(fault_table, "match_faults", lambda _: [MatchedFault("cut", (loss, none))])
-    monkeypatch.setattr(fault_table, "fault_row", lambda outcome: NO_HARM)
+    monkeypatch.setattr(
+        contrast_table, "match_faults", lambda _: [MatchedFault("cut", (loss, none))]
+    )
+    monkeypatch.setattr(contrast_table, "fault_row", lambda outcome: NO_HARM)
     review = SimpleNamespace(subject="own", findings=[own], designs=designs)
-    assert [each.rivals for each in fault_table.list_avoided_findings(review)] == rivals
+    assert [each.rivals for each in contrast_table.list_avoided_findings(review)] == rivals
