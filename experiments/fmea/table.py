@@ -58,7 +58,7 @@ def format_fix(finding: Finding, earlier: Sequence[Finding] = ()) -> list[str]:
     remedy, label = finding.remedy, "Optional" if finding.inherent else "Fix"
     if finding.inherent and not remedy:
         return []
-    steps, rejected = remedy.steps if remedy else (), finding.rejected
+    steps, rejected, advice = remedy.steps if remedy else (), finding.rejected, finding.advice
     for number, other in enumerate(earlier, 1):
         is_same = rejected and other.remedy and other.remedy.change == rejected.change
         if rejected and is_same and rejected.objection == "negligible":
@@ -70,7 +70,9 @@ def format_fix(finding: Finding, earlier: Sequence[Finding] = ()) -> list[str]:
         if other.remedy and (printed := {*other.remedy.steps}) and printed < {*steps}:
             own = (step for step in steps if step not in printed)
             steps = (Step(f"apply fix {number} first"), *own)
-    return [_wrap_item(f"   {label}: {finding.advice}"), *indent_steps(steps)]
+            if advice.startswith(f"{other.remedy.change.text}, "):
+                advice = f"Apply fix {number}{advice.removeprefix(other.remedy.change.text)}"
+    return [_wrap_item(f"   {label}: {advice}"), *indent_steps(steps)]
 
 
 def indent_steps(steps: Iterable[Step], indent: int = 5) -> list[str]:
