@@ -59,6 +59,7 @@ from sengu.experiments.fmea.screening import (
     select_helpful,
 )
 from sengu.experiments.fmea.wording import LONG, fault_row
+from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.spec.phrases import join_words
 from sengu.models.base.changes import combine
 
@@ -327,6 +328,10 @@ class _Contest:
             gain_s = inf
         elif is_negligible(harm, gain_s):
             gain_s = 0.0
+        if splits_without_faults(evaluator.design.spec):
+            return remedy  # It has no annual figures.
+        if splits_without_faults(changed):
+            return remedy._replace(objection="harmful")
         annual = evaluator.annual_effect(remedy.change)
         objection = annual.find_objection(hosts, gain_s)
         gain = describe_gain(harm, gain_s) if hosts > 0 and 0 < gain_s < inf else ""

@@ -4,7 +4,7 @@ plan            Study and StudyPoint, and their division into chunks
 precision       precision targets; decision: the goal of ranking designs
 stopping        interim checks against a goal; incident_looks: interim checks in incident mode
 rare_causes     detects samples that are too small for a rare fault
-frequent_faults detects failure rates that are too high to simulate
+frequent_faults detects faults that are too frequent to simulate
 annual_tables   estimate_study: the annual model, and its fallback to whole years
 annual_study    estimate_year: the same for one design
 execution       run_study and resume_study

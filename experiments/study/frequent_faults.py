@@ -1,4 +1,4 @@
-"""Detect failure rates that are probably mistyped, such as an MTBF of 1 s."""
+"""Detect studies whose whole years would take hours, such as with an MTBF of 1 s."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from sengu.experiments.annual.sources import list_sources
+from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.plan import Study, StudyPoint
 
@@ -34,4 +35,10 @@ def refuse_frequent_faults(study: Study) -> None:
             raise StudyRefused(
                 f"{warning}. The limit is {MAX_FAULTS_PER_YEAR:,} a year, except in sengu run with "
                 "--years or --horizon"
+            )
+        if splits_without_faults(point.design):
+            raise StudyRefused(
+                f"{point.design_name} has no annual figures, because it has split brains without "
+                "any fault: a client that renews its connection (max-lifetime) may reach a "
+                "writable replica. Send clients only to the master, or make replicas read-only"
             )

@@ -1,4 +1,4 @@
-"""Simulate one minute without faults, to check that a design works at all."""
+"""Simulate a short time without faults, to check that a design works at all."""
 
 from __future__ import annotations
 
@@ -6,13 +6,16 @@ from collections.abc import Mapping
 from typing import Final, NamedTuple
 
 from sengu.experiments.simulation.trials.still_failing import describe_failures
-from sengu.experiments.simulation.trials.trial import TrialConfig, run_trial
+from sengu.experiments.simulation.trials.trial import TrialConfig, build_idle_trial, run_trial
 from sengu.experiments.simulation.world.world import World
 from sengu.models.application.application import Application
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import NS_PER_S
 
 _LASTS_NS: Final = 60 * NS_PER_S
+
+_RENEWALS: Final = 20
+"""Heuristic: after this many connections in a row, a client has met each server of a proxy."""
 
 
 class Failure(NamedTuple):
@@ -33,6 +36,19 @@ def failure_without_faults(design: DesignSpec) -> Failure | None:
             if reason := reasons.get(instance.process.path):
                 return _failure(world, design, name, instance, reason)
     return Failure(f"the availability class is {world.service.availability_class}", ())
+
+
+def splits_without_faults(design: DesignSpec) -> bool:
+    """Return whether clients cause a split brain merely by renewing their connections."""
+    uses = (use for each in design.applications.values() for use in each.stores.values())
+    if not (lifetime_ns := max((use.max_lifetime or 0 for use in uses), default=0)):
+        return False
+    world = build_idle_trial(TrialConfig(design, (), _RENEWALS * lifetime_ns)).world
+    for renewal in range(1, _RENEWALS + 1):
+        world.kernel.run_until(renewal * lifetime_ns)
+        if world.service.availability_class == "split-brain":
+            return True
+    return False
 
 
 def _failure(

@@ -6,7 +6,10 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
-from sengu.experiments.simulation.trials.quiet_minute import failure_without_faults
+from sengu.experiments.simulation.trials.quiet_minute import (
+    failure_without_faults,
+    splits_without_faults,
+)
 
 SHOP = """\
 title: A shop
@@ -106,3 +109,25 @@ def test_an_overloaded_first_hosts_line_is_explained() -> None:
     }
     with pytest.raises(sengu.SpecError, match="another is idle, because callers use the first"):
         sengu.Design.of(design).require_service()
+
+
+RENEWING = {
+    "hosts": ["a", "b", "c"],
+    "mysql": {"shop": ["a", "b"]},
+    "haproxy": {"lb": {"hosts": ["c"], "listen": {"db": {"of": "shop", "check": "connect"}}}},
+    "applications": {
+        "web": {"instances": ["a", "c"], "stores": {"shop": {"max-lifetime": "30min"}}}
+    },
+}
+
+
+@pytest.mark.usefixtures("few_trials")
+def test_split_brains_without_faults_are_not_simulated_for_years() -> None:
+    """If this fails, a proxy that also sends writes to the replica would make commands hang."""
+    design = sengu.design(RENEWING).set("mysql.shop.read-only", False)
+    assert splits_without_faults(design.spec)
+    assert not splits_without_faults(design.set("mysql.shop.read-only", True).spec)
+    with pytest.raises(sengu.SenguError, match=r"split brains without any fault.*max-lifetime"):
+        sengu.run(design, "cloud-2026", workers=1)
+    remedies = [f.remedy for f in sengu.faults(design, workers=1).findings if f.remedy]
+    assert remedies and not any(remedy.annual for remedy in remedies)
