@@ -109,9 +109,8 @@ def describe_effect(outcome: FaultOutcome, harm: HarmKind) -> str:
         return describe_outage(outcome)
     stores = f" of {join_words(row.two_masters_of)}" if row.two_masters_of else ""
     if row.writes_lost <= 1:
-        return (
-            f"two masters{stores} are writable {_duration(row.two_masters)}, but only one is used"
-        )
+        use = "but only one is used" if row.worst.is_brief or row.share else "and users are down"
+        return f"two masters{stores} are writable {_duration(row.two_masters)}, {use}"
     text = f"two masters{stores} accept writes {_duration(row.two_masters)}"
     if row.two_masters.is_brief:
         return f"{text}, and up to {lost}"

@@ -21,7 +21,7 @@ def propose_immediate_expulsion(design: DesignSpec, system: System) -> Iterator[
     key = "group-replication-member-expel-timeout"
     for name, group in design.group_replication.items():
         if group.group_replication_member_expel_timeout:
-            text = f"Expel unresponsive members of {name} immediately"
+            text = f"Set group_replication_member_expel_timeout of {name} to 0"
             price = "a pause of more than 5 s replaces the primary"
             yield ProposedChange(text, (f"group-replication.{name}.{key}=0s",), price=price)
 
