@@ -56,8 +56,8 @@ class Effect(NamedTuple):
 
 
 def format_risk(risk: float) -> str:
-    """Format a split-brain risk; one that is too small to matter is ``under 0.1 %``."""
-    return format_percent(risk) if risk >= 0.001 else "under 0.1 %" if risk else "none seen"
+    """Format a split-brain risk; one that is too small to matter is ``under 0.01 %``."""
+    return format_percent(risk) if risk >= 0.0001 else "under 0.01 %" if risk else "none seen"
 
 
 def list_headline_numbers(review: Review, year: YearlyTotal) -> list[HeadlineNumber]:

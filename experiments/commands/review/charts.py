@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import numpy as np
 
 from sengu.experiments.commands.review.best_fix import estimate_fixed_designs
+from sengu.experiments.commands.review.choice import list_shown_fixes
 from sengu.experiments.figures.labels import log_tick_values
 from sengu.experiments.figures.palette import DESIGNS, DOWN
 from sengu.experiments.results.formatting import (
@@ -21,7 +22,6 @@ from sengu.experiments.results.formatting import (
     short_number,
 )
 from sengu.experiments.results.wording import cause_label
-from sengu.experiments.study.analysis.promise import error_budget_s, format_exact_percent
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
@@ -35,7 +35,7 @@ LEFT, RIGHT, TOP, BOTTOM = 80, 462, 20, 175
 _RAREST: Final = 100
 """The exceedance curve ends at one year in this many; rarer years depend on overlapping faults."""
 
-_MAX_CAUSES: Final = 6
+_MAX_CAUSES, _MAX_BARS = 6, 12
 
 _MINUTES_FROM_S: Final = 300
 """All bars have one unit: minutes if the longest has this length, and else seconds."""
@@ -64,22 +64,20 @@ class Series(NamedTuple):
 
 
 class Chart(NamedTuple):
-    """A chart with two axes; ``marks`` are labelled vertical lines, by position."""
+    """A chart with two axes."""
 
     title: str
     x: Axis
     y: Axis
     series: Sequence[Series]
-    marks: Mapping[float, str]
 
 
 class Bar(NamedTuple):
-    """A cause's bar; ``length`` is relative to the longest one."""
+    """A design's bar of a cause; ``length`` is relative to the longest one."""
 
-    label: str
     length: float
     text: str
-    colour: str = DOWN
+    colour: str
 
 
 def choose_colour(index: int) -> str:
@@ -92,7 +90,8 @@ def select_years(review: Review) -> dict[str, YearlyTotal]:
     if len(review.designs) == 1:
         return {profile: year for (_, profile), year in review.annual.items()}
     years = {name: review.annual[name, next(iter(review.profiles))] for name in review.designs}
-    return years | estimate_fixed_designs(review)
+    fixed = estimate_fixed_designs(review)
+    return years | {row: fixed[row] for row in list_shown_fixes(review)}
 
 
 def plot_exceedance(years: Mapping[str, YearlyTotal]) -> Chart | None:
@@ -106,9 +105,7 @@ def plot_exceedance(years: Mapping[str, YearlyTotal]) -> Chart | None:
     if longest_s < 1:
         return None
     shortest_s = max(1.0, min(float(curve[curve >= 1].min(initial=longest_s)) for curve in curves))
-    budgets = {share: error_budget_s("year", share) for share in (0.99999, 0.9999, 0.999)}
-    low_s, high_s = shortest_s / 1.3, longest_s * 1.6
-    x = _make_time_axis("downtime in a year", low_s, high_s)
+    x = _make_time_axis("downtime in a year", shortest_s / 1.3, longest_s * 1.6)
     odds = {1.0: "all", **{1 / n: f"1 in {n}" for n in (2, 5, 10, 20, _RAREST)}}
     y = _make_axis(
         "years with more downtime", 1 / _RAREST, 1, [*odds], odds.__getitem__, True, True
@@ -119,12 +116,7 @@ def plot_exceedance(years: Mapping[str, YearlyTotal]) -> Chart | None:
         )
         for index, curve in enumerate(curves)
     ]
-    marks = {
-        x.locate(budget_s): format_exact_percent(share)
-        for share, budget_s in budgets.items()
-        if low_s < budget_s < high_s
-    }
-    return Chart(_describe_bad_year([*years.values()]), x, y, series, marks)
+    return Chart(_describe_bad_year([*years.values()]), x, y, series)
 
 
 def _describe_bad_year(years: Sequence[YearlyTotal]) -> str:
@@ -165,7 +157,7 @@ def plot_trade_off(years: Mapping[str, YearlyTotal], long_s: float) -> Chart | N
             [(centre[0], y.locate(end or 0.0)) for end in (up.low, up.high)],
         )
         series.append(Series(choose_colour(index), _mark_clipped(*bars), centre, design))
-    return Chart(f"Downtime against {name}", x, y, series, {})
+    return Chart(f"Downtime against {name}", x, y, series)
 
 
 def _mark_clipped(across: list[Point], up: list[Point]) -> list[list[Point]]:
@@ -208,22 +200,28 @@ def place_labels(series: Sequence[Series]) -> list[tuple[Series, Point, str]]:
     return placed
 
 
-def list_cause_bars(year: YearlyTotal) -> list[Bar]:
-    """Return a bar for each main cause of downtime, and one for the others."""
-    causes = [
-        (cause_label(cause).replace("-", " "), down_s)
-        for cause, down_s in year.downtime_by_cause.items()
-    ]
-    total_s = sum(down_s for _, down_s in causes)
-    shown = [cause for cause in causes[:_MAX_CAUSES] if cause[1] >= 0.01 * total_s]
-    if (others_s := sum(down_s for _, down_s in causes[len(shown) :])) >= 0.01 * total_s > 0:
-        shown.append(("other causes", others_s))
-    longest_s = max((down_s for _, down_s in shown), default=0.0)
+def list_cause_bars(years: Sequence[YearlyTotal]) -> dict[str, list[Bar]]:
+    """Return the main causes of downtime and the others, each with a bar for each design."""
+    causes = [year.downtime_by_cause for year in years]
+    by_cause = {name: [of.get(name, 0.0) for of in causes] for each in causes for name in each}
+    least_s = 0.01 * max(sum(each.values()) for each in causes)
+    ranked = sorted(by_cause, key=lambda name: -max(by_cause[name]))
+    limit = max(2, min(_MAX_CAUSES, _MAX_BARS // len(years) - 1))
+    named = [name for name in ranked[:limit] if max(by_cause[name]) >= least_s > 0]
+    shown = {cause_label(name).replace("-", " "): by_cause[name] for name in named}
+    others = [sum(down_s for name, down_s in of.items() if name not in named) for of in causes]
+    if max(others) >= least_s > 0:
+        shown["other causes"] = others
+    longest_s = max(map(max, shown.values()), default=0.0)
     unit, unit_s = ("min", 60) if longest_s >= _MINUTES_FROM_S else ("s", 1)
-    return [
-        Bar(label, down_s / longest_s, f"{short_number(round(down_s / unit_s, 1))} {unit}")
-        for label, down_s in shown
-    ]
+    colours = [*map(choose_colour, range(len(years)))] if len(years) > 1 else [DOWN]
+    return {
+        label: [
+            Bar(down_s / longest_s, f"{short_number(round(down_s / unit_s, 1))} {unit}", colour)
+            for down_s, colour in zip(seconds, colours, strict=True)
+        ]
+        for label, seconds in shown.items()
+    }
 
 
 def _find_top(values: Sequence[Interval]) -> float:

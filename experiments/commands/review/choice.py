@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from functools import partial
+from itertools import product
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import format_mean
@@ -64,34 +64,72 @@ def _decide_with_fix(review: Review) -> Verdict | None:
     """Return the verdict on all rows of the table, unless the fix settles nothing."""
     if (best := find_best_with_fix(review)) is None:
         return None
-    years, long_s = _name_years(review), review.plan.long_split_brain_s
-    recommend = partial(recommend_by_year, long_split_brain_s=long_s, headline=HEADLINE)
-    wins = (advice := recommend(years)).decisive
+    years = _name_years(review)
+    wins = (advice := _recommend(review, years)).decisive
     rivals = [QUOTED.format(other) for other in review.designs if other != best]
     for row, suffix in ((best, ""), (best + FIXED, " with one fix")):
         name = QUOTED.format(row)
-        is_costly = any(
-            measure(review, years[name], m) - measure(review, year, m) > _MINOR.get(m, 0)
-            for other, year in years.items()
-            for m in wins.get((other, name), ())
-        )
+        is_costly = any(_has_major_lead(review, advice, other, name) for other in years)
         if not is_costly and all(wins[name, other] for other in rivals):
-            leads = {other: min(wins[name, other], key=_BY_WEIGHT.index) for other in rivals}
-            lines = [
-                ("Why", f"It has {m.less} than {other} ({_contrast(review, name, other, m)}).")
-                for other, m in leads.items()
-            ]
-            return Verdict(f"Take “{best}”{suffix}: {_describe_year(review, years[name])}", lines)
+            title = f"Take “{best}”{suffix}: {_describe_year(review, years[name])}"
+            return Verdict(title, _weigh(review, advice, name, rivals))
     # Compare like with like if possible: each design with the fix, where that applies.
     unfixed = {*map(QUOTED.format, list_fixed_designs(review))}
-    like = recommend({row: year for row, year in years.items() if row not in unfixed})
+    like = _recommend(review, {row: year for row, year in years.items() if row not in unfixed})
     offs = [each for each in (like, advice) if each.outcome == "trade-off"]
     return Verdict(f"A trade-off: {_describe_sides(review, offs[0])}", []) if offs else None
 
 
+def list_shown_fixes(review: Review) -> list[str]:
+    """Return the rows with the best fix, except rivals that it leaves behind the subject."""
+    if len(rows := [*estimate_fixed_designs(review)]) < 2:
+        return rows
+    advice, title = _recommend(review, _name_years(review)), choose_design(review).title
+    best = QUOTED.format(review.subject + FIXED)
+    return [
+        row
+        for row, name in zip(rows, map(QUOTED.format, rows), strict=True)
+        if not advice.decisive.get((best, name))
+        or _has_major_lead(review, advice, name, best)
+        or name in title
+    ]
+
+
+def _recommend(review: Review, years: dict[str, YearlyTotal]) -> Recommendation:
+    long_s = review.plan.long_split_brain_s
+    return recommend_by_year(years, long_split_brain_s=long_s, headline=HEADLINE)
+
+
+def _has_major_lead(review: Review, advice: Recommendation, name: str, other: str) -> bool:
+    years = _name_years(review)
+    return any(
+        measure(review, years[other], m) - measure(review, years[name], m) > _MINOR.get(m, 0)
+        for m in advice.decisive.get((name, other), ())
+    )
+
+
+def _weigh(
+    review: Review, advice: Recommendation, name: str, rivals: list[str]
+) -> list[tuple[str, str]]:
+    """Return the main advantage of a row over each rival, and then that of each rival."""
+    lines = []
+    for pair in (*product([name], rivals), *product(rivals, [name])):
+        if wins := advice.decisive[pair]:
+            metric = min(wins, key=_BY_WEIGHT.index)
+            figures = _contrast(review, *pair, metric)
+            if pair[0] == name:
+                lines.append(("Why", f"It has {metric.less} than {pair[1]} ({figures})."))
+            else:
+                lines.append(("The price", f"{pair[0]} has {metric.less} ({figures})."))
+    return lines
+
+
 def _describe_year(review: Review, year: YearlyTotal) -> str:
-    """Return the downtime and, unless it omits a finding, the split-brain risk."""
-    downtime = f"{format_mean(year, 'down_s')} of downtime a year"
+    """Return the downtime, lost writes if a design has many, and a risk that omits no finding."""
+    has_many = any(each.mean_of("writes_lost") > FEW_WRITES for each in review.annual.values())
+    lost = format_mean(year, "writes_lost") if year.mean_of("writes_lost") else "no"
+    downtime = f"{format_mean(year, 'down_s')} of downtime{f' and {lost} lost writes' * has_many}"
+    downtime += " a year"
     if find_unrated_split_brain(review):
         return downtime
     if risk := year.risk(long_s := review.plan.long_split_brain_s).estimate:

@@ -6,7 +6,8 @@ from collections.abc import Sequence
 from itertools import product
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.commands.review.fault_table import Cell
+from sengu.experiments.commands.compare.commits import describe_commit_latency
+from sengu.experiments.commands.review.fault_table import Cell, build_row
 from sengu.experiments.fmea.clauses import build_clause
 from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
 from sengu.experiments.fmea.counterparts import match_faults
@@ -32,7 +33,7 @@ def build_contrast(review: Review) -> tuple[list[list[Cell]], list[str]]:
 
     The cells are the fault, and its effect on each design.
     """
-    specs = {name: design.spec for name, design in review.designs.items()}
+    specs = review.specs
     outcomes = {name: design.outcomes for name, design in review.designs.items()}
     contrasts = contrast_designs(specs, outcomes)
     hosts = {host for spec in specs.values() for host in spec.hosts}
@@ -41,19 +42,27 @@ def build_contrast(review: Review) -> tuple[list[list[Cell]], list[str]]:
         return "host " * (fault.partition(" ")[0] in hosts) + fault
 
     rows = [
-        [
-            Cell(name_host(each.fault)),
-            *(_summarise(each.sides.get(QUOTED.format(name))) for name in specs),
-        ]
+        (each.fault, tuple(each.sides.get(QUOTED.format(name)) for name in specs))
         for each in contrasts
         if each.sides
     ]
     shown = [each.sides.get(QUOTED.format(review.subject)) for each in contrasts if each.sides]
     for finding, found, _ in list_avoided_findings(review):
         if not any(finding.outcome is outcome for outcome in shown):
-            fault = name_host(build_clause(finding.outcome.fault, specs[review.subject]).text)
-            rows.append([Cell(fault), *map(_summarise, found)])
-    return rows, [each.text for each in contrasts if not each.sides]
+            rows.append((build_clause(finding.outcome.fault, specs[review.subject]).text, found))
+    table, explained = [], set[int]()
+    for fault, found in rows:
+        cells = [*map(_summarise, found)]
+        for index, cell in enumerate(cells):
+            # Each design gets one cause, for a lasting harm that another design avoids.
+            is_avoided = not all(each.colour for each in cells)
+            if cell.note and is_avoided and index not in explained:
+                explained.add(index)
+            else:
+                cells[index] = cell._replace(note="")
+        table.append([Cell(name_host(fault)), *cells])
+    remarks = [each.text for each in contrasts if not each.sides]
+    return table, [*remarks, *describe_commit_latency(specs)]
 
 
 def list_avoided_findings(review: Review) -> list[AvoidedFinding]:
@@ -86,10 +95,10 @@ def _avoids(finding: Finding, outcome: FaultOutcome, own: Sequence[Finding]) -> 
 
 
 def _summarise(outcome: FaultOutcome | None) -> Cell:
-    """Return the harms of a fault in one cell."""
+    """Return the harms of a fault in one cell, with the cause of a lasting one."""
     if outcome is None:
         return Cell("does not apply")
-    row = fault_row(outcome)
+    row = build_row(outcome)
     harms = (
         row.worst.text and f"down {row.worst.text}" + f" ({row.affected_users})" * bool(row.share),
         not row.two_masters.is_brief and f"two masters {row.two_masters.text}",
@@ -97,4 +106,6 @@ def _summarise(outcome: FaultOutcome | None) -> Cell:
         row.unprotected and not row.is_lasting and "an operator must restore redundancy",
     )
     colour = "split" if not row.two_masters.is_brief else "" if row.worst.is_brief else "down"
-    return Cell("\n".join(harm for harm in harms if harm) or "no outage", colour)
+    cause = colour and outcome.cause_of("split brain" if colour == "split" else "outage")
+    text = "\n".join(harm for harm in harms if harm) or "no outage"
+    return Cell(text, colour, cause and f"Why: {cause}")

@@ -14,6 +14,7 @@ from sengu.experiments.commands.review.annual_figures import (
     measure,
 )
 from sengu.experiments.commands.review.best_fix import FIXED, list_fixed_designs
+from sengu.experiments.commands.review.choice import list_shown_fixes
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WORST_YEAR, WRITES_LOST
 from sengu.experiments.study.analysis.promise import format_exact_percent
@@ -35,9 +36,15 @@ class Row(NamedTuple):
 def build_rows(review: Review) -> list[Row]:
     """Return the rows, followed by those of the designs with the best fix."""
     points = [(*point, review.designs[point[0]].spec, y) for point, y in review.annual.items()]
+    shown = list_shown_fixes(review)
     for name, fixed in list_fixed_designs(review).items():
-        points += ((name + FIXED, under, fixed.spec, y) for under, y in fixed.annual.items())
-    return [Row(point[0], point[1], [*_list_cells(review, *point)]) for point in points]
+        if (row := name + FIXED) in shown:
+            points += ((row, under, fixed.spec, year) for under, year in fixed.annual.items())
+    rows = [Row(point[0], point[1], [*_list_cells(review, *point)]) for point in points]
+    if len({*(hosts := [len(list_paid_hosts(point[2])) for point in points])}) > 1:
+        for each, count in zip(rows, hosts, strict=True):
+            each.cells.append((count, HeadlineNumber("hosts", str(count))))
+    return rows
 
 
 def is_best(rows: list[Row], row: Row, column: int) -> bool:

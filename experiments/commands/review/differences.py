@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any, Final
 
+from sengu.experiments.figures.drawings.drawing import Drawing, draw
+from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.spec.resolved import resolved_tree
 
@@ -40,6 +42,15 @@ def describe_layout(design: DesignSpec) -> str:
     return f"{'; '.join(programs)}. Sites: {'; '.join(sites)}."
 
 
+def group_by_drawing(designs: Mapping[str, DesignSpec]) -> list[tuple[Drawing, list[str]]]:
+    """Return each distinct small drawing, with the names of the designs that have it."""
+    groups: dict[str, tuple[Drawing, list[str]]] = {}
+    for name, design in designs.items():
+        drawing = draw(design, small=True)
+        groups.setdefault(svg(drawing), (drawing, []))[1].append(name)
+    return [*groups.values()]
+
+
 def list_own_options(design: DesignSpec, others: Iterable[DesignSpec]) -> list[str]:
     """List the options in which a design differs from others of the same programs, if few."""
     options = {
@@ -49,7 +60,7 @@ def list_own_options(design: DesignSpec, others: Iterable[DesignSpec]) -> list[s
         for path, name, old, new in _find_changed_options(other, design)
         if len(path) > 1 and path[0] != "network" and not isinstance(old or new, list)
     }
-    return [*options] if len(options) <= MAX_OPTIONS else []
+    return sorted(options) if len(options) <= MAX_OPTIONS else []
 
 
 def list_differences(first: DesignSpec, other: DesignSpec) -> list[str]:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.clauses import build_clause
+from sengu.experiments.fmea.clauses import SLOW_RECOVERY_S, build_clause, hosts_of_masters
 from sengu.experiments.fmea.exposure import FaultRates
 from sengu.experiments.fmea.table import group_equal_outcomes
-from sengu.experiments.fmea.wording import fault_row
+from sengu.experiments.fmea.wording import FaultRow, fault_row
 from sengu.experiments.results.formatting import format_rate, short_number
 from sengu.experiments.spec.phrases import capitalise_first, join_words
 
@@ -22,29 +22,35 @@ MAX_TARGETS: Final = 3
 
 
 class Cell(NamedTuple):
-    """A cell's text, and its CSS class; either may be empty."""
+    """A cell's text, its CSS class, and a note below the text; each may be empty."""
 
     text: str
     colour: str = ""
+    note: str = ""
 
 
-def build_fault_rows(review: Review, name: str) -> Iterator[list[Cell]]:
-    """Yield a row for each group of harmful faults with equal effects.
+def build_fault_rows(review: Review, name: str, limit: int | None = None) -> Iterator[list[Cell]]:
+    """Yield a row for each group of harmful faults with equal effects, the most frequent first.
 
-    The faults of the printed findings come first, and then the worst. The cells are the fault, its
-    rate under the first profile, the outage, the split brain, the lost writes and the recovery.
+    A ``limit`` keeps the faults of the printed findings, the loss of a master or of its host or
+    site, and then the worst. The cells are the fault, its rate under the first profile, the
+    outage, the split brain, the lost writes and the recovery.
     """
     design, outcomes = review.designs[name][:2]
     rates = FaultRates(design, next(iter(review.profiles.values())))
     printed = {finding.outcome.fault for finding in review.findings if not finding.settings}
+    masters = hosts_of_masters(design)
+    usual = {f"down {target}" for host in masters for target in (host, design.hosts[host].site)}
 
     def rank(group: Sequence[FaultOutcome]) -> tuple[object, ...]:
-        is_printed = name == review.subject and any(each.fault in printed for each in group)
-        return is_printed, group[0].severity
+        faults = {each.fault for each in group}
+        is_crash = any(f.startswith("kill ") and f.partition("@")[2] in masters for f in faults)
+        return bool(faults & printed), is_crash or bool(faults & usual), group[0].severity
 
     groups = group_equal_outcomes(outcome for outcome in outcomes if not outcome.harmless)
-    for group in sorted(groups, key=rank, reverse=True):
-        row = fault_row(group[0])
+    groups = sorted(groups, key=rank, reverse=True)[:limit]
+    for group in sorted(groups, key=lambda group: -_sum_rates(group, rates)):
+        row = build_row(group[0])
         outage = row.downtime_cell + f" ({row.affected_users})" * bool(row.share_suffix)
         yield [
             Cell(_describe_group(group, design)),
@@ -59,11 +65,24 @@ def build_fault_rows(review: Review, name: str) -> Iterator[list[Cell]]:
         ]
 
 
+def build_row(outcome: FaultOutcome) -> FaultRow:
+    """Return a fault's row, without a restart of a few minutes after the repair."""
+    row = fault_row(outcome)
+    down, worst = (
+        each._replace(seconds=0.0) if each.seconds < SLOW_RECOVERY_S and not each.is_brief else each
+        for each in (row.down, row.worst)
+    )
+    return row._replace(down=down, worst=worst)
+
+
+def _sum_rates(group: Sequence[FaultOutcome], rates: FaultRates) -> float:
+    return sum(rates.frequency(outcome.fault).per_year for outcome in group)
+
+
 def _describe_rate(group: Sequence[FaultOutcome], rates: FaultRates) -> str:
-    frequencies = [rates.frequency(outcome.fault) for outcome in group]
-    if per_year := sum(frequency.per_year for frequency in frequencies):
+    if per_year := _sum_rates(group, rates):
         return format_rate(per_year)
-    if any(frequency.excludes_blips for frequency in frequencies):
+    if any(rates.frequency(outcome.fault).excludes_blips for outcome in group):
         return "only for seconds"
     return "see the appendix" if any(rates.covers(each.fault) for each in group) else "rate unknown"
 

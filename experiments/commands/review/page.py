@@ -21,7 +21,11 @@ from sengu.experiments.commands.review import (
     verdict,
 )
 from sengu.experiments.commands.review.contrast_table import build_contrast
-from sengu.experiments.commands.review.differences import describe_layout, list_own_options
+from sengu.experiments.commands.review.differences import (
+    describe_layout,
+    group_by_drawing,
+    list_own_options,
+)
 from sengu.experiments.commands.review.fault_table import build_fault_rows
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
@@ -46,6 +50,7 @@ _HELPERS: Final = {
     "list_own_options": list_own_options,
     "describe_layout": describe_layout,
     "draw": draw,
+    "group_by_drawing": group_by_drawing,
     "build_contrast": build_contrast,
     "build_fault_rows": build_fault_rows,
     "design_table": design_table,

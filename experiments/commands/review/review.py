@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from itertools import product
+from itertools import filterfalse, product
 from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Final, NamedTuple, TypeVar
 
 from sengu.experiments.api.designs import Design, get_display_title
 from sengu.experiments.api.progress import print_status
@@ -48,6 +48,9 @@ if TYPE_CHECKING:
 
 Key = TypeVar("Key")
 
+_NOTABLE_GAIN: Final = 0.1
+"""Heuristic: the share of the annual harm that the fix of a rare partition must remove."""
+
 
 class DesignReview(NamedTuple):
     """The single-fault results of one design, with findings ranked under the first profile."""
@@ -80,8 +83,8 @@ class Review:
         recommendations: the recommendation under each profile; empty for a single design.
         subject: the design whose findings are shown: see `find_best_with_fix`, `_choose_subject`.
         findings: the subject's top findings, with their fixes. A rare partition between clients
-            and the master comes last, because it affects every design with one master. A rare
-            outage without a fix is left to the appendix.
+            and the master comes last, because it affects every design with one master. Minor
+            outages are left to the appendix.
         scenes: the scenes before, during and after each of these findings.
         changed: the subject with each fix applied, by the fix's settings.
         also_fixed: the other designs to which the best fix applies unchanged, with that fix.
@@ -106,6 +109,11 @@ class Review:
     def profiles(self) -> dict[str, ProfileSpec]:
         """The profiles by name."""
         return _collect_profiles(self.plan)
+
+    @property
+    def specs(self) -> dict[str, DesignSpec]:
+        """The designs by name."""
+        return {name: design.spec for name, design in self.designs.items()}
 
     @property
     def summaries(self) -> list[DesignSummary]:
@@ -167,11 +175,22 @@ def _add_findings(review: Review, evaluator: FixEvaluator, execution: Execution)
         evaluator.reuse_baseline(review.annual[subject, plan.study.points[0].profile_name])
         findings = [*complete_findings(review.designs[subject].findings[:SHOWN], evaluator)]
         findings.sort(key=lambda f: (f.is_rare and f.is_client_partition, _is_unfixed_wait(f)))
-        findings[1:] = (f for f in findings[1:] if f.remedy or f.harm != "outage" or not f.is_rare)
+        findings[1:] = filterfalse(_is_minor, findings[1:])
         changed = _estimate_fixes(plan, evaluator, findings)
         scenes = [_record_key_scenes(finding, plan.designs[subject]) for finding in findings]
         review = replace(review, findings=findings, scenes=scenes, changed=changed)
         return replace(review, also_fixed=_fix_other_designs(review, evaluator.map_over))
+
+
+def _is_minor(finding: Finding) -> bool:
+    """Return whether a finding is a rare or brief outage without a fix that matters."""
+    if finding.harm != "outage":
+        return False
+    if not finding.remedy:
+        return finding.is_rare or not finding.is_lasting
+    effect = finding.remedy.annual
+    is_small = not effect or effect.net_gain_s < _NOTABLE_GAIN * effect.before.mean_of("trouble_s")
+    return is_small and finding.is_rare and finding.is_client_partition
 
 
 def _is_unfixed_wait(finding: Finding) -> bool:

@@ -5,16 +5,18 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.annual_table import format_mean
-from sengu.experiments.commands.review.annual_figures import (
-    list_effects,
-)
+from sengu.experiments.commands.review.annual_figures import list_effects
 from sengu.experiments.commands.review.best_fix import (
+    FIXED,
     BestFix,
     find_best_fix,
     find_compared_fix,
     find_downtime_fix,
+    list_fixed_designs,
 )
-from sengu.experiments.commands.review.choice import Verdict, choose_design
+from sengu.experiments.commands.review.choice import Verdict, choose_design, list_shown_fixes
+from sengu.experiments.fmea.changes import MANY_WRITES
+from sengu.experiments.fmea.contrast import QUOTED
 from sengu.experiments.fmea.verdict import MAX_NAMED
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import (
@@ -41,8 +43,10 @@ def build_verdict(review: Review) -> Verdict:
         return _judge_design(review)
     title, lines = choose_design(review)
     if fix := find_compared_fix(review):
-        change = f"{fix.remedy.change.text} (finding\xa0{fix.number})."
-        lines = [*lines, ("The fix", change), *_describe_other_fix(review)]
+        shown = list_shown_fixes(review)
+        behind = [QUOTED.format(n) for n in list_fixed_designs(review) if n + FIXED not in shown]
+        rivals = f" It would not put {join_words(behind, 'or')} ahead." if behind else ""
+        lines += [("The fix", _describe_fix(review, fix) + rivals), *_describe_other_fix(review)]
     return Verdict(title, lines)
 
 
@@ -78,7 +82,9 @@ def _judge_design(review: Review) -> Verdict:
         elif not year.mean_of("down_s"):
             title = "No simulated fault of this profile causes downtime"
         elif not _list_single_points(design):
-            title += slo
+            has_many = year.mean_of("writes_lost") >= MANY_WRITES
+            lost = f" and {format_mean(year, 'writes_lost')} lost writes" * has_many
+            title = title.replace(" a year", f"{lost} a year") + slo
     if hosts := _list_single_points(design):
         named = join_words(hosts) if len(hosts) <= MAX_NAMED else f"{len(hosts)} hosts"
         verb = "are single points" if len(hosts) > 1 else "is a single point"
@@ -105,8 +111,12 @@ def _list_single_points(design: DesignReview) -> list[str]:
 
 def _describe_fix(review: Review, fix: BestFix) -> str:
     effects = list_effects(fix.effect, review.plan.long_split_brain_s)
-    figures = "; ".join(f"{label} {old}\xa0→\xa0{new}" for label, old, new, _ in effects)
-    return f"{fix.remedy.change.text} (finding\xa0{fix.number}). Per year: {figures}."
+    figures = "; ".join(
+        f"{label} {old}\xa0→\xa0{new}{' (worse)' * is_worse}"
+        for label, old, new, is_worse in effects
+    )
+    cost = fix.remedy.cost and f" Cost: {fix.remedy.cost}."
+    return f"{fix.remedy.change.text} (finding\xa0{fix.number}). Per year: {figures}.{cost}"
 
 
 def _describe_other_fix(review: Review) -> list[tuple[str, str]]:

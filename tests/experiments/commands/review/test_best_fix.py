@@ -16,6 +16,7 @@ from sengu.experiments.annual.harm import coefficients_of
 from sengu.experiments.commands.review import contrast_table
 from sengu.experiments.commands.review.annual_figures import list_headline_numbers
 from sengu.experiments.commands.review.best_fix import find_best_fix
+from sengu.experiments.commands.review.choice import list_shown_fixes
 from sengu.experiments.commands.review.differences import is_same_change
 from sengu.experiments.commands.review.review import DesignReview
 from sengu.experiments.commands.review.verdict import build_verdict
@@ -43,7 +44,8 @@ def make_review(**fixes: YearlyTotal) -> Any:
         annual={(name, "any"): year for name, year in years.items()},
         recommendations={"any": recommend_by_year({f"“{k}”": v for k, v in years.items()})},
         findings=[
-            SimpleNamespace(harm="outage", remedy=SimpleNamespace(change=c)) for c in changes
+            SimpleNamespace(harm="outage", remedy=SimpleNamespace(change=c, cost="it is slow"))
+            for c in changes
         ],
         changed={name: SimpleNamespace(annual={"any": year}) for name, year in fixes.items()},
         also_fixed={},
@@ -53,7 +55,7 @@ def make_review(**fixes: YearlyTotal) -> Any:
 
 
 @pytest.mark.parametrize(("lost", "title"), [
-    (50, "Take “fast” with one fix: 1.7 min of downtime a year, and no split brain over 60 s"),
+    (50, "Take “fast” with one fix: 1.7 min of downtime and 50 lost writes a year, and no split"),
     (58, "Take “fast” with one fix"),
     (200, "A trade-off: “fast + fix” has less downtime (1.7 min against 5 min a year); “safe” has"),
 ])  # fmt: skip
@@ -61,7 +63,9 @@ def test_a_fix_decides_only_if_no_row_is_better(lost: int, title: str) -> None:
     """If this fails, the title would contradict the table below it."""
     verdict = build_verdict(make_review(Fence=make_year(100, lost)))
     assert verdict.title.startswith(title)
-    assert dict(verdict.lines)["The fix"] == "Fence (finding\xa01)."
+    assert dict(verdict.lines)["The fix"] == (
+        f"Fence (finding\xa01). Per year: lost writes 500\xa0→\xa0{lost}. Cost: it is slow."
+    )
 
 
 @pytest.mark.parametrize(("down_s", "title"), [
@@ -72,6 +76,20 @@ def test_a_fix_that_helps_the_rival_counts_for_it(down_s: int, title: str) -> No
     review = make_review(Fence=make_year(100, 50))
     review.also_fixed = {"safe": SimpleNamespace(annual={"any": make_year(down_s, 5)})}
     assert build_verdict(review).title.startswith(title)
+    assert list_shown_fixes(review) == ["fast + fix", "safe + fix"]
+
+
+def test_a_fix_that_leaves_a_rival_behind_adds_no_row_for_it() -> None:
+    """If this fails, the table would list every rejected design twice."""
+    review = make_review(Fence=make_year(100, 5))
+    review.also_fixed = {"safe": SimpleNamespace(annual={"any": make_year(300, 5)})}
+    assert list_shown_fixes(review) == ["fast + fix"]
+
+
+def test_the_verdict_states_what_a_rival_does_better() -> None:
+    """If this fails, the page would recommend a design without naming its price."""
+    lines = dict(build_verdict(make_review(Fence=make_year(100, 58))).lines)
+    assert lines["The price"] == "“safe” has fewer writes lost (50 against 58 a year)."
 
 
 def test_a_larger_gain_in_downtime_is_named_too() -> None:
@@ -129,7 +147,7 @@ def test_the_risk_names_a_split_brain_that_it_omits(frequency: str, remark: str)
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("few_trials")
-def test_the_table_has_each_design_with_the_best_fix(tmp_path: Path) -> None:
+def test_the_best_fix_is_tried_on_each_design(tmp_path: Path) -> None:
     """If this fails, the page would show the fix on one design, although it suits the other too."""
     first = sengu.design("sentinel-3-hosts").set("redis.foo.appendonly", False, name="first")
     other = first.set("sentinel.foo.down-after-milliseconds", "17s", name="other")
@@ -137,7 +155,7 @@ def test_the_table_has_each_design_with_the_best_fix(tmp_path: Path) -> None:
     crashes = sengu.profile({"title": "Crashes", "faults": {"crash": crash}})
     sengu.review([first, other], profiles=crashes, out=tmp_path / "page.html", workers=1)
     page = (tmp_path / "page.html").read_text(encoding="utf-8")
-    assert "<b>first + fix</b>" in page and "<b>other + fix</b>" in page
+    assert "<b>first + fix</b>" in page and "It would not put “other” ahead." in page
 
 
 @pytest.mark.usefixtures("few_trials")

@@ -32,13 +32,22 @@ def make_year(down_s: float, risk: float = 0.0, lost: float = 0.0) -> Any:
     )
 
 
-def test_the_curve_and_the_nines_are_where_their_axes_say() -> None:
-    """If this fails, a reader would take a wrong probability or error budget from the chart."""
+def test_the_curve_is_where_its_axes_say() -> None:
+    """If this fails, a reader would take a wrong probability from the chart."""
     chart = charts.plot_exceedance({"a": make_year(600)})
     assert chart is not None and chart.title == "A median year has 6.9 min; 1 in 20 has over 30 min"
     xs, ys = zip(*chart.series[0].lines[0], strict=True)
     assert np.interp(chart.x.locate(600), xs, ys) == pytest.approx(chart.y.locate(1 / np.e), abs=1)
-    assert [*chart.marks] == pytest.approx([chart.x.locate(s) for s in (315.6, 3156)], abs=0.2)
+
+
+def test_the_bars_of_each_design_add_up_to_its_downtime() -> None:
+    """If this fails, a cause that only one design has would be missing from the comparison."""
+    causes = [{f"cause-{n}": 20.0 - n for n in range(9)}, {"own": 40.0, "cause-8": 3.0}]
+    bars = charts.list_cause_bars([SimpleNamespace(downtime_by_cause=each) for each in causes])
+    assert [*bars][:2] == ["own", "cause 0"] and [*bars][-1] == "other causes"
+    totals = np.sum([[int(bar.text.split()[0]) for bar in group] for group in bars.values()], 0)
+    assert [*totals] == [144, 43]
+    assert charts.list_cause_bars([SimpleNamespace(downtime_by_cause={})]) == {}
 
 
 def test_designs_without_harm_have_no_charts() -> None:
