@@ -15,8 +15,7 @@ from sengu.experiments.fmea.wording import FaultRow, fault_row
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.wrapping import fill
 from sengu.experiments.spec.phrases import lowercase_first, pluralise
-from sengu.models.assembly.instructions import format_steps
-from sengu.models.base.instructions import Step
+from sengu.models.base.instructions import Step, format_steps
 from sengu.models.script.code import available_files, format_script_args
 
 if TYPE_CHECKING:

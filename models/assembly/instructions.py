@@ -6,9 +6,8 @@ that a simulated result relied on.
 
 from __future__ import annotations
 
-import textwrap
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby
 from pkgutil import resolve_name
 from typing import TYPE_CHECKING, Any, Final
@@ -20,13 +19,13 @@ from sengu.models.base.instructions import (
     Renderer,
     Step,
     Values,
+    load_renderer,
     phrase_in_words,
     read_duration,
 )
 from sengu.models.base.spec.quantities import file_key
 
 if TYPE_CHECKING:
-    from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.base.spec.base import StrictModel
     from sengu.models.base.system import PlacedProgram
@@ -50,8 +49,7 @@ NO_TEXT: Final = "sengu has no text for this change of"
 
 def find_renderer(block: str) -> Renderer:
     """Return the renderer of a block of a design, such as ``redis-cluster``."""
-    renderer: Renderer = resolve_name(f"sengu.models.{PACKAGES[block]}.instructions:RENDERER")
-    return renderer
+    return load_renderer(PACKAGES[block])
 
 
 def spell_option(path: Sequence[str], value: str) -> str:
@@ -87,30 +85,6 @@ def list_steps(before: DesignSpec, after: DesignSpec) -> tuple[Step, ...]:
         heading._replace(lines=tuple(line for step in same for line in step.lines))
         for heading, same in groupby(dict.fromkeys(steps), lambda step: step._replace(lines=()))
     )
-
-
-def list_commands(values: Values, deployment: Deployment | None) -> Iterator[Step]:
-    """Yield the steps that set values in running programs; the paths begin at the design."""
-    blocks: dict[Path, dict[Path, Any]] = {}
-    for path, value in values.items():
-        blocks.setdefault(path[:2], {})[path[2:]] = value
-    for (block, name), options in blocks.items():
-        renderer = find_renderer(block)
-        version = renderer.find_version(deployment) if deployment else ""
-        yield from renderer.commands(BlockChange(name, options, version, deployment=deployment))
-
-
-def format_steps(steps: Iterable[Step], columns: int = 0) -> list[str]:
-    """Format steps as lines below their comments, which are wrapped if ``columns`` is given."""
-    lines = []
-    for step in steps:
-        wrapped = [step.comment] * bool(step.text)
-        if columns and step.text:
-            wrapped = textwrap.wrap(
-                step.comment, columns - 2, break_long_words=False, break_on_hyphens=False
-            )
-        lines += [*(f"# {line}" for line in wrapped), *step.lines]
-    return lines
 
 
 def _find_manager(design: DesignSpec, block: str, name: str) -> Renderer:

@@ -10,7 +10,9 @@ from __future__ import annotations
 
 import json
 import re
+import textwrap
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from pkgutil import resolve_name
 from typing import TYPE_CHECKING, Any, ClassVar, Final, NamedTuple
 
 from sengu.sim.clock import NS_PER_S, parse_duration
@@ -274,3 +276,22 @@ def format_json(mapping: Mapping[str, Any]) -> tuple[str, ...]:
 def to_json_value(text: str) -> object:
     """Return a spelled value as a number or a Boolean if it is one."""
     return json.loads(text) if text.isdecimal() or text in ("true", "false") else text
+
+
+def load_renderer(package: str) -> Renderer:
+    """Return the renderer of a system's package."""
+    renderer: Renderer = resolve_name(f"sengu.models.{package}.instructions:RENDERER")
+    return renderer
+
+
+def format_steps(steps: Iterable[Step], columns: int = 0) -> list[str]:
+    """Format steps as lines below their comments, which are wrapped if ``columns`` is given."""
+    lines = []
+    for step in steps:
+        wrapped = [step.comment] * bool(step.text)
+        if columns and step.text:
+            wrapped = textwrap.wrap(
+                step.comment, columns - 2, break_long_words=False, break_on_hyphens=False
+            )
+        lines += [*(f"# {line}" for line in wrapped), *step.lines]
+    return lines

@@ -294,6 +294,6 @@ CONSUL_FILES: Final = ConfiguredProgram(
     add=_add,
     tuned=("interval", "timeout"),
     scripts=script_commands,
-    edits=_iter_edits,
+    edit_option=_iter_edits,
     written=_to_configs,
 )

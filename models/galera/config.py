@@ -252,7 +252,7 @@ GALERA_FILES: Final = ConfiguredProgram(
     locate=_locate,
     add=_add,
     tuned=("evs-suspect-timeout", "evs-keepalive-period"),
-    edits=_iter_edits,
+    edit_option=_iter_edits,
     written=_to_configs,
 )
 

@@ -179,6 +179,6 @@ GROUP_FILES: Final = ConfiguredProgram(
     locate=_locate,
     add=_add,
     tuned=("group-replication-member-expel-timeout",),
-    edits=_iter_edits,
+    edit_option=_iter_edits,
     written=_to_configs,
 )

@@ -358,7 +358,7 @@ HAPROXY_FILES: Final = ConfiguredProgram(
     in_container=_read_container,
     before=_server_lists,
     tuned=("inter", "fastinter", "downinter", "fall", "rise"),
-    edits=_iter_edits,
+    edit_option=_iter_edits,
     written=_to_configs,
     listens=_listen_addresses,
 )

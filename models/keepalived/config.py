@@ -339,5 +339,5 @@ KEEPALIVED_FILES: Final = ConfiguredProgram(
     before=_server_lists,
     written=_to_configs,
     tuned=("advert-int", "interval", "timeout", "fall", "rise", "weight"),
-    edits=_iter_edits,
+    edit_option=_iter_edits,
 )

@@ -283,5 +283,5 @@ REPLICATION_FILES: Final = ConfiguredProgram(
     locate=_locate,
     add=_add,
     tuned=("slave-net-timeout",),
-    edits=_iter_edits,
+    edit_option=_iter_edits,
 )

@@ -258,6 +258,6 @@ MYSQLFAILOVER_FILES: Final = ConfiguredProgram(
     store="mysql",
     listens=_listen_addresses,
     tuned=("interval", "ping", "timeout"),
-    edits=_iter_edits,
+    edit_option=_iter_edits,
     written=_to_configs,
 )

@@ -215,6 +215,6 @@ ORCHESTRATOR_FILES: Final = ConfiguredProgram(
     add=_add,
     before=_server_lists,
     tuned=("instance-poll-seconds",),
-    edits=_iter_edits,
+    edit_option=_iter_edits,
     written=_to_configs,
 )

@@ -195,7 +195,7 @@ PROXYSQL_FILES: Final = ConfiguredProgram(
     before=_server_lists,
     listens=_listen_addresses,
     tuned=tuple(INTERVALS.values()),
-    edits=_iter_edits,
+    edit_option=_iter_edits,
     known_options=KnownOptions("proxysql"),
 )
 

@@ -219,6 +219,6 @@ CLUSTER_NODES: Final = ConfiguredProgram(
     locate=_locate,
     add=_add,
     tuned=("cluster-node-timeout",),
-    edits=_iter_edits,
+    edit_option=_iter_edits,
     written=_to_configs,
 )

@@ -420,7 +420,7 @@ SENTINEL_FILES: Final = ConfiguredProgram(
     listens=_listen_addresses,
     groups=_iter_groups,
     tuned=TUNED,
-    edits=iter_edits,
+    edit_option=iter_edits,
     written=_to_configs,
     from_command=lambda container: command_line_options(container, sentinel=True),
 )

@@ -37,7 +37,7 @@ from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
 from sengu.experiments.fmea.survey import survey_with
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.study.analysis.assumed_rates import KINDS
-from sengu.models.assembly.instructions import format_steps
+from sengu.models.base.instructions import format_steps
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.board.state import BoardState

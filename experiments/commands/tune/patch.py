@@ -14,7 +14,6 @@ from typing import Final, NamedTuple
 
 from sengu.models.assembly.configs import programs as configured
 from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.instructions import find_renderer, format_steps, list_commands
 from sengu.models.base.files.edits import Edit, manual_edit
 from sengu.models.base.files.errors import redact_secrets
 from sengu.models.patroni.config import PATRONI_FILES
@@ -129,10 +128,8 @@ def find_timeout_edits(deployment: Deployment, path: Sequence[str], value: str) 
     program = PROGRAMS.get(path[0])
     if program is None or path[-1] not in program.tuned:
         return []
-    renderer, option = find_renderer(path[0]), tuple(path[-1:])
-    name = renderer.name(option, renderer.find_version(deployment))
     try:
-        edits = [*program.edits(deployment, path, name, renderer.value(option, value))]
+        edits = [*program.edits(deployment, path, value)]
     except ValueError:
         return []
     # Containers may share a file, and a line of my.cnf cannot go into a Compose file.
@@ -170,7 +167,9 @@ def commands(
     ``values`` maps key paths in the design to their new values.
     Comment lines say where to run the next command, or what has to be done by hand.
     """
-    yield from format_steps(list_commands(values, deployment))
+    for block in dict.fromkeys(path[0] for path in values):
+        if program := PROGRAMS.get(block):
+            yield from program.commands(values, deployment)
 
 
 def wrap_long_command(command: str) -> str:

@@ -15,6 +15,13 @@ from sengu.models.base.files.addresses import Address
 from sengu.models.base.files.formats.lines import read_lines
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.servers import Server
+from sengu.models.base.instructions import (
+    BlockChange,
+    Renderer,
+    Values,
+    format_steps,
+    load_renderer,
+)
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -84,8 +91,8 @@ class ConfiguredProgram:
         before: for a proxy or manager, yields each list of servers that it connects to. The second
             argument is the design key of the data store.
         tuned: the timeouts that ``sengu tune`` can write to its files.
-        edits: yields the file edits that set a path of the design, given the option's name and
-            value as its ``Renderer`` spells them.
+        edit_option: yields the file edits that set a path of the design, given the option's name
+            and value as its `renderer` spells them.
     """
 
     name: str
@@ -119,7 +126,30 @@ class ConfiguredProgram:
     groups: Callable[[Deployment], Iterator[Mapping[str, Address]]] = lambda deployment: iter(())
     before: Callable[[Deployment, str], Iterator[Iterable[Server]]] = lambda *asked: iter(())
     tuned: tuple[str, ...] = ()
-    edits: Callable[[Deployment, Sequence[str], str, str], Iterator[Edit]] = lambda *args: iter(())
+    edit_option: Callable[[Deployment, Sequence[str], str, str], Iterator[Edit]] | None = None
+
+    @property
+    def renderer(self) -> Renderer:
+        """The syntax of its options."""
+        return load_renderer(self.block.replace("-", "_"))
+
+    def edits(self, deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+        """Yield the file edits that set a path of the design to a value."""
+        if self.edit_option:
+            renderer, option = self.renderer, (path[-1],)
+            name = renderer.name(option, renderer.find_version(deployment))
+            yield from self.edit_option(deployment, path, name, renderer.value(option, value))
+
+    def commands(self, values: Values, deployment: Deployment | None) -> Iterator[str]:
+        """Yield the shell commands, with comments, that apply its own values at run time."""
+        by_name: dict[str, dict[tuple[str, ...], object]] = {}
+        for path, value in values.items():
+            if path[0] == self.block:
+                by_name.setdefault(path[1], {})[path[2:]] = value
+        for name, options in by_name.items():
+            version = self.renderer.find_version(deployment) if deployment else ""
+            change = BlockChange(name, options, version, deployment=deployment)
+            yield from format_steps(self.renderer.commands(change))
 
     # Kept for compatibility with 0.4.0; sengu itself uses the attributes above.
 

@@ -17,7 +17,8 @@ from sengu.experiments.fmea.findings import Remedy, build_finding, harms_of, ran
 from sengu.experiments.fmea.remedies import complete_findings
 from sengu.experiments.fmea.table import format_fix
 from sengu.experiments.fmea.verdict import design_verdict
-from sengu.models.assembly.instructions import format_steps, list_steps
+from sengu.models.assembly.instructions import list_steps
+from sengu.models.base.instructions import format_steps
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import HOST_CRASHES, survey, year_with
 

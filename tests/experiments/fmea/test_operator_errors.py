@@ -12,7 +12,8 @@ from sengu.experiments.fmea.findings import Remedy, build_finding, rank_findings
 from sengu.experiments.fmea.remedies import complete_findings, verify_cause
 from sengu.experiments.fmea.screening import propose_companions
 from sengu.experiments.fmea.verdict import design_verdict
-from sengu.models.assembly.instructions import format_steps, list_steps
+from sengu.models.assembly.instructions import list_steps
+from sengu.models.base.instructions import format_steps
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import HOST_CRASHES, survey, year_with
 

@@ -8,7 +8,8 @@ from sengu.experiments.fmea.candidates import candidate_fixes
 from sengu.experiments.spec.configs.drafts.build import draft_yaml
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import parse_configs
-from sengu.models.assembly.instructions import format_steps, list_steps
+from sengu.models.assembly.instructions import list_steps
+from sengu.models.base.instructions import format_steps
 from sengu.models.base.system import ProposedChange
 from tests.support.short_trials import downtime_s, parse_design, run_faults
 

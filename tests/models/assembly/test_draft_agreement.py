@@ -184,7 +184,7 @@ def test_equivalent_command_lines_give_one_design(tmp_path: Path, text: str) -> 
 def test_an_option_is_edited_where_and_as_it_is_written(tmp_path: Path) -> None:
     """If this fails, ``sengu tune`` would miss a short option on a continuation line."""
     (tmp_path / "start.sh").write_text(f"mysqlfailover {SERVERS} \\\n  -i 60\n")
-    (edit,) = MYSQLFAILOVER_FILES.edits(read_deployment([tmp_path]), ["interval"], "interval", "5")
+    (edit,) = MYSQLFAILOVER_FILES.edits(read_deployment([tmp_path]), ["interval"], "5s")
     assert (edit.mark.line, edit.change("  -i 60")) == (2, "  -i 5")
 
 

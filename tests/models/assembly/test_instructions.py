@@ -14,9 +14,9 @@ import pytest
 
 from sengu import Design
 from sengu.experiments.fmea.options import list_option_blocks
-from sengu.models.assembly.instructions import NO_TEXT, format_steps, list_steps, spell_option
+from sengu.models.assembly.instructions import NO_TEXT, list_steps, spell_option
 from sengu.models.assembly.systems import SYSTEMS
-from sengu.models.base.instructions import Step
+from sengu.models.base.instructions import Step, format_steps
 from sengu.models.base.system import ProposedChange
 from tests.support.paths import ROOT
 from tests.validation.fixes.kinds import (

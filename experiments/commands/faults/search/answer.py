@@ -20,7 +20,7 @@ from sengu.experiments.commands.faults.search.window import Window
 from sengu.experiments.fmea.evaluator import list_costs, summarise_costs
 from sengu.experiments.spec.completion import leaves
 from sengu.experiments.spec.phrases import join_words, pluralise
-from sengu.models.assembly.instructions import format_steps
+from sengu.models.base.instructions import format_steps
 from sengu.models.base.stores.cause import Cause
 
 if TYPE_CHECKING:
