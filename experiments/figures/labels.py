@@ -258,6 +258,12 @@ def apply_layout(ax: Axes) -> None:
     figure = ax.get_figure(root=True)
     if figure is not None and (layout := figure.get_layout_engine()) is not None:
         layout.execute(figure)
+        # The layout adds ticks to the caller's axes too, which must keep their own style.
+        for axis in (axis for each in figure.axes for axis in (each.xaxis, each.yaxis)):
+            parse_math = axis.majorTicks[0].label1.get_parse_math()
+            for tick in (*axis.majorTicks, *axis.minorTicks):
+                tick.label1.set_parse_math(parse_math)
+                tick.label2.set_parse_math(parse_math)
 
 
 MIN_HEIGHT_EMS = 17.0

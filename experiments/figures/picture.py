@@ -91,6 +91,9 @@ class PlotTarget:
         figure = self.ax.get_figure(root=True)
         if figure is not None and figure.get_layout_engine() is None:
             figure.set_layout_engine("constrained")
+        for other in figure.axes if figure else ():
+            for axis in (other.xaxis, other.yaxis):
+                axis.get_major_ticks(1)  # Create the first tick in the caller's style.
         with figure_style(em(self.ax)):
             self.ax.clear()
             _set_ticks(self.ax)

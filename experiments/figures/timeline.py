@@ -332,12 +332,11 @@ def harm_title(down_s: float, split_brain_s: float, writes_lost: float) -> str:
     A short split brain that loses no writes is omitted; it still appears in its lane.
     """
     is_harmful = split_brain_s > (0 if writes_lost >= 1 else LONG_SPLIT_BRAIN_S)
+    lost = short_number(writes_lost, 2 if writes_lost >= 10 else 1)
     harms = {
         f"users down for {format_elapsed(down_s)}": down_s > 0,
         f"split brain for {format_elapsed(split_brain_s)}": is_harmful,
-        f"{short_number(round(writes_lost))} write{'s' * (writes_lost >= 1.5)} lost": (
-            writes_lost >= 1
-        ),
+        f"{lost} write{'s' * (writes_lost >= 1.5)} lost": writes_lost >= 1,
     }
     return join_words([harm for harm, occurs in harms.items() if occurs]) or "no impact on users"
 

@@ -94,7 +94,7 @@ def plot_faults(
             for column, cell in enumerate(list_cells(group[0])):
                 _draw_cell(ax, row, column, cell)
         set_heading(ax, headline(outcomes, design))
-        set_footnote(ax, _footnote(len(groups) - len(drawn)))
+        set_footnote(ax, _footnote(drawn, len(groups) - len(drawn)))
         if grow:
             ensure_height(ax, ROW_EMS * len(drawn), exactly=True)
     return ax
@@ -146,9 +146,8 @@ def _label(group: Sequence[FaultOutcome]) -> str:
     return name if fits else f"{group[0].fault} and {len(group) - 1} more"
 
 
-def _footnote(left_out: int) -> str:
-    note = (
-        "Each row shows the worst of several trials. Unprotected: until an operator acts, the "
-        "system may not survive another failure."
-    )
+def _footnote(drawn: Sequence[Sequence[FaultOutcome]], left_out: int) -> str:
+    note = "Each row shows the worst of several trials."
+    if any(cell.text == "unprotected" for group in drawn for cell in list_cells(group[0])):
+        note += " Unprotected: until an operator acts, the system may not survive another failure."
     return f"{note} {left_out} less harmful rows are omitted." if left_out else note

@@ -45,6 +45,7 @@ from sengu.experiments.results.statistics.interval import INCIDENT
 from sengu.experiments.results.summary import DesignSummary, summarise_stored
 from sengu.experiments.results.summary_table import render_summary, to_json
 from sengu.experiments.results.tables import Tables
+from sengu.experiments.results.wording import STAGES, cause_label
 from sengu.experiments.study.analysis.assumed_rates import describe_study_rates
 from sengu.experiments.study.analysis.loads import read_balances, render_balances
 from sengu.experiments.study.analysis.periods import (
@@ -175,11 +176,14 @@ class Results(AnnualResults):
     def breakdown(self, by: str = "cause") -> pd.DataFrame:
         """Return the printed downtime by "cause", or by "stage" of the outage.
 
-        Columns: design, profile, cause or stage, downtime_min_per_year, and swept parameters.
+        Columns: design, profile, cause or stage, its printed label, downtime_min_per_year, and
+        swept parameters.
         """
         parts = self._stored.figures.split_downtime(read_choice("by", by, ("cause", "stage")))
         designs = [*dict.fromkeys(summary.design for summary in self._stored.figures.summaries)]
-        return add_swept_columns(parts[["design", "profile", by, "downtime_min_per_year"]], designs)
+        labels = parts[by].map(cause_label if by == "cause" else lambda key: STAGES.get(key, key))
+        columns = ["design", "profile", by, "label", "downtime_min_per_year"]
+        return add_swept_columns(parts.assign(label=labels)[columns], designs)
 
     @cached_property
     def tables(self) -> Tables:

@@ -15,6 +15,7 @@ from matplotlib.figure import Figure
 
 import sengu
 from sengu.experiments.results.formatting import format_minutes
+from sengu.experiments.results.wording import STAGES
 from tests.support.few_trials import one_trial_each
 from tests.support.paths import ROOT
 
@@ -150,6 +151,26 @@ def test_differences_have_only_their_own_bounds(sweep: Any) -> None:
     assert comparison.figure(ax=ax).figure is ax.figure
     (line,) = (line for line in ax.lines if line.get_gid() == f"{row['design']}/interval")
     assert [*line.get_xdata()] == [row["difference_low"], row["difference_high"]]  # type: ignore[misc]
+
+
+@pytest.mark.parametrize("is_drawn_first", [False, True])
+def test_a_figure_leaves_other_axes_alone(sweep: Any, is_drawn_first: bool) -> None:
+    """If this fails, the user's logarithmic axis would show TeX source as its tick labels."""
+    figure = Figure(figsize=(14, 5), layout="constrained")
+    own, ax = figure.subplots(1, 2)
+    steps = [lambda: own.loglog([0.01, 1e4], [1, 3]), lambda: sweep.figure("ccdf", ax=ax)]
+    for step in steps[:: -1 if is_drawn_first else 1]:
+        step()
+    figure.draw_without_rendering()
+    labels = [*own.get_xticklabels(), *own.get_yticklabels(which="both")]
+    assert len(labels) > 10 and all(label.get_parse_math() for label in labels)
+    assert not ax.get_xticklabels()[0].get_parse_math()
+
+
+def test_a_breakdown_has_the_printed_labels(sweep: Any) -> None:
+    """If this fails, a user's chart would show keys that no manual explains."""
+    labels = sweep.breakdown("stage").set_index("stage")["label"]
+    assert labels.to_dict().items() <= STAGES.items() and len(labels) > 0
 
 
 def test_drawn_years_give_the_printed_figures_and_an_annual_slo(sweep: Any) -> None:
