@@ -104,7 +104,7 @@ def describe_effect(outcome: FaultOutcome, harm: HarmKind) -> str:
     if harm == "lost writes" and outcome.reason_of(harm).kind == "empty-restart":
         return "all data is lost"
     if harm == "lost writes":
-        return "an acknowledged write is lost" if row.writes_lost == 1 else f"up to {lost}"
+        return "one acknowledged write is lost" if row.writes_lost == 1 else f"up to {lost}"
     if harm == "outage":
         return describe_outage(outcome)
     stores = f" of {join_words(row.two_masters_of)}" if row.two_masters_of else ""

@@ -96,7 +96,9 @@ class OptionBlock(NamedTuple):
             if is_default and (overridden or isinstance(value, bool | str)):
                 return ""
             if value is None:
-                return key  # Its default depends on the version.
+                # A block is absent; the default of any other option depends on the version.
+                is_block = any(hasattr(kind, "model_fields") for kind in get_args(field.annotation))
+                return "no " * is_block + key
             if isinstance(value, int | str):
                 parent = f"{self.path.rpartition('.')[2]}." * (key in ("min", "max"))
                 return f"{parent}{key}: {self._format(name)}"

@@ -39,6 +39,7 @@ LASTING: Final = ("after repair", "by a person")
 OTHER_VALUES: Final = ("0", "1", "2", "5", "yes", "no", "1s", "4s", "20s", "infinite")
 STRUCTURED_VALUES: Final = {
     "watchdog": ("{mode: required, device: /dev/watchdog}",),
+    "readiness-check": ("{interval: 2s}",),
     "track-script": ("{haproxy: {of: lb}}",),
 }
 """The values to try for a setting that a cause mentions, to check that the setting matters."""
