@@ -10,6 +10,7 @@ from sengu.experiments.api.annual_table import describe_method, format_rate_rang
 from sengu.experiments.fmea.changes import MANY_WRITES
 from sengu.experiments.fmea.clauses import describe_effect, describe_fault
 from sengu.experiments.fmea.exposure import FaultRates
+from sengu.experiments.fmea.findings import FEW_WRITES
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.formatting import (
     format_percent,
@@ -108,14 +109,22 @@ def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
                 describe_escalation(year),
             )
             yield from (("Service life", note) for note in notes if note)
-    for point in review.plan.study.points[:1] if review.plan.slo else ():
-        names = list_targets(point.design)
-        if text := describe_unmodelled_faults(point.design, point.profile, names):
-            yield "Not modelled", f"{capitalise_first(text.removesuffix(' (not modelled)'))}."
+    yield from (("Not modelled", text) for text in _list_unmodelled(review))
     yield from (("Safeguards", text) for text in review.designs[review.subject].safeguards)
     yield from _list_load_caveats(review)
     if any(0 < summary.years < FEW_YEARS - 0.5 for summary in review.summaries):
         yield "Small sample", "The appendix and any SLO are based on few simulated years."
+
+
+def _list_unmodelled(review: Review) -> Iterator[str]:
+    """Yield the effects that the figures omit, with the designs if not all are affected."""
+    profile, affected = next(iter(review.profiles.values())), dict[str, list[str]]()
+    for name, design in review.specs.items():
+        if text := describe_unmodelled_faults(design, profile, list_targets(design)):
+            affected.setdefault(text.removesuffix(" (not modelled)"), []).append(f"“{name}”")
+    for text, names in affected.items():
+        scope = f"in {join_words(names)}, " * (len(names) < len(review.designs))
+        yield f"{capitalise_first(scope + text)}."
 
 
 def _list_load_caveats(review: Review) -> Iterator[tuple[str, str]]:
@@ -134,7 +143,8 @@ def _list_load_caveats(review: Review) -> Iterator[tuple[str, str]]:
     if any(finding.outcome is worst for finding in review.findings):
         return
     has_planned = any(profile.planned for profile in review.profiles.values())
-    if worst and worst.writes_lost >= MANY_WRITES and not has_planned:
+    counted = review.annual[review.subject, next(iter(review.profiles))].mean_of("writes_lost")
+    if worst and worst.writes_lost >= min(MANY_WRITES, FEW_WRITES + counted) and not has_planned:
         example = f"when {describe_fault(worst, design)}, {describe_effect(worst, 'lost writes')}"
         yield "Not counted", f"Faults without a rate. The costliest: {example}."
 

@@ -44,6 +44,9 @@ _BY_WEIGHT: Final = (DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST, WORST_YEAR, SPLIT_
 _CLOSE: Final = 3
 """Heuristic: a design is a close rival with less than this multiple of downtime and split brain."""
 
+_NOTABLE_RATIO: Final = 1.25
+"""Heuristic: an advantage that is not significant needs this ratio to make a trade-off."""
+
 _MINOR: Final = {DOWNTIME: 0.5, WORST_YEAR: 0.5, WRITES_LOST: FEW_WRITES}
 """Heuristic: among rows with a fix, a disadvantage up to this many minutes or writes is minor."""
 
@@ -53,6 +56,15 @@ class Verdict(NamedTuple):
 
     title: str
     lines: list[tuple[str, str]]
+
+
+class _Side(NamedTuple):
+    """A design's advantage over another; unless it is decisive, it is only possible."""
+
+    name: str
+    other: str
+    metric: Metric
+    is_decisive: bool
 
 
 def choose_design(review: Review) -> Verdict:
@@ -76,8 +88,10 @@ def _decide_with_fix(review: Review) -> Verdict | None:
     # Compare like with like if possible: each design with the fix, where that applies.
     unfixed = {*map(QUOTED.format, list_fixed_designs(review))}
     like = _recommend(review, {row: year for row, year in years.items() if row not in unfixed})
-    offs = [each for each in (like, advice) if each.outcome == "trade-off"]
-    return Verdict(f"A trade-off: {_describe_sides(review, offs[0])}", []) if offs else None
+    offs = (each for each in (like, advice) if each.outcome == "trade-off")
+    sides = next((_choose_sides(review, each) for each in offs), [])
+    is_clear = len(sides) > 1 and all(side.is_decisive for side in sides)
+    return Verdict(_describe_sides(review, sides), []) if is_clear else None
 
 
 def list_shown_fixes(review: Review) -> list[str]:
@@ -160,9 +174,8 @@ def _compare_designs(review: Review) -> Verdict:
         title = f"Take {name}"
     elif is_trade_off and len(recommendations) == 1:
         defeats = [("Ruled out", _describe_defeat(review, name)) for name in beaten]
-        return Verdict(
-            f"A trade-off: {_describe_sides(review, *recommendations.values())}", defeats
-        )
+        sides = _choose_sides(review, *recommendations.values())
+        return Verdict(_describe_sides(review, sides), defeats)
     elif 0 < len(beaten) < len(names):
         title = f"Rule out {join_words(beaten)}; no other design is clearly best"
     elif is_trade_off:
@@ -178,31 +191,40 @@ def _compare_designs(review: Review) -> Verdict:
     return Verdict(title, lines)
 
 
-def _describe_sides(review: Review, advice: Recommendation) -> str:
-    """Name the two sides of a trade-off, each with its figure and that of the other side."""
+def _choose_sides(review: Review, advice: Recommendation) -> list[_Side]:
+    """Return the weightiest advantage in a trade-off, and the weightiest against its holder."""
     years = _name_years(review)
-    beaten = [name for name in years if advice.list_dominating(name)]
+    beaten = {name for name in years if advice.list_dominating(name)}
 
-    def rank(side: tuple[str, str, Metric]) -> tuple[bool, int, float, float]:
-        name, other, metric = side
-        own, others = (measure(review, years[each], metric) for each in (name, other))
-        return metric not in advice.decisive[name, other], _BY_WEIGHT.index(metric), own, -others
+    def rank(side: _Side) -> tuple[bool, int, float, float]:
+        own, others = (measure(review, years[each], side.metric) for each in side[:2])
+        return not side.is_decisive, _BY_WEIGHT.index(side.metric), own, -others
 
-    def describe(name: str, other: str, metric: Metric) -> str:
-        verb = "has" if metric in advice.decisive[name, other] else "may have"
-        return f"{name} {verb} {metric.less} ({_contrast(review, name, other, metric)})"
-
-    sides = [
-        (*pair, metric)
+    every = [
+        _Side(*pair, metric, metric in wins)
         for pair, wins in advice.decisive.items()
         for metric in (*wins, *advice.possible.get(pair, ()))
-        if pair[0] not in beaten and pair[1] not in beaten
-    ] or [(*pair, metric) for pair, wins in advice.decisive.items() for metric in wins]
-    leader, _, metric = first = min(sides, key=rank)
-    second = min((side for side in sides if side[1] == leader), key=rank, default=None)
-    if second and (leader, second[0], metric) in sides:
-        first = leader, second[0], metric
-    return "; ".join(describe(*side) for side in (first, second) if side)
+    ]
+    sides = [side for side in every if beaten.isdisjoint(side[:2])] or every
+    first = min(sides, key=rank)
+    second = min((side for side in sides if side.other == first.name), key=rank, default=None)
+    if second and (direct := first._replace(other=second.name)) in sides:
+        first = direct
+    return [first, second] if second else [first]
+
+
+def _describe_sides(review: Review, sides: list[_Side]) -> str:
+    """Name the sides of a trade-off, each with both figures, unless one is small and uncertain."""
+    years, (first, *_), last = _name_years(review), sides, sides[-1]
+    texts = [
+        f"{name} {'has' if is_decisive else 'may have'} {metric.less} "
+        f"({_contrast(review, name, other, metric)})"
+        for name, other, metric, is_decisive in sides
+    ]
+    own, others = (measure(review, years[each], last.metric) for each in last[:2])
+    if first.is_decisive and not last.is_decisive and others < _NOTABLE_RATIO * own:
+        return f"Probably take {first.name}: it{texts[0].removeprefix(first.name)}"
+    return f"A trade-off: {'; '.join(texts)}"
 
 
 def _describe_defeat(review: Review, name: str) -> str:

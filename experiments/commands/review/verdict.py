@@ -17,6 +17,7 @@ from sengu.experiments.commands.review.best_fix import (
 from sengu.experiments.commands.review.choice import Verdict, choose_design, list_shown_fixes
 from sengu.experiments.fmea.changes import MANY_WRITES
 from sengu.experiments.fmea.contrast import QUOTED
+from sengu.experiments.fmea.evaluator import list_costs
 from sengu.experiments.fmea.verdict import MAX_NAMED
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import (
@@ -46,7 +47,8 @@ def build_verdict(review: Review) -> Verdict:
         shown = list_shown_fixes(review)
         behind = [QUOTED.format(n) for n in list_fixed_designs(review) if n + FIXED not in shown]
         rivals = f" It would not put {join_words(behind, 'or')} ahead." if behind else ""
-        lines += [("The fix", _describe_fix(review, fix) + rivals), *_describe_other_fix(review)]
+        text = _describe_fix(review, fix, with_figures=False) + rivals
+        lines += [("The fix", text), *_describe_other_fix(review)]
     return Verdict(title, lines)
 
 
@@ -109,14 +111,15 @@ def _list_single_points(design: DesignReview) -> list[str]:
     return [host for host in design.spec.hosts if f"down {host}" in lasting]
 
 
-def _describe_fix(review: Review, fix: BestFix) -> str:
+def _describe_fix(review: Review, fix: BestFix, *, with_figures: bool = True) -> str:
     effects = list_effects(fix.effect, review.plan.long_split_brain_s)
     figures = "; ".join(
         f"{label} {old}\xa0→\xa0{new}{' (worse)' * is_worse}"
         for label, old, new, is_worse in effects
     )
-    cost = fix.remedy.cost and f" Cost: {fix.remedy.cost}."
-    return f"{fix.remedy.change.text} (finding\xa0{fix.number}). Per year: {figures}.{cost}"
+    costs = "; ".join(list_costs(fix.remedy.change, fix.remedy.regressions[:1]))
+    text = f"{fix.remedy.change.text} (finding\xa0{fix.number})."
+    return text + f" Per year: {figures}." * with_figures + f" Cost: {costs}." * bool(costs)
 
 
 def _describe_other_fix(review: Review) -> list[tuple[str, str]]:

@@ -22,7 +22,9 @@ from sengu.experiments.commands.review.review import DesignReview
 from sengu.experiments.commands.review.verdict import build_verdict
 from sengu.experiments.fmea.counterparts import MatchedFault
 from sengu.experiments.fmea.wording import NO_HARM
-from sengu.experiments.study.analysis.recommendation import recommend_by_year
+from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
+from sengu.experiments.study.analysis.recommendation import Recommendation, recommend_by_year
+from sengu.models.base.system import ProposedChange
 
 
 def make_year(down_s: float, lost: float) -> YearlyTotal:
@@ -37,17 +39,17 @@ def make_year(down_s: float, lost: float) -> YearlyTotal:
 def make_review(**fixes: YearlyTotal) -> Any:
     """Return a trade-off between a fast and a safe design, with these fixes of the fast one."""
     years = {"fast": make_year(100, 500), "safe": make_year(300, 50)}
-    changes = (SimpleNamespace(text=name, settings=name) for name in fixes)
+    changes = (ProposedChange(name, (name,), price="it is slow") for name in fixes)
     return SimpleNamespace(
         subject="fast",
         designs=years,
         annual={(name, "any"): year for name, year in years.items()},
         recommendations={"any": recommend_by_year({f"“{k}”": v for k, v in years.items()})},
         findings=[
-            SimpleNamespace(harm="outage", remedy=SimpleNamespace(change=c, cost="it is slow"))
+            SimpleNamespace(harm="outage", remedy=SimpleNamespace(change=c, regressions=()))
             for c in changes
         ],
-        changed={name: SimpleNamespace(annual={"any": year}) for name, year in fixes.items()},
+        changed={(name,): SimpleNamespace(annual={"any": year}) for name, year in fixes.items()},
         also_fixed={},
         results=SimpleNamespace(decisions=()),
         plan=SimpleNamespace(long_split_brain_s=60),
@@ -63,9 +65,7 @@ def test_a_fix_decides_only_if_no_row_is_better(lost: int, title: str) -> None:
     """If this fails, the title would contradict the table below it."""
     verdict = build_verdict(make_review(Fence=make_year(100, lost)))
     assert verdict.title.startswith(title)
-    assert dict(verdict.lines)["The fix"] == (
-        f"Fence (finding\xa01). Per year: lost writes 500\xa0→\xa0{lost}. Cost: it is slow."
-    )
+    assert dict(verdict.lines)["The fix"] == "Fence (finding\xa01). Cost: it is slow."
 
 
 @pytest.mark.parametrize(("down_s", "title"), [
@@ -92,11 +92,24 @@ def test_the_verdict_states_what_a_rival_does_better() -> None:
     assert lines["The price"] == "“safe” has fewer writes lost (50 against 58 a year)."
 
 
+@pytest.mark.parametrize(("lost", "title"), [
+    (450, "Probably take “fast”: it has less downtime (1.7 min against 5 min a year)"),
+    (50, "A trade-off: “fast” has less downtime (1.7 min against 5 min a year); “safe” may have"),
+])  # fmt: skip
+def test_a_small_uncertain_difference_is_no_trade_off(lost: int, title: str) -> None:
+    """If this fails, a title would set a clear lead against what may be noise."""
+    review, pair = make_review(), ("“fast”", "“safe”")
+    review.annual["safe", "any"] = make_year(300, lost)
+    decisive, possible = {pair: (DOWNTIME,), pair[::-1]: ()}, {pair[::-1]: (WRITES_LOST,)}
+    review.recommendations["any"] = Recommendation("", "trade-off", "", {}, (), decisive, possible)
+    assert build_verdict(review).title.startswith(title)
+
+
 def test_a_larger_gain_in_downtime_is_named_too() -> None:
     """If this fails, the summary would omit the fix that removes most of the downtime."""
     review = make_review(Fence=make_year(100, 0), Probe=make_year(40, 500))
     review.annual["fast", "any"] = make_year(100, 500_000)
-    review.changed["Probe"].annual["any"] = make_year(40, 500_000)
+    review.changed["Probe",].annual["any"] = make_year(40, 500_000)
     assert dict(build_verdict(review).lines)["For downtime"].startswith("Probe (finding")
 
 
