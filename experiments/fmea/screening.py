@@ -122,10 +122,17 @@ def list_moves(
     costs = {
         cost.fault: cost
         for cost in list_regressions(finding, evaluator, change)
-        if cost.harm == finding.harm and build_clause(cost.fault, changed).template == kind
+        if build_clause(cost.fault, changed).template == kind
     }
-    after = evaluator.replay(scenario, costs)
-    return tuple(costs[name] for name in after if not is_reduced(before, after[name], finding.harm))
+    # A regression names only its worst harm, which may come on top of the finding's.
+    others = [name for name, cost in costs.items() if cost.harm != finding.harm]
+    earlier = evaluator.replay(Scenario((), finding.placement), others)
+    return tuple(
+        costs[name]
+        for name, after in evaluator.replay(scenario, costs).items()
+        if not is_reduced(before, after, finding.harm)
+        and (name not in earlier or is_reduced(after, earlier[name], finding.harm))
+    )
 
 
 def select_helpful(

@@ -12,6 +12,7 @@ from sengu.experiments.fmea.contrast import contrast_designs
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario
 from sengu.experiments.fmea.findings import NO_RATE, build_finding, rank_findings
 from sengu.experiments.fmea.remedies import complete_findings
+from sengu.experiments.fmea.screening import list_moves
 from sengu.experiments.fmea.table import format_finding, format_fix
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.base.stores.cause import Cause
@@ -79,6 +80,23 @@ def test_moving_a_weakness_is_no_fix():
     finding = complete(PATRONI, "down pg2")
     assert finding.remedy is None
     assert "only moves the weakness elsewhere. Cost: when host " in finding.advice
+
+
+def test_a_move_is_recognised_behind_a_worse_harm():
+    """Moving the majority to the other room would be advised, as its loss is a split brain."""
+    design = parse_design("""
+hosts: {db1: a, db2: a, db3: b, app1: a, app2: b}
+group-replication: {db: [db1, db2, db3]}
+mysql-router: {db: [app1, app2]}
+applications: {web: {instances: [app1, app2], stores: [db]}}
+""")
+    outcomes = survey(design, "down a", "down b")
+    finding = build_finding(outcomes[0], design.spec, "outage")
+    move = ProposedChange("Move db1", ("hosts.db1.site=b",))
+    evaluator = FixEvaluator(design, map, profile=HOST_CRASHES)
+    assert [(cost.fault, cost.harm) for cost in list_moves(finding, evaluator, move)] == [
+        ("down b", "split brain")
+    ]
 
 
 @pytest.mark.slow
