@@ -17,6 +17,7 @@ from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.clauses import describe_fault
 from sengu.experiments.fmea.exposure import FaultRates
+from sengu.experiments.fmea.findings import FEW_WRITES
 from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.results.formatting import format_percent, format_rate, format_seconds
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, WORST_YEAR, Metric
@@ -34,7 +35,7 @@ if TYPE_CHECKING:
     from sengu.models.base.system import ProposedChange
 
 _FAR_MORE: Final = 3
-"""Heuristic: a finding names a second fault if that is this many times as frequent."""
+"""Heuristic: a finding remarks on two rates if one is this many times the other."""
 
 
 class HeadlineNumber(NamedTuple):
@@ -72,7 +73,7 @@ def list_headline_numbers(review: Review, year: YearlyTotal) -> list[HeadlineNum
         remark = f"two masters for {format_mean(year, 'split_brain_s')} a year"
         if risks.estimate and (written_s := year.mean_of("split_written_s")) < split_s / 2:
             used = f"both used for {format_seconds(written_s)}"
-            remark += f", {used if written_s >= 1 else 'but only one in use'}"
+            remark += f", {used if written_s >= 1 else 'but never both in use'}"
         risk = risk._replace(remark=remark)
     elif unrated := find_unrated_split_brain(review):
         risk = risk._replace(remark=f"excludes finding {unrated}, which has no rate")
@@ -83,6 +84,11 @@ def find_unrated_split_brain(review: Review) -> int | None:
     """Return the number of the first finding of a split brain that no annual figure includes."""
     numbered = enumerate(review.findings, 1)
     return next((n for n, f in numbered if f.harm == "split brain" and not f.frequency), None)
+
+
+def loses_many_writes(review: Review) -> bool:
+    """Return whether any design loses more than a few writes a year."""
+    return any(year.mean_of("writes_lost") > FEW_WRITES for year in review.annual.values())
 
 
 def measure(review: Review, year: YearlyTotal, metric: Metric) -> float:
@@ -185,6 +191,10 @@ def describe_frequency(review: Review, finding: Finding) -> str:
         is_covered = any(rates.covers(each.fault) for each in (finding.outcome, *finding.others))
         return "" if is_covered else "unknown, so the annual figures omit this fault."
     text, shares = f"{finding.frequency}.", review.annual[review.subject, profile].placements
+    risk = review.annual[review.subject, profile].risk(review.plan.long_split_brain_s).estimate
+    is_overstated = 0 < risk < min(1.0, finding.per_year) / _FAR_MORE
+    if finding.harm == "split brain" and finding.is_lasting and is_overstated:
+        text += " With real repair and response times, most cause no long split brain."
     if finding.placement != INITIAL:
         share = format_percent(round(finding.placement.share_in(design, shares), 2))
         moved = f" Failovers leave {finding.placement.host} as the master for {share} of the time."

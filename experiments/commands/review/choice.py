@@ -9,6 +9,7 @@ from sengu.experiments.api.annual_table import format_mean
 from sengu.experiments.commands.review.annual_figures import (
     find_unrated_split_brain,
     format_risk,
+    loses_many_writes,
     measure,
 )
 from sengu.experiments.commands.review.best_fix import (
@@ -30,7 +31,7 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
-from sengu.experiments.spec.phrases import capitalise_first, join_words
+from sengu.experiments.spec.phrases import capitalise_first, join_words, lowercase_first
 from sengu.experiments.study.analysis.recommendation import HEADLINE, recommend_by_year
 
 if TYPE_CHECKING:
@@ -140,8 +141,8 @@ def _weigh(
 
 def _describe_year(review: Review, year: YearlyTotal) -> str:
     """Return the downtime, lost writes if a design has many, and a risk that omits no finding."""
-    has_many = any(each.mean_of("writes_lost") > FEW_WRITES for each in review.annual.values())
-    lost = format_mean(year, "writes_lost") if year.mean_of("writes_lost") else "no"
+    has_many, count = loses_many_writes(review), year.mean_of("writes_lost")
+    lost = format_mean(year, "writes_lost") if count > FEW_WRITES else "few" if count else "no"
     downtime = f"{format_mean(year, 'down_s')} of downtime{f' and {lost} lost writes' * has_many}"
     downtime += " a year"
     if find_unrated_split_brain(review):
@@ -248,14 +249,14 @@ def _recommend_design(review: Review, name: str) -> Verdict | None:
     avoided, years = list_avoided_findings(review), _name_years(review)
     avoided.sort(key=lambda each: each.finding.harm != "lost writes")
     lines = [
-        ("Not counted", f"{each.finding.title} Not so in {join_words(each.rivals)}.")
+        ("Not in these figures", f"{each.finding.title} Not so in {join_words(each.rivals)}.")
         for each in avoided
     ]
     for finding, _, rivals in avoided:
         for rival in rivals:
             if years[rival].in_trouble_s < _CLOSE * years[name].in_trouble_s:
-                harm = "a split brain" if finding.harm == "split brain" else "a loss of writes"
-                cost = f"{rival} avoids {harm} of unknown frequency"
+                harm = "a split brain" if finding.harm == "split brain" else "lost writes"
+                cost = f"{rival} avoids {harm} {lowercase_first(finding.when)}"
                 return Verdict(f"A trade-off: {name} has {lead}; {cost}", lines)
     return Verdict(f"Take {name}: it has {lead}", lines)
 

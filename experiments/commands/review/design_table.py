@@ -11,6 +11,7 @@ from sengu.experiments.commands.review.annual_figures import (
     HeadlineNumber,
     build_number,
     list_headline_numbers,
+    loses_many_writes,
     measure,
 )
 from sengu.experiments.commands.review.best_fix import FIXED, list_fixed_designs
@@ -71,7 +72,8 @@ def _list_cells(
     else:
         yield math.inf, HeadlineNumber(label, "-")
     yield measure(review, year, SPLIT_BRAIN_RISK), risk
-    yield measure(review, year, WRITES_LOST), lost
+    # A few writes are far within every interval, so no design is marked as the best.
+    yield measure(review, year, WRITES_LOST) if loses_many_writes(review) else math.inf, lost
     if review.plan.slo:
         label = f"misses the {format_exact_percent(review.plan.slo.share)} SLO"
         cell = math.inf, HeadlineNumber(label, "-", "not checked")

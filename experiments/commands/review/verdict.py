@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.annual_table import format_mean
 from sengu.experiments.commands.review.annual_figures import list_effects
@@ -34,8 +34,8 @@ if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import DesignReview, Review
     from sengu.experiments.study.analysis.promise import Promise
 
-_NOTABLE_RISK, _HIGH_RISK = 0.01, 0.05
-"""Heuristic: the split-brain risks from which the title names them, without and with an SLO."""
+_NOTABLE_RISK: Final = 0.01
+"""Heuristic: the split-brain risk from which the title names it."""
 
 
 def build_verdict(review: Review) -> Verdict:
@@ -46,7 +46,7 @@ def build_verdict(review: Review) -> Verdict:
     if fix := find_compared_fix(review):
         shown = list_shown_fixes(review)
         behind = [QUOTED.format(n) for n in list_fixed_designs(review) if n + FIXED not in shown]
-        rivals = f" It would not put {join_words(behind, 'or')} ahead." if behind else ""
+        rivals = f" It does not close the gap for {join_words(behind, 'or')}." if behind else ""
         text = _describe_fix(review, fix, with_figures=False) + rivals
         lines += [("The fix", text), *_describe_other_fix(review)]
     return Verdict(title, lines)
@@ -79,8 +79,8 @@ def _judge_design(review: Review) -> Verdict:
         title = f"On average {format_mean(year, 'down_s')} of downtime a year"
         risk = year.risk(review.plan.long_split_brain_s).estimate
         slo = "".join(map(_name_slo_verdict, review.results.slo_results))
-        if risk >= (_HIGH_RISK if slo else _NOTABLE_RISK):
-            title += f", and a split brain {format_odds(risk, 'year')}"
+        if risk >= (_NOTABLE_RISK):
+            title += f", and a split brain {format_odds(risk, 'year')}{slo}"
         elif not year.mean_of("down_s"):
             title = "No simulated fault of this profile causes downtime"
         elif not _list_single_points(design):
@@ -101,8 +101,8 @@ def _judge_design(review: Review) -> Verdict:
 
 
 def _name_slo_verdict(slo: Promise) -> str:
-    verb = {"yes": "met", "no": "not met"}.get(slo.answer)
-    return f"; the SLO of {format_exact_percent(slo.share)} is {verb}" if verb else ""
+    verb = {"yes": "met", "no": "not met"}.get(slo.answer, "undecided")
+    return f"; the SLO of {format_exact_percent(slo.share)} is {verb}"
 
 
 def _list_single_points(design: DesignReview) -> list[str]:

@@ -168,12 +168,12 @@ def test_the_best_fix_is_tried_on_each_design(tmp_path: Path) -> None:
     crashes = sengu.profile({"title": "Crashes", "faults": {"crash": crash}})
     sengu.review([first, other], profiles=crashes, out=tmp_path / "page.html", workers=1)
     page = (tmp_path / "page.html").read_text(encoding="utf-8")
-    assert "<b>first + fix</b>" in page and "It would not put “other” ahead." in page
+    assert "<b>first + fix</b>" in page and "It does not close the gap for “other”." in page
 
 
 @pytest.mark.usefixtures("few_trials")
 @pytest.mark.parametrize(("pauses", "title"), [
-    ("10d", "A trade-off: “fast” has less downtime .*; “safe” avoids a loss of writes of unknown"),
+    ("10d", "A trade-off: “fast” has less downtime .*; “safe” avoids lost writes when "),
     ("1y", "Take “fast”: it has less downtime"),
 ])  # fmt: skip
 def test_a_harm_without_a_rate_is_weighed(pauses: str, title: str, tmp_path: Path) -> None:
