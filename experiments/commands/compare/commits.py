@@ -23,13 +23,13 @@ def describe_commit_latency(designs: Mapping[str, DesignSpec]) -> Iterator[str]:
     A design is mentioned only if it commits synchronously and another design does not. Also yield
     a caveat for each design that uses Patroni's non-strict synchronous mode.
     """
-    optional_waits = {name: _find_optional_waits_ns(design) for name, design in designs.items()}
+    optional_waits = [*map(_find_optional_waits_ns, designs.values())]
     for name, design in designs.items():
         latencies_ns = [
             latency_ns
-            for other, paths in optional_waits.items()
+            for paths in optional_waits
             for path, latency_ns in paths.items()
-            if path not in optional_waits[name] and path.split(".")[1] in design.stores
+            if _commits_synchronously(design, path.split(".")[1])
         ]
         if latencies_ns:
             latency = f"{short_number(max(latencies_ns) / NS_PER_S * 1000)} ms"
@@ -42,6 +42,18 @@ def describe_commit_latency(designs: Mapping[str, DesignSpec]) -> Iterator[str]:
                     "that only one server has; synchronous-mode-strict prevents that."
                 )
                 break
+
+
+def _commits_synchronously(design: DesignSpec, store: str) -> bool:
+    """Return whether a commit in a data store waits for another server."""
+    patroni, mysql = design.patroni.get(store), design.mysql.get(store)
+    cluster = design.cloudnative_pg.get(store)
+    return bool(
+        (patroni and patroni.synchronous_mode)
+        or (mysql and mysql.semi_sync != "off")
+        or (cluster and cluster.synchronous)
+        or store in {*design.galera, *design.group_replication}
+    )
 
 
 def _find_optional_waits_ns(design: DesignSpec) -> dict[str, int]:
