@@ -379,7 +379,7 @@ def _explain_inherent(finding: Finding) -> str:
     if finding.is_client_partition:
         return "only one side of a partition can accept writes"
     if outcome.unserved.hosts == (outcome.fault.partition("@")[2],):
-        return "an instance depends on the programs on its own host"
+        return "without a readiness check, an instance depends on the programs on its own host"
     return "the failover manager has no check for this fault" * (kinds == {"undetected"})
 
 

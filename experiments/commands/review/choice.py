@@ -92,7 +92,7 @@ def _decide_with_fix(review: Review) -> Verdict | None:
     offs = (each for each in (like, advice) if each.outcome == "trade-off")
     sides = next((_choose_sides(review, each) for each in offs), [])
     is_clear = len(sides) > 1 and all(side.is_decisive for side in sides)
-    return Verdict(_describe_sides(review, sides), []) if is_clear else None
+    return _describe_sides(review, sides) if is_clear else None
 
 
 def list_shown_fixes(review: Review) -> list[str]:
@@ -142,7 +142,7 @@ def _weigh(
 def _describe_year(review: Review, year: YearlyTotal) -> str:
     """Return the downtime, lost writes if a design has many, and a risk that omits no finding."""
     has_many, count = loses_many_writes(review), year.mean_of("writes_lost")
-    lost = format_mean(year, "writes_lost") if count > FEW_WRITES else "few" if count else "no"
+    lost = format_mean(year, "writes_lost") if count > FEW_WRITES else "hardly any"
     downtime = f"{format_mean(year, 'down_s')} of downtime{f' and {lost} lost writes' * has_many}"
     downtime += " a year"
     if find_unrated_split_brain(review):
@@ -175,8 +175,8 @@ def _compare_designs(review: Review) -> Verdict:
         title = f"Take {name}"
     elif is_trade_off and len(recommendations) == 1:
         defeats = [("Ruled out", _describe_defeat(review, name)) for name in beaten]
-        sides = _choose_sides(review, *recommendations.values())
-        return Verdict(_describe_sides(review, sides), defeats)
+        title, lines = _describe_sides(review, _choose_sides(review, *recommendations.values()))
+        return Verdict(title, lines + defeats)
     elif 0 < len(beaten) < len(names):
         title = f"Rule out {join_words(beaten)}; no other design is clearly best"
     elif is_trade_off:
@@ -214,7 +214,7 @@ def _choose_sides(review: Review, advice: Recommendation) -> list[_Side]:
     return [first, second] if second else [first]
 
 
-def _describe_sides(review: Review, sides: list[_Side]) -> str:
+def _describe_sides(review: Review, sides: list[_Side]) -> Verdict:
     """Name the sides of a trade-off, each with both figures, unless one is small and uncertain."""
     years, (first, *_), last = _name_years(review), sides, sides[-1]
     texts = [
@@ -224,8 +224,9 @@ def _describe_sides(review: Review, sides: list[_Side]) -> str:
     ]
     own, others = (measure(review, years[each], last.metric) for each in last[:2])
     if first.is_decisive and not last.is_decisive and others < _NOTABLE_RATIO * own:
-        return f"Probably take {first.name}: it{texts[0].removeprefix(first.name)}"
-    return f"A trade-off: {'; '.join(texts)}"
+        title = f"Probably take {first.name}: it{texts[0].removeprefix(first.name)}"
+        return Verdict(title, [("The doubt", f"{texts[-1]}; the difference is not significant.")])
+    return Verdict(f"A trade-off: {'; '.join(texts)}", [])
 
 
 def _describe_defeat(review: Review, name: str) -> str:

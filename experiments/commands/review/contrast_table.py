@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from itertools import product
+from collections.abc import Iterator, Sequence
+from itertools import islice, product
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.commands.compare.commits import describe_commit_latency
@@ -12,6 +12,7 @@ from sengu.experiments.fmea.clauses import build_clause
 from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
 from sengu.experiments.fmea.counterparts import match_faults
 from sengu.experiments.fmea.findings import Finding
+from sengu.experiments.fmea.screening import is_reduced
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import short_number
 
@@ -46,10 +47,12 @@ def build_contrast(review: Review) -> tuple[list[list[Cell]], list[str]]:
         for each in contrasts
         if each.sides
     ]
-    shown = [each.sides.get(QUOTED.format(review.subject)) for each in contrasts if each.sides]
-    for finding, found, _ in list_avoided_findings(review):
-        if not any(finding.outcome is outcome for outcome in shown):
-            rows.append((build_clause(finding.outcome.fault, specs[review.subject]).text, found))
+    avoided = (
+        (review.subject, each.finding, each.outcomes) for each in list_avoided_findings(review)
+    )
+    for name, finding, found in (*_list_costliest(review), *avoided):
+        if not any(finding.outcome is outcome for _, shown in rows for outcome in shown):
+            rows.append((build_clause(finding.outcome.fault, specs[name]).text, found))
     table, explained = [], set[int]()
     for fault, found in rows:
         cells = [*map(_summarise, found)]
@@ -63,6 +66,21 @@ def build_contrast(review: Review) -> tuple[list[list[Cell]], list[str]]:
         table.append([Cell(name_host(fault)), *cells])
     remarks = [each.text for each in contrasts if not each.sides]
     return table, [*remarks, *describe_commit_latency(specs)]
+
+
+def _list_costliest(
+    review: Review,
+) -> Iterator[tuple[str, Finding, tuple[FaultOutcome | None, ...]]]:
+    """Yield each design's first finding that has a rate, and far less harm in another design."""
+    rows = match_faults([design[:2] for design in review.designs.values()])
+    for index, (name, design) in enumerate(review.designs.items()):
+        differing = (
+            (name, finding, row.found)
+            for finding, row in product(design.findings, rows)
+            if finding.per_year and finding.outcome is row.found[index]
+            if any(each and is_reduced(finding.outcome, each, finding.harm) for each in row.found)
+        )
+        yield from islice(differing, 1)
 
 
 def list_avoided_findings(review: Review) -> list[AvoidedFinding]:
