@@ -51,7 +51,7 @@ def describe_gain(harm: str, weighted_s: float) -> str:
     """
     amount = formatter_for(harm)(weighted_s / _WEIGHTS_S[harm])
     noun = "of " * harm.endswith("_s") + HEADLINE[harm]
-    return f"It saves up to about {amount} {noun} a year on these faults."
+    return f"It saves up to {amount} {noun} a year on these faults."
 
 
 class AnnualEffect(NamedTuple):

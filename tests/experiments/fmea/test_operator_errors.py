@@ -124,7 +124,7 @@ def test_automatic_failover_is_offered_with_its_companions() -> None:
     evaluator = FixEvaluator(NO_RECOVERY, map, outcomes, profile=EVIDENCE)
     (finding,) = complete_findings(rank_findings(NO_RECOVERY.spec, EVIDENCE, outcomes), evaluator)
     assert finding.remedy.change.text.startswith("Enable automatic failover of db in Orchestrator,")
-    assert "It saves up to about" in finding.advice or "downtime falls" in finding.advice
+    assert "It saves up to" in finding.advice or "downtime falls" in finding.advice
 
 
 @pytest.mark.parametrize(
@@ -202,7 +202,7 @@ def test_a_new_host_shows_its_gain() -> None:
     same = AnnualEffect(year_with(down_s=6000), year_with(down_s=6000))
     remedy = Remedy(ProposedChange("Add a host", ()), "all is well", annual=same)
     text = remedy._replace(gain=describe_gain("down_s", 70)).text
-    assert text.endswith("It saves up to about 70 s of downtime a year on these faults.")
+    assert text.endswith("It saves up to 70 s of downtime a year on these faults.")
 
 
 @pytest.mark.parametrize("fault", ["down b", "isolate b"])
