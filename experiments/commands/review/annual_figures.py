@@ -73,7 +73,7 @@ def list_headline_numbers(review: Review, year: YearlyTotal) -> list[HeadlineNum
         remark = f"two masters for {format_mean(year, 'split_brain_s')} a year"
         if risks.estimate and (written_s := year.mean_of("split_written_s")) < split_s / 2:
             used = f"both used for {format_seconds(written_s)}"
-            remark += f", {used if written_s >= 1 else 'but never both in use'}"
+            remark += f", {used if written_s >= 1 else 'both used for under 1 s'}"
         risk = risk._replace(remark=remark)
     elif unrated := find_unrated_split_brain(review):
         risk = risk._replace(remark=f"excludes finding {unrated}, which has no rate")

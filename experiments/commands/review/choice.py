@@ -197,9 +197,10 @@ def _choose_sides(review: Review, advice: Recommendation) -> list[_Side]:
     years = _name_years(review)
     beaten = {name for name in years if advice.list_dominating(name)}
 
-    def rank(side: _Side) -> tuple[bool, int, float, float]:
+    def rank(side: _Side) -> tuple[bool, bool, int, float, float]:
         own, others = (measure(review, years[each], side.metric) for each in side[:2])
-        return not side.is_decisive, _BY_WEIGHT.index(side.metric), own, -others
+        weight = _BY_WEIGHT.index(side.metric)
+        return not side.is_decisive, _is_slight(review, side), weight, own, -others
 
     every = [
         _Side(*pair, metric, metric in wins)
@@ -214,16 +215,21 @@ def _choose_sides(review: Review, advice: Recommendation) -> list[_Side]:
     return [first, second] if second else [first]
 
 
+def _is_slight(review: Review, side: _Side) -> bool:
+    """Return whether an advantage is both small and not significant."""
+    own, others = (measure(review, _name_years(review)[each], side.metric) for each in side[:2])
+    return not side.is_decisive and others < _NOTABLE_RATIO * own
+
+
 def _describe_sides(review: Review, sides: list[_Side]) -> Verdict:
     """Name the sides of a trade-off, each with both figures, unless one is small and uncertain."""
-    years, (first, *_), last = _name_years(review), sides, sides[-1]
+    first, has_one_rival = sides[0], len(review.designs) - len(_list_beaten(review)) == 2
     texts = [
         f"{name} {'has' if is_decisive else 'may have'} {metric.less} "
         f"({_contrast(review, name, other, metric)})"
         for name, other, metric, is_decisive in sides
     ]
-    own, others = (measure(review, years[each], last.metric) for each in last[:2])
-    if first.is_decisive and not last.is_decisive and others < _NOTABLE_RATIO * own:
+    if has_one_rival and first.is_decisive and _is_slight(review, sides[-1]):
         title = f"Probably take {first.name}: it{texts[0].removeprefix(first.name)}"
         return Verdict(title, [("The doubt", f"{texts[-1]}; the difference is not significant.")])
     return Verdict(f"A trade-off: {'; '.join(texts)}", [])

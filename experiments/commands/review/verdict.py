@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from sengu.experiments.api.annual_table import format_mean
 from sengu.experiments.commands.review.annual_figures import list_effects
@@ -34,8 +34,8 @@ if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import DesignReview, Review
     from sengu.experiments.study.analysis.promise import Promise
 
-_NOTABLE_RISK: Final = 0.01
-"""Heuristic: the split-brain risk from which the title names it."""
+_NOTABLE_RISK, _HIGH_RISK = 0.01, 0.05
+"""Heuristic: the split-brain risks from which the title names them, without and with an SLO."""
 
 
 def build_verdict(review: Review) -> Verdict:
@@ -79,8 +79,8 @@ def _judge_design(review: Review) -> Verdict:
         title = f"On average {format_mean(year, 'down_s')} of downtime a year"
         risk = year.risk(review.plan.long_split_brain_s).estimate
         slo = "".join(map(_name_slo_verdict, review.results.slo_results))
-        if risk >= (_NOTABLE_RISK):
-            title += f", and a split brain {format_odds(risk, 'year')}{slo}"
+        if risk >= (_HIGH_RISK if slo else _NOTABLE_RISK):
+            title += f", and a split brain {format_odds(risk, 'year')}"
         elif not year.mean_of("down_s"):
             title = "No simulated fault of this profile causes downtime"
         elif not _list_single_points(design):

@@ -131,7 +131,7 @@ def test_every_picture_has_alt_text(text: str) -> None:
     drawings = [attrs for tag, attrs in elements if tag == "svg" and attrs.get("role") == "img"]
     assert len(images) >= 3, "causes, stages, an incident"
     assert all(len(attrs["alt"]) > 20 for attrs in images)
-    assert len(drawings) == 1 + 2 + 2, "a chart; each design as a sketch, and in full"
+    assert len(drawings) == 1 + 1 + 2, "a chart, the sketch that both share, and each in full"
     assert all(attrs["aria-label"] for attrs in drawings)
 
 
@@ -141,7 +141,7 @@ def test_several_designs_get_a_recommendation(text: str) -> None:
     assert re.match(r"Take “|A trade-off: “.* against |The simulation does not", title)
     front = extract_main_text(text)
     assert front.count("downtime a year in a bad year (1 in 20) split-brain risk lost writes") == 1
-    assert "deck-redis 5 hosts · move-sentinels: yes" in front
+    assert "deck-redis move-sentinels: yes deck-redis-never-moved move-sentinels: no" in front
     assert any(attrs.get("class") == "best" for _, attrs in read(text).elements)
     assert "Downtime against split-brain risk" in front and "Annual downtime by cause" in front
     assert "Where the designs differ" in front and "What breaks in “deck-redis" in front
@@ -224,12 +224,12 @@ applications: {web: [a, b]}
         r"The monthly SLO of 99.99 % .* is missed in \d+ months? in \d+",
         front,
     )
-    assert "99.99 %" in " ".join(read(text).words("svg").split())
+    assert "99.99" not in read(text).words("svg"), "a monthly SLO has no place on an annual axis"
     assert "whole simulated" not in text
     assert "Design: Redis and application instances on a and b; Sentinel on a, b and c." in front
     assert "Sites: a at east; b and c at west." in front
     assert "Write rate: 100 a second" in front
-    assert re.search(r"Best fix: .* 1 split brain When east and west are partitioned", front)
+    assert re.search(r"Best fix: .* 1\. split brain When east and west are partitioned", front)
     assert re.search(r"Not counted: .*when redis on a is restarted", front)
     assert "east and west are partitioned once in 4 years" in front
     assert re.search(r"Why: Sentinel.* promote.* Fix: \w.* Then .* Cost: \w", front)
