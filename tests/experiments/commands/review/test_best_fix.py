@@ -57,7 +57,8 @@ def make_review(**fixes: YearlyTotal) -> Any:
 
 
 @pytest.mark.parametrize(("lost", "title"), [
-    (50, "Take “fast” with one fix: 1.7 min of downtime and 50 lost writes a year, and no split"),
+    (50, "Take “fast” with one fix: 1.7 min of downtime and 50 lost writes a year, and no split"
+         " brain over 60 s"),
     (58, "Take “fast” with one fix"),
     (200, "A trade-off: “fast + fix” has less downtime (1.7 min against 5 min a year); “safe” has"),
 ])  # fmt: skip
