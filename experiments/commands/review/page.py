@@ -33,7 +33,6 @@ from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.fmea.table import finding_command
 from sengu.experiments.results.formatting import format_odds, format_seconds
 from sengu.experiments.results.wrapping import keep_units_attached
-from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.version import program_version, source_digest
 
 if TYPE_CHECKING:
@@ -59,7 +58,6 @@ _HELPERS: Final = {
     "describe_assumptions": describe_assumptions,
     "finding_command": finding_command,
     "paid_hosts": list_paid_hosts,
-    "pluralise": pluralise,
     "quote": shlex.quote,
 }
 """The modules and functions that the templates call."""
