@@ -35,6 +35,9 @@ MIN_YEARS: Final = 5
 SAVED_YEARS: Final = 10
 """The whole years that are saved for ``sengu incidents``: one service life."""
 
+_WIDTH: Final = 80
+"""The answer fits on one screen of a terminal of this width."""
+
 _INTRODUCTION: Final = "Redis in two regions: the master in east, a replica in west, 3 Sentinels."
 
 _Years = Annotated[
@@ -118,24 +121,25 @@ def _print_answer(
     summaries: list[DesignSummary], finding: Finding, fix: Remedy, file: Path
 ) -> None:
     """Print the figures without and with the fix, the cause, the fix and the next commands."""
-    from sengu.experiments.results.metrics import SPLIT_BRAIN
+    from sengu.experiments.api.display import Verbatim
+    from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
     from sengu.experiments.study.analysis.metric_table import render_metrics
-    from sengu.experiments.study.analysis.recommendation import HEADLINE
 
-    metrics = [metric for metric in HEADLINE if metric != SPLIT_BRAIN]
+    metrics = DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
+    title = f"With the failure rates of {PROFILE}"
     names = ["", *(summary.design for summary in summaries)]
     out, arguments = file.parent, f"{quote(str(file))} --profile {PROFILE}"
     show(
         [
-            render_metrics(summaries, metrics, f"under {PROFILE}", names),
+            render_metrics(summaries, metrics, title, names, max_width=_WIDTH),
             f"Why it fails: {finding.title} {finding.cause}",
             "",
             f"The fix: {fix.text}",
             "",
-            f"{out / 'incident.png'} shows that fault, and {out / 'downtime.png'} the bad years.",
-            "Next, edit the design, and run:",
-            f"  sengu {arguments}          # all findings",
-            f"  sengu review {arguments}   # a page to share",
-            f"  sengu incidents {quote(str(out))}",
+            f"In {out}, incident.png shows that fault, and downtime.png the bad years.",
+            "Next, see all findings, write a page to share, or list the worst incidents:",
+            Verbatim(f"  sengu {arguments}"),
+            Verbatim(f"  sengu review {arguments}"),
+            Verbatim(f"  sengu incidents {quote(str(out))}"),
         ]
     )

@@ -34,6 +34,7 @@ def render_metrics(
     note: str = "",
     mark: Callable[[DesignSummary, Metric], str] = lambda summary, metric: "",
     complete: bool = False,
+    max_width: int = _WIDTH,
 ) -> Table:
     """Return the table. Unless ``complete``, it omits the metrics that are zero in every row.
 
@@ -45,6 +46,7 @@ def render_metrics(
         note: a sentence for the caption.
         mark: returns the text that follows an estimate.
         complete: show every column and every interval.
+        max_width: intervals are wrapped until the table has at most this many characters a line.
     """
     unseen = [m for m in metrics[1:] if not complete and not any(_is_seen(s, m) for s in summaries)]
     columns = [metric for metric in metrics if metric not in unseen]
@@ -55,7 +57,7 @@ def render_metrics(
             [_cell(point, metric, mark(point, metric), width, has_intervals) for metric in columns]
             for point in summaries
         ]
-        if _total_width([names, *zip(headings, *rows, strict=True)]) <= _WIDTH:
+        if _total_width([names, *zip(headings, *rows, strict=True)]) <= max_width:
             break
     caption = [
         "In brackets: 95 % CI." * has_intervals,

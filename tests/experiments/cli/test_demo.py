@@ -22,11 +22,12 @@ def test_the_demo_fits_one_screen(
 ) -> None:
     """If this fails, the answer would scroll away, or a suggested command would be refused."""
     monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("COLUMNS", "80")
     assert main(["demo", "--workers", "1"]) == 0
     printed = capsys.readouterr().out
     assert re.search(r"(?s)split-brain risk.*original.*fixed.*Why it fails: .*The fix: ", printed)
     assert "on these faults" not in " ".join(printed.split()), "the table has the annual gain"
-    assert len(printed.splitlines()) <= 30
+    assert len(printed.splitlines()) <= 30 and max(map(len, printed.splitlines())) <= 80
     assert {"downtime.png", "incident.png", "demo-design.yaml"} <= {
         p.name for p in demo.OUT.iterdir()
     }
