@@ -33,7 +33,7 @@ from sengu.experiments.results.statistics.unknown_rates import (
 )
 from sengu.experiments.results.summary import DesignSummary, Point
 from sengu.experiments.results.wording import CAUSES
-from sengu.experiments.spec.phrases import capitalise_first
+from sengu.experiments.spec.phrases import capitalise_first, pluralise
 from sengu.experiments.study.analysis.periods import (
     HARMS,
     NOT_STORED,
@@ -237,7 +237,7 @@ class Promise(NamedTuple):
             return f"more years would not settle it; measure your own rate of {self.to_count}"
         if self.years_needed is None:
             return "the share is too close to that limit for more years to settle it"
-        return f"that takes about {self.years_needed:,} years"
+        return f"that takes about {pluralise(self.years_needed, 'year')}"
 
 
 def format_exact_percent(share: float) -> str:
