@@ -18,7 +18,7 @@ from sengu.experiments.fmea.remedies import complete_findings
 from sengu.experiments.fmea.table import format_fix
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.assembly.instructions import list_steps
-from sengu.models.base.instructions import format_steps
+from sengu.models.base.instructions import Step, format_steps
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import HOST_CRASHES, survey, year_with
 
@@ -187,6 +187,19 @@ def test_a_change_is_not_both_rejected_and_prescribed():
     rejected = finding._replace(rejected=remedy._replace(objection="negligible"))
     assert format_fix(fixed, [rejected])[0].startswith("   Optional: Check readiness")
     assert format_fix(rejected, [fixed]) == ["   Optional: As for 1. Then users wait 9 s."]
+
+
+def test_a_fix_that_extends_an_earlier_one_refers_to_it():
+    """The lines of the earlier fix would be printed, and applied, twice."""
+    finding = build_finding(survey(GALERA, "down g1")[0], GALERA.spec, "outage")
+    first, second = Step("the first step"), Step("the second step")
+    earlier, later = (
+        finding._replace(remedy=Remedy(ProposedChange(text, (text,)), "all is well", steps=steps))
+        for text, steps in {"Fence": (first,), "Fence, and wait": (first, second)}.items()
+    )
+    advice, steps = format_fix(later, [earlier])
+    assert advice.startswith("   Fix: Apply fix 1, and wait. Then all is well.")
+    assert "apply fix 1 first" in steps and "second step" in steps and "first step" not in steps
 
 
 def test_a_search_claims_no_outage_beyond_its_trial():
