@@ -280,7 +280,7 @@ def _build_point(
         recovery = "its host boots" + " or an outage pages an operator" * is_on_call
         killed = f"in {design.name}, {cause} kills {', '.join(names)}"
         note(f"{killed}, and no restart is set: each stays dead until {recovery}")
-    if unmodelled := describe_unmodelled_faults(design.spec, fitted, world.targets.names):
+    if unmodelled := describe_unmodelled_faults(fitted, (design.spec, world.targets.names)):
         note(f"in {design.name}, {unmodelled}")
     for system in find_unkilled_stores(design.spec, fitted):
         note(

@@ -49,6 +49,17 @@ class DesignVerdict(NamedTuple):
         return f"{self.survives} {self.worst}"
 
 
+class FatalLosses(NamedTuple):
+    """The hosts and sites whose loss a design does not survive.
+
+    Those without a label in ``always`` are fatal only after a failover.
+    """
+
+    hosts: list[str]
+    sites: list[str]
+    always: dict[str, str]
+
+
 def design_verdict(
     design: DesignSpec, outcomes: Iterable[FaultOutcome], findings: Sequence[Finding]
 ) -> DesignVerdict:
@@ -58,15 +69,10 @@ def design_verdict(
     It is *sound* if it survives the loss of any host or site, all its findings are inherent, and
     `sengu check` has no error or warning for it.
     """
-    losses = {
-        outcome.fault.removeprefix("down "): outcome
-        for outcome in outcomes
-        if outcome.fault.startswith("down ")
-    }
-    survives = _describe_survival(design, losses, findings)
-    is_fragile = any(
-        fault_row(outcome).is_lasting for lost, outcome in losses.items() if (lost,) != design.sites
-    )
+    outcomes = [*outcomes]
+    rows = _select_losses(outcomes)
+    survives = _describe_survival(design, rows, find_fatal_losses(design, outcomes, findings))
+    is_fragile = any(row.is_lasting for lost, row in rows.items() if (lost,) != design.sites)
     if is_fragile or not all(finding.inherent for finding in findings):
         return DesignVerdict(f"The design {survives}", _describe_worst(design, findings))
     if violation := _describe_violation(design):
@@ -91,11 +97,17 @@ def _describe_violation(design: DesignSpec) -> str:
     )
 
 
-def _describe_survival(
-    design: DesignSpec, losses: dict[str, FaultOutcome], findings: Sequence[Finding]
-) -> str:
-    """Describe the losses that a design survives, as a predicate."""
-    rows = {target: fault_row(outcome) for target, outcome in losses.items()}
+def _select_losses(outcomes: Iterable[FaultOutcome]) -> dict[str, FaultRow]:
+    """Return the consequences of losing each host and site."""
+    losses = (outcome for outcome in outcomes if outcome.fault.startswith("down "))
+    return {outcome.fault.removeprefix("down "): fault_row(outcome) for outcome in losses}
+
+
+def find_fatal_losses(
+    design: DesignSpec, outcomes: Iterable[FaultOutcome], findings: Sequence[Finding]
+) -> FatalLosses:
+    """Return the hosts and sites whose loss causes a lasting outage or split brain."""
+    rows = _select_losses(outcomes)
     after_failover = {
         outcome.fault.removeprefix("down ")
         for finding in findings
@@ -113,6 +125,12 @@ def _describe_survival(
     hosts = [host for host in design.hosts if host in always or host in after_failover]
     fatal = {*always, *after_failover, *(site for site in lone if lone[site] in hosts)}
     sites = [site for site in design.sites if site in fatal and site not in design.hosts]
+    return FatalLosses(hosts, sites, always)
+
+
+def _describe_survival(design: DesignSpec, rows: Mapping[str, FaultRow], fatal: FatalLosses) -> str:
+    """Describe the losses that a design survives, as a predicate."""
+    hosts, sites, always = fatal
     if len(hosts) == len(design.hosts):
         return "does not survive the loss of any host."
     has_sites = len(design.sites) > 1

@@ -109,22 +109,13 @@ def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
                 describe_escalation(year),
             )
             yield from (("Service life", note) for note in notes if note)
-    yield from (("Not modelled", text) for text in _list_unmodelled(review))
+    designs = ((design, list_targets(design)) for design in review.specs.values())
+    if text := describe_unmodelled_faults(next(iter(review.profiles.values())), *designs):
+        yield "Not modelled", f"{capitalise_first(text.removesuffix(' (not modelled)'))}."
     yield from (("Safeguards", text) for text in review.designs[review.subject].safeguards)
     yield from _list_load_caveats(review)
     if any(0 < summary.years < FEW_YEARS - 0.5 for summary in review.summaries):
         yield "Small sample", "The appendix and any SLO are based on few simulated years."
-
-
-def _list_unmodelled(review: Review) -> Iterator[str]:
-    """Yield the effects that the figures omit, with the designs if not all are affected."""
-    profile, affected = next(iter(review.profiles.values())), dict[str, list[str]]()
-    for name, design in review.specs.items():
-        if text := describe_unmodelled_faults(design, profile, list_targets(design)):
-            affected.setdefault(text.removesuffix(" (not modelled)"), []).append(f"“{name}”")
-    for text, names in affected.items():
-        scope = f"in {join_words(names)}, " * (len(names) < len(review.designs))
-        yield f"{capitalise_first(scope + text)}."
 
 
 def _list_load_caveats(review: Review) -> Iterator[tuple[str, str]]:

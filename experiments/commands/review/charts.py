@@ -22,6 +22,7 @@ from sengu.experiments.results.formatting import (
     short_number,
 )
 from sengu.experiments.results.wording import cause_label
+from sengu.experiments.study.analysis.recommendation import MIN_SHARE
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
@@ -92,6 +93,23 @@ def select_years(review: Review) -> dict[str, YearlyTotal]:
     years = {name: review.annual[name, next(iter(review.profiles))] for name in review.designs}
     fixed = estimate_fixed_designs(review)
     return years | {row: fixed[row] for row in list_shown_fixes(review)}
+
+
+def choose_chart(review: Review, years: Mapping[str, YearlyTotal]) -> Chart | None:
+    """Return the chart beside the causes: the trade-off among three or more rows, or the curves."""
+    if len(review.designs) == 1:
+        return plot_exceedance(years)
+    trade_off = plot_trade_off(years, review.plan.long_split_brain_s) if len(years) > 2 else None
+    return trade_off or (None if hides_difference([*years.values()]) else plot_exceedance(years))
+
+
+def hides_difference(years: Sequence[YearlyTotal]) -> bool:
+    """Return whether most of the difference in downtime lies beyond the ends of the curves."""
+    totals = [year.distribution.totals() if year.distribution else np.zeros(1) for year in years]
+    means = np.array([each.mean() for each in totals])
+    shown = [each.clip(max=np.quantile(each, 1 - 1 / _RAREST)).mean() for each in totals]
+    is_notable = np.ptp(means) > MIN_SHARE * means.max()
+    return bool(is_notable and shown[means.argmax()] - shown[means.argmin()] < np.ptp(means) / 2)
 
 
 def plot_exceedance(years: Mapping[str, YearlyTotal]) -> Chart | None:

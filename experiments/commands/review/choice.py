@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from itertools import product
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -84,8 +85,11 @@ def _decide_with_fix(review: Review) -> Verdict | None:
         name = QUOTED.format(row)
         is_costly = any(_has_major_lead(review, advice, other, name) for other in years)
         if not is_costly and all(wins[name, other] for other in rivals):
+            prices = _weigh(review, advice, product(rivals, [name]))
+            if leads := _list_leads(review, advice, name, rivals):
+                return Verdict(f"Take “{best}”{suffix}: {_join_leads(leads)}", prices)
             title = f"Take “{best}”{suffix}: {_describe_year(review, years[name])}"
-            return Verdict(title, _weigh(review, advice, name, rivals))
+            return Verdict(title, _weigh(review, advice, product([name], rivals), name) + prices)
     # Compare like with like if possible: each design with the fix, where that applies.
     unfixed = {*map(QUOTED.format, list_fixed_designs(review))}
     like = _recommend(review, {row: year for row, year in years.items() if row not in unfixed})
@@ -124,15 +128,15 @@ def _has_major_lead(review: Review, advice: Recommendation, name: str, other: st
 
 
 def _weigh(
-    review: Review, advice: Recommendation, name: str, rivals: list[str]
+    review: Review, advice: Recommendation, pairs: Iterable[tuple[str, str]], chosen: str = ""
 ) -> list[tuple[str, str]]:
-    """Return the main advantage of a row over each rival, and then that of each rival."""
+    """Return the main advantage of the first row of each pair: a reason if it is the chosen one."""
     lines = []
-    for pair in (*product([name], rivals), *product(rivals, [name])):
+    for pair in pairs:
         if wins := advice.decisive[pair]:
             metric = min(wins, key=_BY_WEIGHT.index)
             figures = _contrast(review, *pair, metric)
-            if pair[0] == name:
+            if pair[0] == chosen:
                 lines.append(("Why", f"It has {metric.less} than {pair[1]} ({figures})."))
             else:
                 lines.append(("The price", f"{pair[0]} has {metric.less} ({figures})."))
@@ -175,7 +179,8 @@ def _compare_designs(review: Review) -> Verdict:
         title = f"Take {name}"
     elif is_trade_off and len(recommendations) == 1:
         defeats = [("Ruled out", _describe_defeat(review, name)) for name in beaten]
-        title, lines = _describe_sides(review, _choose_sides(review, *recommendations.values()))
+        sides = _choose_sides(review, *recommendations.values())
+        title, lines = _hedge(review, sides) or _describe_sides(review, sides)
         return Verdict(title, lines + defeats)
     elif 0 < len(beaten) < len(names):
         title = f"Rule out {join_words(beaten)}; no other design is clearly best"
@@ -222,17 +227,25 @@ def _is_slight(review: Review, side: _Side) -> bool:
 
 
 def _describe_sides(review: Review, sides: list[_Side]) -> Verdict:
-    """Name the sides of a trade-off, each with both figures, unless one is small and uncertain."""
+    """Name the sides of a trade-off, each with both figures."""
+    return Verdict(f"A trade-off: {'; '.join(_describe_side(review, side) for side in sides)}", [])
+
+
+def _describe_side(review: Review, side: _Side) -> str:
+    verb = "has" if side.is_decisive else "may have"
+    return f"{side.name} {verb} {side.metric.less} ({_contrast(review, *side[:3])})"
+
+
+def _hedge(review: Review, sides: list[_Side]) -> Verdict | None:
+    """Prefer one of two remaining designs if the other's advantage is small and uncertain."""
     first, has_one_rival = sides[0], len(review.designs) - len(_list_beaten(review)) == 2
-    texts = [
-        f"{name} {'has' if is_decisive else 'may have'} {metric.less} "
-        f"({_contrast(review, name, other, metric)})"
-        for name, other, metric, is_decisive in sides
-    ]
-    if has_one_rival and first.is_decisive and _is_slight(review, sides[-1]):
-        title = f"Probably take {first.name}: it{texts[0].removeprefix(first.name)}"
-        return Verdict(title, [("The doubt", f"{texts[-1]}; the difference is not significant.")])
-    return Verdict(f"A trade-off: {'; '.join(texts)}", [])
+    if not (has_one_rival and first.is_decisive and _is_slight(review, sides[-1])):
+        return None
+    (advice,) = review.recommendations.values()
+    leads = _list_leads(review, advice, first.name, [first.other])
+    doubt = f"{_describe_side(review, sides[-1])}; the difference is not significant."
+    verb = "Take" if len(leads) > 1 else "Probably take"
+    return Verdict(f"{verb} {first.name}: {_join_leads(leads)}", [("The doubt", doubt)])
 
 
 def _describe_defeat(review: Review, name: str) -> str:
@@ -249,9 +262,12 @@ def _describe_defeat(review: Review, name: str) -> str:
 def _recommend_design(review: Review, name: str) -> Verdict | None:
     """Recommend a design by its lead, with the harms that the figures omit and a rival avoids.
 
-    If that rival is close, the title names both sides. Returns None if no one metric leads.
+    If that rival is close, the title names both sides. Returns None if no one metric leads, or
+    if there are several profiles.
     """
-    if not (lead := _describe_lead(review, name)):
+    advice, *other_profiles = review.recommendations.values()
+    others = [other for other in map(QUOTED.format, review.designs) if other != name]
+    if other_profiles or not (leads := _list_leads(review, advice, name, others)):
         return None
     avoided, years = list_avoided_findings(review), _name_years(review)
     avoided.sort(key=lambda each: each.finding.harm != "lost writes")
@@ -264,20 +280,31 @@ def _recommend_design(review: Review, name: str) -> Verdict | None:
             if years[rival].in_trouble_s < _CLOSE * years[name].in_trouble_s:
                 harm = "a split brain" if finding.harm == "split brain" else "lost writes"
                 cost = f"{rival} avoids {harm} {lowercase_first(finding.when)}"
-                return Verdict(f"A trade-off: {name} has {lead}; {cost}", lines)
-    return Verdict(f"Take {name}: it has {lead}", lines)
+                return Verdict(f"A trade-off: {name} {leads[0]}; {cost}", lines)
+    return Verdict(f"Take {name}: {_join_leads(leads)}", lines)
 
 
-def _describe_lead(review: Review, name: str) -> str:
-    """Quantify the recommended design's lead over the next best, if it has one in one profile."""
-    advice, *other_profiles = review.recommendations.values()
-    years = _name_years(review)
-    others = {other: years[other] for other in map(QUOTED.format, review.designs) if other != name}
-    for metric in () if other_profiles else _BY_WEIGHT:
-        if all(metric in advice.decisive.get((name, other), ()) for other in others):
-            _, rival = min((measure(review, year, metric), each) for each, year in others.items())
-            return f"{metric.less} ({_contrast(review, name, rival, metric)})"
-    return ""
+def _list_leads(review: Review, advice: Recommendation, name: str, rivals: list[str]) -> list[str]:
+    """Return up to two advantages of a row over all rivals, each as a predicate.
+
+    The first is a metric, against the next best rival. The second is a loss that only this design
+    survives, since a mean hides that, or else another kind of harm.
+    """
+    years, leads = _name_years(review), list[str]()
+    for metric in _BY_WEIGHT:
+        is_new = not leads or metric in (SPLIT_BRAIN_RISK, WRITES_LOST)
+        if is_new and all(metric in advice.decisive.get((name, other), ()) for other in rivals):
+            _, rival = min((measure(review, years[other], metric), other) for other in rivals)
+            leads.append(f"has {metric.less} ({_contrast(review, name, rival, metric)})")
+    survived = {QUOTED.format(each): own.survived_losses for each, own in review.designs.items()}
+    only = [kind for kind in survived.get(name, ()) if all(kind not in survived[r] for r in rivals)]
+    if leads and only:
+        leads.insert(1, f"survives the loss of any {' or '.join(only)}")
+    return leads[:2]
+
+
+def _join_leads(leads: list[str]) -> str:
+    return f"it {' and '.join(leads)}".replace(") and has ", ") and ")
 
 
 def _name_years(review: Review) -> dict[str, YearlyTotal]:
@@ -291,5 +318,6 @@ def _contrast(review: Review, name: str, other: str, metric: Metric) -> str:
     """Format a metric of two designs: ``27 s against 44 s a year``."""
     years = _name_years(review)
     number = format_risk if metric == SPLIT_BRAIN_RISK else metric.format
-    own, others = (number(measure(review, years[each], metric)) for each in (name, other))
-    return f"{own} against {others}" + " a year" * (metric in HARM)
+    own, others = (measure(review, years[each], metric) for each in (name, other))
+    text = f"{number(own) if own else 'none seen'} against {number(others)}"
+    return text + " a year" * (metric in HARM)

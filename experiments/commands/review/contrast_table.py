@@ -6,7 +6,6 @@ from collections.abc import Iterator, Sequence
 from itertools import islice, product
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.review.fault_table import Cell, build_row
 from sengu.experiments.fmea.clauses import build_clause
 from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
@@ -64,8 +63,7 @@ def build_contrast(review: Review) -> tuple[list[list[Cell]], list[str]]:
             else:
                 cells[index] = cell._replace(note="")
         table.append([Cell(name_host(fault)), *cells])
-    remarks = [each.text for each in contrasts if not each.sides]
-    return table, [*remarks, *describe_commit_latency(specs)]
+    return table, [each.text for each in contrasts if not each.sides]
 
 
 def _list_costliest(

@@ -19,6 +19,7 @@ from sengu.experiments.commands.review.choice import list_shown_fixes
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WORST_YEAR, WRITES_LOST
 from sengu.experiments.study.analysis.promise import format_exact_percent
+from sengu.experiments.study.analysis.recommendation import MIN_SHARE
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
@@ -49,10 +50,15 @@ def build_rows(review: Review) -> list[Row]:
 
 
 def is_best(rows: list[Row], row: Row, column: int) -> bool:
-    """Return whether a cell prints the least value under its profile, and another cell does not."""
+    """Return whether a cell has the least value under its profile, and another cell does not.
+
+    Values that print the same, or whose difference is too small to matter, are equal.
+    """
     cells = [other.cells[column] for other in rows if other.profile == row.profile]
-    known = [(value, number.estimate) for value, number in cells if value < math.inf]
-    return len({text for _, text in known}) > 1 and row.cells[column][1].estimate == min(known)[1]
+    known = [cell for cell in cells if cell[0] < math.inf]
+    least, printed = min(((value, number.estimate) for value, number in known), default=(0, ""))
+    best = [c for c in known if c[1].estimate == printed or c[0] - least <= MIN_SHARE * c[0]]
+    return row.cells[column] in best and len(best) < len(known)
 
 
 def has_heavy_tail(rows: list[Row]) -> bool:

@@ -10,7 +10,7 @@ from sengu.experiments.fmea.exposure import FaultRates
 from sengu.experiments.fmea.table import group_equal_outcomes
 from sengu.experiments.fmea.wording import FaultRow, fault_row
 from sengu.experiments.results.formatting import format_rate, short_number
-from sengu.experiments.spec.phrases import capitalise_first, join_words
+from sengu.experiments.spec.phrases import join_words
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
@@ -88,7 +88,7 @@ def _describe_rate(group: Sequence[FaultOutcome], rates: FaultRates) -> str:
 
 
 def _describe_group(group: Sequence[FaultOutcome], design: DesignSpec) -> str:
-    """Describe a group of faults in a sentence, such as "Host a or b dies"."""
+    """Describe a group of faults in a clause, such as "host a or b dies"."""
     clauses = [build_clause(outcome.fault, design) for outcome in group]
     targets: dict[str, list[str]] = {}
     for template, target in clauses:
@@ -104,6 +104,4 @@ def _describe_group(group: Sequence[FaultOutcome], design: DesignSpec) -> str:
         if (others := len(names) - MAX_TARGETS) > 1:
             labels[MAX_TARGETS:] = [f"one of {others} others"]
         sentences.append(template.format(join_words(labels, "or")))
-    text = ", or ".join(sentences)
-    # The name of a process or site keeps its case.
-    return capitalise_first(text) if text.startswith(("host ", "the ", "all ")) else text
+    return ", or ".join(sentences)

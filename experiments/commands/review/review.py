@@ -23,7 +23,7 @@ from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
 from sengu.experiments.fmea.safeguards import describe_safeguards
-from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
+from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict, find_fatal_losses
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.experiments.study.analysis.model_figures import ModelFigures
 from sengu.experiments.study.analysis.recommendation import (
@@ -61,6 +61,12 @@ class DesignReview(NamedTuple):
     verdict: DesignVerdict
     chains: Preview
     safeguards: Sequence[str] = ()
+
+    @property
+    def survived_losses(self) -> list[str]:
+        """``host`` if the design survives the loss of any host, and then likewise ``site``."""
+        hosts, sites, _ = find_fatal_losses(self.spec, self.outcomes, self.findings)
+        return [] if hosts else ["host"] if sites or len(self.spec.sites) < 2 else ["host", "site"]
 
 
 class ChangedDesign(NamedTuple):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.annual_table import format_mean
+from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.review.annual_figures import list_effects
 from sengu.experiments.commands.review.best_fix import (
     FIXED,
@@ -50,6 +51,12 @@ def build_verdict(review: Review) -> Verdict:
         text = _describe_fix(review, fix, with_figures=False) + rivals
         lines += [("The fix", text), *_describe_other_fix(review)]
     return Verdict(title, lines)
+
+
+def list_commit_costs(review: Review) -> list[tuple[str, str]]:
+    """Return the costs of synchronous commits in a comparison, which no column shows."""
+    texts = describe_commit_latency(review.specs) if len(review.designs) > 1 else ()
+    return [("Commits", text) for text in texts]
 
 
 def describe_slo(slo: Promise) -> str:

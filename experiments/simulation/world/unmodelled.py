@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import product
 from typing import Final
 
 from sengu.experiments.simulation.world.faults import resolve_targets
@@ -19,10 +20,12 @@ _MAX_NAMED: Final = 3
 """Heuristic: more programs than this are counted, so that the note stays short."""
 
 
-def describe_unmodelled_faults(design: DesignSpec, profile: ProfileSpec, names: TargetNames) -> str:
+def describe_unmodelled_faults(
+    profile: ProfileSpec, *designs: tuple[DesignSpec, TargetNames]
+) -> str:
     """Return a clause that lists the ignored symptoms with their programs; empty if none."""
     reached = {symptom: set[System]() for symptom in SYMPTOMS}
-    for fault in profile.faults.values():
+    for fault, (design, names) in product(profile.faults.values(), designs):
         for symptom in find_symptoms(fault.fault, fault.options):
             if SYMPTOMS[symptom].default is None:
                 reached[symptom].update(_find_reached_systems(design, fault, names))

@@ -59,7 +59,7 @@ def test_only_faults_that_reach_an_unmodelled_program_are_named(
     """If this fails, annual figures hide a fault that they ignore, or warn without a reason."""
     text = f"faults: {{trouble: {{fault: {fault}, every: 30d, lasts: 1min, source: test}}}}"
     spec, profile = design_of(design), parse_spec(text, "profile.yaml", ProfileSpec)
-    note = describe_unmodelled_faults(spec, profile, list_targets(spec))
+    note = describe_unmodelled_faults(profile, (spec, list_targets(spec)))
     assert omitted in note if omitted else note == ""
 
 

@@ -21,6 +21,7 @@ from sengu.experiments.commands.review.differences import is_same_change
 from sengu.experiments.commands.review.review import DesignReview
 from sengu.experiments.commands.review.verdict import build_verdict
 from sengu.experiments.fmea.counterparts import MatchedFault
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.wording import NO_HARM
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.study.analysis.recommendation import Recommendation, recommend_by_year
@@ -42,7 +43,7 @@ def make_review(**fixes: YearlyTotal) -> Any:
     changes = (ProposedChange(name, (name,), price="it is slow") for name in fixes)
     return SimpleNamespace(
         subject="fast",
-        designs=years,
+        designs={name: SimpleNamespace(survived_losses=[]) for name in years},
         annual={(name, "any"): year for name, year in years.items()},
         recommendations={"any": recommend_by_year({f"“{k}”": v for k, v in years.items()})},
         findings=[
@@ -57,8 +58,9 @@ def make_review(**fixes: YearlyTotal) -> Any:
 
 
 @pytest.mark.parametrize(("lost", "title"), [
-    (50, "Take “fast” with one fix: 1.7 min of downtime and 50 lost writes a year, and no split"
-         " brain over 60 s"),
+    (50, "Take “fast” with one fix: it has less downtime (1.7 min against 5 min a year)"),
+    (5, "Take “fast” with one fix: it has less downtime (1.7 min against 5 min a year) and fewer"
+        " writes lost (5 against 50 a year)"),
     (58, "Take “fast” with one fix"),
     (200, "A trade-off: “fast + fix” has less downtime (1.7 min against 5 min a year); “safe” has"),
 ])  # fmt: skip
@@ -104,6 +106,58 @@ def test_a_small_uncertain_difference_is_no_trade_off(lost: int, title: str) -> 
     decisive, possible = {pair: (DOWNTIME,), pair[::-1]: ()}, {pair[::-1]: (WRITES_LOST,)}
     review.recommendations["any"] = Recommendation("", "trade-off", "", {}, (), decisive, possible)
     assert build_verdict(review).title.startswith(title)
+    review.designs["fast"].survived_losses = ["host"]
+    assert build_verdict(review).title.startswith(title.replace("Probably take", "Take"))
+
+
+@pytest.mark.parametrize(("own", "others", "reason"), [
+    (["host", "site"], ["host"], " and survives the loss of any site"),
+    (["host", "site"], [], " and survives the loss of any host or site"),
+    (["host"], ["host"], ""),
+    ([], ["host"], ""),
+])  # fmt: skip
+def test_the_title_names_a_loss_that_only_the_winner_survives(
+    own: list[str], others: list[str], reason: str
+) -> None:
+    """If this fails, a few seconds a year would stand for surviving the loss of a site."""
+    review = make_review()
+    review.annual["safe", "any"] = make_year(300, 500)
+    years = {f"“{name}”": year for (name, _), year in review.annual.items()}
+    review.recommendations["any"] = recommend_by_year(years)
+    review.designs["fast"].survived_losses, review.designs["safe"].survived_losses = own, others
+    lead = "Take “fast”: it has less downtime (1.7 min against 5 min a year)"
+    assert build_verdict(review).title == lead + reason
+
+
+@pytest.mark.usefixtures("few_trials")
+@pytest.mark.parametrize(("sites", "sentinels", "survived"), [
+    ("xyz", "abc", ["host", "site"]), ("xxz", "abc", ["host"]), ("xxx", "abc", ["host"]),
+    ("xyz", "a", []),
+])  # fmt: skip
+def test_the_losses_that_a_design_survives(sites: str, sentinels: str, survived: list[str]) -> None:
+    """If this fails, a title would credit a design with surviving a loss that stops it."""
+    design = sengu.design({
+        "hosts": dict(zip("abc", sites, strict=True)),
+        "redis": {"shop": ["a", "b", "c"]},
+        "sentinel": {"shop": {"processes": [*sentinels]}},
+        "applications": {"web": ["a", "b", "c"]},
+    })  # fmt: skip
+    losses = [f"down {target}" for target in (*"abc", *design.spec.sites)]
+    outcomes = FixEvaluator(design, map).replay(Scenario(()), losses, range(1)).values()
+    assert DesignReview(design.spec, [*outcomes], [], None, None).survived_losses == survived
+
+
+def test_rivals_that_lose_in_different_ways_are_each_named() -> None:
+    """If this fails, the title would claim one lead over all rivals, which it does not have."""
+    review = make_review(Fence=make_year(100, 5))
+    review.designs["lossy"] = review.designs["safe"]
+    review.annual |= {("safe", "any"): make_year(300, 5), ("lossy", "any"): make_year(100, 900)}
+    title, lines = build_verdict(review)
+    assert title.startswith("Take “fast” with one fix: 1.7 min of downtime and hardly any lost")
+    assert [text for label, text in lines if label == "Why"] == [
+        "It has less downtime than “safe” (1.7 min against 5 min a year).",
+        "It has fewer writes lost than “lossy” (5 against 900 a year).",
+    ]
 
 
 def test_a_larger_gain_in_downtime_is_named_too() -> None:

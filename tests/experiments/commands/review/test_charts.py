@@ -9,7 +9,8 @@ from typing import Any
 import numpy as np
 import pytest
 
-from sengu.experiments.commands.review import charts, verdict
+from sengu.experiments.commands.review import charts, design_table, verdict
+from sengu.experiments.commands.review.annual_figures import HeadlineNumber
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.analysis.promise import Broken, Promise
@@ -38,6 +39,26 @@ def test_the_curve_is_where_its_axes_say() -> None:
     assert chart is not None and chart.title == "A median year has 6.9 min; 1 in 20 has over 30 min"
     xs, ys = zip(*chart.series[0].lines[0], strict=True)
     assert np.interp(chart.x.locate(600), xs, ys) == pytest.approx(chart.y.locate(1 / np.e), abs=1)
+
+
+@pytest.mark.parametrize(("usual_s", "rare_s", "is_hidden"), [
+    (60, 0, False), (120, 0, False), (55, 30_000, True), (120, 10_000, False),
+])  # fmt: skip
+def test_curves_are_not_drawn_if_rarer_years_decide(usual_s, rare_s, is_hidden: bool) -> None:
+    """If this fails, a design that cannot survive the loss of a site would look equal or better."""
+    fragile = make_year(usual_s)
+    fragile.distribution.totals()[:10] += rare_s
+    assert charts.hides_difference([make_year(60), fragile]) == is_hidden
+
+
+@pytest.mark.parametrize(("values", "best"), [
+    ((61, 62, 3200), [True, True, False]), ((61, 70, 3200), [True, False, False]),
+    ((61, 62), [False, False]), ((0, 0, 1), [True, True, False]), ((np.inf, 1), [False, False]),
+])  # fmt: skip
+def test_values_that_hardly_differ_are_equally_good(values: tuple[float], best: list[bool]) -> None:
+    """If this fails, the table would declare a winner in the third digit."""
+    rows = [design_table.Row("", "any", [(n, HeadlineNumber("", str(n)))]) for n in values]
+    assert [design_table.is_best(rows, row, 0) for row in rows] == best
 
 
 def test_the_bars_of_each_design_add_up_to_its_downtime() -> None:
