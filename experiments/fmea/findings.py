@@ -7,6 +7,7 @@ fixes, and the settings that are shown to matter.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
+from operator import gt
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.annual_effect import OBJECTIONS
@@ -313,34 +314,23 @@ def rank_findings(
 
     Faults without a rate follow, the worst first, then generic ones, and assumed hosts. The worst
     finding and the first split brain are always among the first `SHOWN`, and a repeated root cause
-    comes after all distinct ones. ``moved`` are the tables of other master placements; they add the
-    mechanisms that the initial placement does not have. If rare faults would lead, the costliest
-    normal failover is ranked too.
+    comes after all distinct ones. ``moved`` are the tables of other master placements; see
+    `_group_placements`. If rare faults would lead, the costliest normal failover is ranked too.
 
     A design is *sound* if all its weaknesses are inherent. It has one finding for each reason.
     """
     rates = FaultRates(design, profile)
-    groups: dict[_Group, tuple[PlacedTable, list[FaultOutcome]]] = {}
     initial = PlacedTable(INITIAL, design, [*outcomes])
-    for table in (initial, *moved):
-        for group, members in _group(table, weaknesses_of).items():
-            groups.setdefault(group, (table, members))
-    if not groups:
+    if not (groups := _group_placements([initial, *moved], rates)):
         return []
     delays = {group: (initial, members) for group, members in _group(initial, _delays_of).items()}
 
     def rank(group: _Group) -> tuple[object, ...]:
         table, members = groups.get(group) or delays[group]
-        annual_s = sum(rates.annual_harm_s(member, group.harm) for member in members)
+        annual_s = _estimate_harm_s(group, table, members, rates)
         badness = max(member.severity for member in members)
         is_split = group.harm == "split brain"
-        return (
-            not group.is_assumed,
-            table.share * annual_s,
-            not _is_planned(members),
-            is_split,
-            badness,
-        )
+        return not group.is_assumed, annual_s, not _is_planned(members), is_split, badness
 
     lead = max(groups, key=rank)
     if _merge(lead, *groups[lead], rates).is_rare:
@@ -461,6 +451,34 @@ class _Group(NamedTuple):
     mechanism: tuple[str, ...]
     is_lasting: bool
     is_assumed: bool
+    is_repeat: bool = False
+
+
+def _group_placements(
+    tables: Sequence[PlacedTable], rates: FaultRates
+) -> dict[_Group, tuple[PlacedTable, list[FaultOutcome]]]:
+    """Group the weaknesses of several master placements, each under the first that has it.
+
+    A later placement repeats a mechanism, once, if it costs more there or begins to lose data.
+    """
+    groups: dict[_Group, tuple[PlacedTable, list[FaultOutcome]]] = {}
+
+    def judge(group: _Group, table: PlacedTable, members: list[FaultOutcome]) -> tuple[float, bool]:
+        is_lossy = any(member.writes_lost >= MANY_WRITES for member in members)
+        return _estimate_harm_s(group, table, members, rates), is_lossy
+
+    for table in tables:
+        for group, members in _group(table, weaknesses_of).items():
+            first = groups.setdefault(group, (table, members))
+            if any(map(gt, judge(group, table, members), judge(group, *first))):
+                groups.setdefault(group._replace(is_repeat=True), (table, members))
+    return groups
+
+
+def _estimate_harm_s(
+    group: _Group, table: PlacedTable, members: Iterable[FaultOutcome], rates: FaultRates
+) -> float:
+    return table.share * sum(rates.annual_harm_s(member, group.harm) for member in members)
 
 
 def _group(

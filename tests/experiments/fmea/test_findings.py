@@ -253,6 +253,17 @@ def test_findings_cover_the_master_after_a_failover():
     assert "site west after a failover" in design_verdict(REDIS.spec, outcomes, findings).survives
 
 
+@pytest.mark.parametrize("name", ["own-rooms", "evidence-2026"])
+def test_a_milder_finding_does_not_hide_the_same_cause_after_a_failover(name):
+    """The partition that loses nearly all of a design's lost writes would be in no finding."""
+    design = Design.of(MASTER_WITH_MAJORITY, ["applications.web.instances=[a, c]"])
+    profile, outcomes = Profile.of(name).spec, survey(design, "down b", "isolate b")
+    moved = survey_placements(FixEvaluator(design, map, outcomes, profile=profile))
+    findings = rank_findings(design.spec, profile, outcomes, moved)
+    splits = {f.outcome.fault: f.placement.host for f in findings if f.harm == "split brain"}
+    assert splits == {"isolate b": "", "cut east-west": "a"}
+
+
 def test_a_repeated_root_cause_ranks_after_distinct_ones():
     """If this fails, two of the three printed findings could have the same cause and fix."""
     design = Design.of(UNANIMOUS, ["sentinel.shop.quorum=2", "redis.shop.save=''"])
