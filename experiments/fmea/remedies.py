@@ -23,6 +23,7 @@ from sengu.experiments.fmea.clauses import (
     describe_outage,
     hosts_of_masters,
 )
+from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.evaluator import (
     BASELINE,
     FixEvaluator,
@@ -439,6 +440,8 @@ def _describe_result(finding: Finding, after: FaultOutcome) -> str:
     elif row.writes_lost:
         data = "there is only one master, but " * (finding.harm == "split brain")
         data += describe_effect(after, "lost writes")
+    elif finding.harm == "split brain" and min(t.masterless_s for t in after.trials) >= LONG_S:
+        data = "there is no second master"
     else:
         data = "there is only one master" if finding.harm == "split brain" else "no write is lost"
     if not row.worst.is_brief and worsened_harm(finding.outcome, after) != "outage":

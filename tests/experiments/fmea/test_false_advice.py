@@ -251,3 +251,11 @@ def test_improve_does_not_advise_moving_a_weakness(monkeypatch):
     improvements = sengu.improve(SYNCHRONOUS, "no-faults", workers=1)
     assert not improvements.rows
     assert f"Only moves a weakness elsewhere: {change.text}." in " ".join(str(improvements).split())
+
+
+def test_a_fix_that_leaves_no_master_does_not_promise_one():
+    """The result would be "only one master", although nobody can write."""
+    blocks = "group-replication: {db: [a, b, c]}, mysql-router: {db: [a]}, applications: {web: [a]}"
+    design = parse_design(f"{{hosts: [a, b, c], {blocks}}}")
+    result = complete(design, f"{STOP_ALL} db").remedy.result
+    assert result.startswith("there is no second master; as before, nobody can write")
