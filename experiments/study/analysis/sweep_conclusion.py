@@ -113,28 +113,36 @@ def conclude(
     step = _main_step(figures, summaries, metrics, names)
     if step is None:
         varied = join_words([*(names or swept_values(summaries[0].design))])
-        bound = _bound_change(figures, summaries, DOWNTIME)
+        bound = _bound_change(figures, summaries, DOWNTIME, names)
         return bound and f"Over all values of {varied}, downtime changes by {bound}."
     first, last, others = _step_values(step)
     changes = _join_effects(step, _describe_change)
     sentence = capitalise_first(f"from {step.name}={first} to {last}{others}, {changes}.")
     is_named = any(effect.metric == DOWNTIME for effect in step.effects)
     bound = "" if is_named else _bound_change(figures, [step.start, step.end], DOWNTIME)
-    return f"{sentence} Downtime changes by {bound}." if bound else sentence
+    return f"{sentence} Between these, downtime changes by {bound}." if bound else sentence
 
 
-def _bound_change(figures: AnnualFigures, points: Sequence[DesignSummary], metric: Metric) -> str:
-    """Bound the relative change of an annual estimate from the first point: ``under 2 %``."""
-    first, *others = points
-    level = first.estimate(metric.number)
-    if not figures.totals or level is None or not level.estimate:
-        return ""
+def _bound_change(
+    figures: AnnualFigures,
+    points: Sequence[DesignSummary],
+    metric: Metric,
+    names: Sequence[str] = (),
+) -> str:
+    """Bound the relative change of an annual estimate from the first point: ``under 2 %``.
+
+    If only one parameter is named, the others are held constant.
+    """
     reach = 0.0
-    for point in others:
-        if (change := figures.difference(metric, point.point, first.point)) is None:
+    for first, *others in group_into_lines(points, names[0]) if len(names) == 1 else [points]:
+        level = first.estimate(metric.number)
+        if not figures.totals or level is None or not level.estimate:
             return ""
-        reach = max(reach, -(change.low or 0.0), change.high or 0.0)
-    return f"under {max(1, ceil(100 * reach / level.estimate))} %"
+        for point in others:
+            if (change := figures.difference(metric, point.point, first.point)) is None:
+                return ""
+            reach = max(reach, max(-(change.low or 0.0), change.high or 0.0) / level.estimate)
+    return f"under {max(1, ceil(100 * reach))} %"
 
 
 def format_conclusion_title(
@@ -149,7 +157,7 @@ def format_conclusion_title(
         is_small = figures.has_few_years
         verdict = "Too few years to show an effect" if is_small else "No significant effect"
         varied = join_words([*(names or swept_values(summaries[0].design))], "or")
-        if bound := _bound_change(figures, summaries, metrics[0]):
+        if bound := _bound_change(figures, summaries, metrics[0], names):
             return capitalise_first(f"{metrics[0].name} changes by {bound} with {varied}")
         return f"{verdict} of {varied} on {join_words([metric.name for metric in metrics], 'or')}"
     first, last, others = _step_values(step)

@@ -83,6 +83,27 @@ def test_noise_gives_no_conclusion() -> None:
     assert conclusion([30, 30.3, 29.8], [5, 5.05, 5]) == ""
 
 
+def test_a_bound_for_one_parameter_holds_the_others_constant() -> None:
+    """If this fails, a title blames one parameter for the effect of another."""
+    minutes = {"x=1, y=1": 100.0, "x=2, y=1": 101.5, "x=1, y=2": 112.0, "x=2, y=2": 112.0}
+    summaries = [
+        DesignSummary(name, "p", 40, 0, 40.0, "year", 40, {DOWNTIME.number: mean([level] * 40)})
+        for name, level in minutes.items()
+    ]
+    figures: Any = SimpleNamespace(
+        totals=True,
+        has_few_years=False,
+        difference=lambda _, one, other: Interval(
+            *[minutes[one[0]] - minutes[other[0]]] * 3, "", 1, 1
+        ),
+    )
+    titles = [format_conclusion_title(figures, summaries, [DOWNTIME], [name]) for name in "xy"]
+    assert titles == [
+        "Downtime changes by under 2 % with x",
+        "Downtime changes by under 12 % with y",
+    ]
+
+
 def test_a_trivial_change_gives_no_conclusion() -> None:
     """If this fails, paired years make 5 %, or half a second a year, significant; nobody would act
     on it.
