@@ -226,21 +226,22 @@ class Comparison(AnnualResults):
         profile: str | None = None,
         ax: Axes | None = None,
         size: str | tuple[float, float] = "slide",
+        title: str = "",
     ) -> Picture:
         """Draw each design's paired difference from the best, with its confidence interval.
 
         ``metric`` is downtime, split-brain or writes-lost. ``profile`` is required if there are
-        several. ``ax`` and ``size`` are as in :meth:`sengu.Results.figure`.
+        several. ``ax``, ``size`` and ``title`` are as in :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.figures.differences import plot_differences
-        from sengu.experiments.figures.labels import describe_summaries
+        from sengu.experiments.figures.labels import describe_summaries, relabel
         from sengu.experiments.figures.picture import make_target, to_picture
 
         harms = {harm.word: harm for harm in HARM}
         harm = harms[read_choice("metric", metric, [*harms])]
         by_profile = {ranking.profile: ranking for ranking in self._shown if ranking.metric == harm}
         if profile is None and len(by_profile) > 1:
-            raise ArgumentError("profile", f"choose {join_words([*by_profile], 'or')}")
+            raise ArgumentError("profile", f"choose {join_words([*map(repr, by_profile)], 'or')}")
         profile = read_choice("profile", profile or next(iter(by_profile)), [*by_profile])
         summaries = self._select_summaries(profile)
         rivals = (
@@ -257,6 +258,8 @@ class Comparison(AnnualResults):
             note=" ".join(rivals),
             grow=target.is_resizable,
         )
+        if title:
+            relabel([drawn], title, "", ())
         return to_picture(drawn, f"the differences in {harm.name} between the designs")
 
     def parts(self) -> Iterable[Table | str]:

@@ -148,7 +148,8 @@ def test_differences_have_only_their_own_bounds(sweep: Any) -> None:
     assert row["difference_low"] < row["difference"] < row["difference_high"]
     assert len(comparison.differences) == 3
     ax = Figure().add_subplot()
-    assert comparison.figure(ax=ax).figure is ax.figure
+    assert comparison.figure(ax=ax, title="Ours").figure is ax.figure
+    assert ax.get_title("left") == "Ours"
     (line,) = (line for line in ax.lines if line.get_gid() == f"{row['design']}/interval")
     assert [*line.get_xdata()] == [row["difference_low"], row["difference_high"]]  # type: ignore[misc]
 
