@@ -97,8 +97,9 @@ class Promises(Renderable, list[Promise]):
         Columns: design, profile, share (the SLO), at_most (the share of months that may miss it),
         answer (yes, no or not sure yet), chance (the probability that a month misses the SLO), low
         and high (the 95 % CI of chance), seen (months that missed the SLO), periods (all months),
-        and years_needed (the years needed for a verdict; missing if already decided or unknown).
-        For an annual SLO, read years for months.
+        years_needed (the years needed for a verdict; missing if already decided or unknown), and
+        uncertain_rate (the fault whose uncertain rate prevents a verdict, if any). For an annual
+        SLO, read years for months.
         """
         import pandas as pd
 
@@ -115,6 +116,7 @@ class Promises(Renderable, list[Promise]):
                 "seen": verdict.missed.seen,
                 "periods": verdict.missed.periods,
                 "years_needed": verdict.years_needed,
+                "uncertain_rate": verdict.to_count,
             }
             for verdict in self
         ]
