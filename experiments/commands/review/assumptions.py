@@ -213,6 +213,8 @@ def _describe_fault(fault: FaultSpec) -> str:
     """Describe a fault, such as "each host hangs twice a year, typically for 5 s"."""
     target = TARGET_LABELS[fault.on] if isinstance(fault.on, str) else join_words([*fault.on], "or")
     effect = _EFFECTS.get(fault.fault, f"has the fault {fault.fault}")
+    if (fault.fault, fault.on) == ("isolate", "sites"):
+        effect = "loses its network, also between its own hosts,"
     if fault.every is None:
         rate = f"at {format_percent(fault.at_boot or 0)} of its boots"
     else:

@@ -235,11 +235,15 @@ def list_cause_bars(years: Sequence[YearlyTotal]) -> dict[str, list[Bar]]:
     colours = [*map(choose_colour, range(len(years)))] if len(years) > 1 else [DOWN]
     return {
         label: [
-            Bar(down_s / longest_s, f"{short_number(round(down_s / unit_s, 1))} {unit}", colour)
+            Bar(down_s / longest_s, f"{_format_tenths(down_s / unit_s)} {unit}", colour)
             for down_s, colour in zip(seconds, colours, strict=True)
         ]
         for label, seconds in shown.items()
     }
+
+
+def _format_tenths(value: float) -> str:
+    return "< 0.1" if 0 < value < 0.05 else short_number(round(value, 1))
 
 
 def _find_top(values: Sequence[Interval]) -> float:

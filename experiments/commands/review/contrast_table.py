@@ -10,7 +10,7 @@ from sengu.experiments.commands.review.fault_table import Cell, build_row
 from sengu.experiments.fmea.clauses import build_clause
 from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
 from sengu.experiments.fmea.counterparts import match_faults
-from sengu.experiments.fmea.findings import Finding
+from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.screening import is_reduced
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import short_number
@@ -63,7 +63,16 @@ def build_contrast(review: Review) -> tuple[list[list[Cell]], list[str]]:
             else:
                 cells[index] = cell._replace(note="")
         table.append([Cell(name_host(fault)), *cells])
-    return table, [each.text for each in contrasts if not each.sides]
+    return table, [*(each.text for each in contrasts if not each.sides), *_list_moved(review)]
+
+
+def _list_moved(review: Review) -> Iterator[str]:
+    """Yield a rival's top finding that needs a moved master, since no row can show that."""
+    shown = {finding.title for finding in review.findings}
+    for name, design in review.designs.items():
+        moved = (f.title for f in design.findings[:SHOWN] if f.settings and f.per_year)
+        if name != review.subject and (title := next(moved, None)) and title not in shown:
+            yield f"{QUOTED.format(name)}: {title}"
 
 
 def _list_costliest(

@@ -28,7 +28,7 @@ from sengu.experiments.results.formatting import (
     format_seconds,
 )
 from sengu.experiments.results.wording import cause_label
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.spec.phrases import join_words, lowercase_first
 from sengu.experiments.study.analysis.promise import error_budget_s, format_exact_percent
 
 if TYPE_CHECKING:
@@ -100,10 +100,15 @@ def _judge_design(review: Review) -> Verdict:
         title = f"{named} {verb} of failure. {title}"
     lines = [("SLO", describe_slo(slo)) for slo in review.results.slo_results if len(years) == 1]
     lines.append(("Redundancy", design.verdict.survives))
-    if fix := find_best_fix(review):
-        lines.append(("Best fix", _describe_fix(review, fix)))
-    elif not design.verdict.is_sound:
+    fix = find_best_fix(review)
+    fixed = [
+        f for f in review.findings if fix and f.remedy and f.remedy.change == fix.remedy.change
+    ]
+    is_fixed = any(lowercase_first(finding.when) in design.verdict.worst for finding in fixed)
+    if not (design.verdict.is_sound or is_fixed):
         lines.append(("Weakness", design.verdict.worst))
+    if fix:
+        lines.append(("Best fix", _describe_fix(review, fix)))
     return Verdict(title, lines + _describe_other_fix(review))
 
 

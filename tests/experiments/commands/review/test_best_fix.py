@@ -22,6 +22,7 @@ from sengu.experiments.commands.review.review import DesignReview
 from sengu.experiments.commands.review.verdict import build_verdict
 from sengu.experiments.fmea.counterparts import MatchedFault
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.verdict import DesignVerdict
 from sengu.experiments.fmea.wording import NO_HARM
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.study.analysis.recommendation import Recommendation, recommend_by_year
@@ -267,3 +268,32 @@ def test_a_rival_must_avoid_a_harm_after_a_failover_too(
     monkeypatch.setattr(contrast_table, "fault_row", lambda outcome: NO_HARM)
     review = SimpleNamespace(subject="own", findings=[own], designs=designs)
     assert [each.rivals for each in contrast_table.list_avoided_findings(review)] == rivals
+
+
+def test_a_rival_is_shown_with_its_weakness_after_a_failover() -> None:
+    """If this fails, nothing on the page would explain most of a rival's lost writes."""
+    usual, moved, shared = (
+        SimpleNamespace(title=title, settings=settings, per_year=0.1)
+        for title, settings in {
+            "Usual.": (),
+            "Moved.": ("master=b",),
+            "Both.": ("master=b",),
+        }.items()
+    )
+    findings = {"own": [shared], "rival": [usual, moved], "alike": [shared], "plain": [usual]}
+    designs = {name: SimpleNamespace(findings=each) for name, each in findings.items()}
+    review: Any = SimpleNamespace(subject="own", findings=[shared], designs=designs)
+    assert [*contrast_table._list_moved(review)] == ["“rival”: Moved."]
+
+
+@pytest.mark.parametrize(("worst", "labels"), [
+    ("a is lost", ["Redundancy", "Best fix"]), ("b hangs", ["Redundancy", "Weakness", "Best fix"]),
+])  # fmt: skip
+def test_the_summary_names_a_worst_case_that_the_best_fix_leaves(worst, labels: list[str]) -> None:
+    """If this fails, a gain of some seconds would be in the summary, and a split brain not."""
+    review = make_review(Probe=make_year(40, 500))
+    verdict = DesignVerdict("It survives.", f"The worst case is a split brain when {worst}.")
+    review.designs = {"fast": DesignReview(SimpleNamespace(hosts=()), (), (), verdict, None)}
+    review.findings[0].when, review.results.slo_results = "When a is lost", []
+    del review.annual["safe", "any"]
+    assert [label for label, _ in build_verdict(review).lines] == labels

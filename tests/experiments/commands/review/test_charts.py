@@ -11,6 +11,7 @@ import pytest
 
 from sengu.experiments.commands.review import charts, design_table, verdict
 from sengu.experiments.commands.review.annual_figures import HeadlineNumber
+from sengu.experiments.commands.run.promises import Promises
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.analysis.promise import Broken, Promise
@@ -69,6 +70,9 @@ def test_the_bars_of_each_design_add_up_to_its_downtime() -> None:
     totals = np.sum([[int(bar.text.split()[0]) for bar in group] for group in bars.values()], 0)
     assert [*totals] == [144, 43]
     assert charts.list_cause_bars([SimpleNamespace(downtime_by_cause={})]) == {}
+    years = [SimpleNamespace(downtime_by_cause={"cut": down_s}) for down_s in (600.0, 1.0, 0.0)]
+    texts = [bar.text for bar in charts.list_cause_bars(years)["cut"]]
+    assert texts == ["10 min", "< 0.1 min", "0 min"]
 
 
 def test_designs_without_harm_have_no_charts() -> None:
@@ -128,3 +132,9 @@ def test_a_small_sample_without_a_miss_is_not_within_the_tolerance(months: int) 
     slo = Promise("a", "any", 0.999, Broken(0, months, 0.0, 0.3), None, {}, "")
     text = verdict.describe_slo(slo)
     assert text.startswith("Undecided. No simulated month misses") and "within" not in text
+
+
+def test_the_frame_of_an_slo_names_the_rate_that_prevents_a_verdict() -> None:
+    """If this fails, "not sure yet" would stand beside an interval that is far above the limit."""
+    slo = Promise("a", "any", 0.999, Broken(50, 1000, 0.04, 0.06), None, {}, "")
+    assert Promises([slo._replace(to_count="cut")]).frame["uncertain_rate"].tolist() == ["cut"]

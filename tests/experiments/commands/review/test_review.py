@@ -34,6 +34,7 @@ def test_the_page_names_the_rate_that_matters_most() -> None:
     _, zones = load_profile("evidence-2026", [])
     texts = {entry.name: entry.text for entry in list_profile_entries(zones)}
     assert "once in 39 years, affecting 24 % of its hosts" in texts["zone-outage"]
+    assert "also between its own hosts" in texts["zone-network"], "it is no partition of the site"
     *_, operators = list_profile_entries(profile)
     assert "fail over by hand in 32 min" in operators.text
     assert operators.status == "assumed"
