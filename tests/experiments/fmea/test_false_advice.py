@@ -58,10 +58,10 @@ applications: {web: {instances: [app], stores: [db]}}
 """)
 
 
-def complete(design, fault):
+def complete(design, fault, harm="outage"):
     outcomes = survey(design, fault)
     evaluator = FixEvaluator(design, map, outcomes, profile=HOST_CRASHES)
-    (finding,) = complete_findings([build_finding(outcomes[0], design.spec, "outage")], evaluator)
+    (finding,) = complete_findings([build_finding(outcomes[0], design.spec, harm)], evaluator)
     return finding
 
 
@@ -257,5 +257,5 @@ def test_a_fix_that_leaves_no_master_does_not_promise_one():
     """The result would be "only one master", although nobody can write."""
     blocks = "group-replication: {db: [a, b, c]}, mysql-router: {db: [a]}, applications: {web: [a]}"
     design = parse_design(f"{{hosts: [a, b, c], {blocks}}}")
-    result = complete(design, f"{STOP_ALL} db").remedy.result
+    result = complete(design, f"{STOP_ALL} db", "split brain").remedy.result
     assert result.startswith("there is no second master; as before, nobody can write")
