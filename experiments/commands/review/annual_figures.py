@@ -172,7 +172,8 @@ def list_annual_effects(
         cost = describe_yearly_cost(after, hosts, review.plan.prices)
         remarks = hosts_note + (cost and f"Cost a year: {cost}.")
         if with_source and effect.gains:
-            remarks = f"Main source of the gain: {_find_source_of_gain(effect)}. {remarks}"
+            source = _find_source_of_gain(effect)
+            remarks = f"The gain comes from other faults, mainly {source}. {remarks}"
         yield profile, list_effects(effect, review.plan.long_split_brain_s), remarks
 
 

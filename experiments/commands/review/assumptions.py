@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import describe_method, format_rate_range
+from sengu.experiments.commands.review.contrast_table import list_avoided_findings
 from sengu.experiments.fmea.changes import MANY_WRITES
 from sengu.experiments.fmea.clauses import describe_effect, describe_fault
 from sengu.experiments.fmea.exposure import FaultRates
@@ -131,7 +132,8 @@ def _list_load_caveats(review: Review) -> Iterator[tuple[str, str]]:
     rates = [FaultRates(design, profile) for profile in review.profiles.values()]
     unrated = (each for each in outcomes if not any(rate.covers(each.fault) for rate in rates))
     worst = max(unrated, key=lambda outcome: outcome.writes_lost, default=None)
-    if any(finding.outcome is worst for finding in review.findings):
+    avoided = (each.finding for each in list_avoided_findings(review))
+    if any(finding.outcome is worst for finding in (*review.findings, *avoided)):
         return
     has_planned = any(profile.planned for profile in review.profiles.values())
     counted = review.annual[review.subject, next(iter(review.profiles))].mean_of("writes_lost")

@@ -91,10 +91,11 @@ def _list_costliest(
 
 
 def list_avoided_findings(review: Review) -> list[AvoidedFinding]:
-    """Return the split brains and lost writes that have no rate, and that another design avoids."""
-    unrated = [f for f in review.findings if f.harm != "outage" and not (f.per_year or f.settings)]
+    """Return the first split brain and loss of writes without a rate that a rival avoids."""
+    findings = review.designs[review.subject].findings
+    unrated = [f for f in findings if f.harm != "outage" and not (f.per_year or f.settings)]
     rows = match_faults([design[:2] for design in review.designs.values()]) if unrated else []
-    avoided = []
+    avoided = dict[str, AvoidedFinding]()
     for finding, row in product(unrated, rows):
         if finding.outcome is row.found[[*review.designs].index(review.subject)]:
             rivals = [
@@ -102,8 +103,9 @@ def list_avoided_findings(review: Review) -> list[AvoidedFinding]:
                 for name, outcome in zip(review.designs, row.found, strict=True)
                 if outcome and _avoids(finding, outcome, review.designs[name].findings)
             ]
-            avoided.append((finding.title, AvoidedFinding(finding, row.found, rivals)))
-    return [each for each in dict(avoided).values() if each.rivals]
+            if rivals:
+                avoided.setdefault(finding.harm, AvoidedFinding(finding, row.found, rivals))
+    return [*avoided.values()]
 
 
 def _avoids(finding: Finding, outcome: FaultOutcome, own: Sequence[Finding]) -> bool:

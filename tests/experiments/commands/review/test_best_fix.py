@@ -44,7 +44,7 @@ def make_review(**fixes: YearlyTotal) -> Any:
     changes = (ProposedChange(name, (name,), price="it is slow") for name in fixes)
     return SimpleNamespace(
         subject="fast",
-        designs={name: SimpleNamespace(survived_losses=[]) for name in years},
+        designs={name: SimpleNamespace(survived_losses=[], findings=[]) for name in years},
         annual={(name, "any"): year for name, year in years.items()},
         recommendations={"any": recommend_by_year({f"“{k}”": v for k, v in years.items()})},
         findings=[
@@ -266,7 +266,8 @@ def test_a_rival_must_avoid_a_harm_after_a_failover_too(
         contrast_table, "match_faults", lambda _: [MatchedFault("cut", (loss, none))]
     )
     monkeypatch.setattr(contrast_table, "fault_row", lambda outcome: NO_HARM)
-    review = SimpleNamespace(subject="own", findings=[own], designs=designs)
+    # The harm counts even if the page has no room for its finding.
+    review = SimpleNamespace(subject="own", findings=[], designs=designs)
     assert [each.rivals for each in contrast_table.list_avoided_findings(review)] == rivals
 
 
