@@ -60,7 +60,8 @@ def find_responsible_options(
     """Return the options whose change removes most of a harm, if there are any.
 
     Of changes with about the same effect, the first counts, and of its options only those that
-    contribute. With ``overridden``, an option at its default is not blamed.
+    contribute, and are valid without the rest of the change. With ``overridden``, an option at its
+    default is not blamed.
     """
     describe = partial(describe_option, design, overridden=overridden)
     margin = MIN_EFFECT * harm
@@ -76,7 +77,8 @@ def find_responsible_options(
         if remaining is not None and remaining < least - margin:
             needed = [each for each in named if contributes(each, change.settings, remaining)]
             # If any one of several settings is enough, none of them is needed.
-            if needed := needed or named[: len(named) == len(change.settings)]:
+            needed = needed or named[: len(named) == len(change.settings)]
+            if needed and harm_with(tuple(needed)) is not None:
                 options = (BlamedOption(option_key(each), describe(each)) for each in needed)
                 least, responsible = remaining, tuple(dict.fromkeys(options))
     return responsible

@@ -309,7 +309,7 @@ def _has_effect(finding: Finding, before: FaultOutcome, after: FaultOutcome) -> 
     result = finding.remedy.result
     if "no write is lost" in result and after.writes_lost >= 1:
         return False
-    if "only one master" in result and after.split_brain_s >= 0.5:
+    if re.search("only one master|no second master", result) and after.split_brain_s >= 0.5:
         return False
     if finding.harm == "split brain":
         is_lossy = before.writes_lost >= 1000 and after.writes_lost > before.writes_lost / 2

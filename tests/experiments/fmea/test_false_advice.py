@@ -11,6 +11,7 @@ from sengu.experiments.commands.improve import answer as improve
 from sengu.experiments.commands.improve.search import Search
 from sengu.experiments.commands.improve.variant import Variant
 from sengu.experiments.fmea.annual_effect import AnnualEffect
+from sengu.experiments.fmea.attribution import find_responsible_options
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.findings import Remedy, build_finding, harms_of, rank_findings
@@ -259,3 +260,15 @@ def test_a_fix_that_leaves_no_master_does_not_promise_one():
     design = parse_design(f"{{hosts: [a, b, c], {blocks}}}")
     result = complete(design, f"{STOP_ALL} db", "split brain").remedy.result
     assert result.startswith("there is no second master; as before, nobody can write")
+
+
+@pytest.mark.parametrize(("is_valid_alone", "blamed"), [(True, ["quorum"]), (False, [])])
+def test_an_option_that_cannot_change_alone_is_not_blamed(is_valid_alone, blamed):
+    """The quorum of a lone Sentinel would be named as a cause, although no other one is valid."""
+    blocks = "redis: {db: [a, b]}, sentinel: {db: {processes: {s1: a}, quorum: 1}}"
+    design = parse_design(f"{{hosts: [a, b], {blocks}, applications: {{web: [a]}}}}").spec
+    added, quorum = "sentinel.db.processes.s2=b", "sentinel.db.quorum=2"
+    harms = {(added, quorum): 0.0, (added,): 100.0, (quorum,): 100.0 if is_valid_alone else None}
+    changes = [ProposedChange("Add a Sentinel", (added, quorum))]
+    options = find_responsible_options(design, changes, 100.0, harms.get, overridden=False)
+    assert [option.key for option in options] == blamed
