@@ -64,9 +64,11 @@ class DesignReview(NamedTuple):
 
     @property
     def survived_losses(self) -> list[str]:
-        """``host`` if the design survives the loss of any host, and then likewise ``site``."""
+        """The kinds of loss that the design always survives: none, hosts, or hosts and sites."""
         hosts, sites, _ = find_fatal_losses(self.spec, self.outcomes, self.findings)
-        return [] if hosts else ["host"] if sites or len(self.spec.sites) < 2 else ["host", "site"]
+        if hosts:
+            return []
+        return ["host"] if sites or len(self.spec.sites) < 2 else ["host", "site"]
 
 
 class ChangedDesign(NamedTuple):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.annual_table import format_mean
 from sengu.experiments.commands.compare.commits import describe_commit_latency
@@ -35,7 +35,8 @@ if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import DesignReview, Review
     from sengu.experiments.study.analysis.promise import Promise
 
-_NOTABLE_RISK, _HIGH_RISK = 0.01, 0.05
+_NOTABLE_RISK: Final = 0.01
+_HIGH_RISK: Final = 0.05
 """Heuristic: the split-brain risks from which the title names them, without and with an SLO."""
 
 
