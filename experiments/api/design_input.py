@@ -9,10 +9,9 @@ from pathlib import Path
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike
 from sengu.experiments.api.arguments import ArgumentError, as_list
 from sengu.experiments.api.configs import read_deployment, reject_unused_options
-from sengu.experiments.api.designs import Design, Profile, parse_design
+from sengu.experiments.api.designs import Design, Profile, draft_document
 from sengu.experiments.api.provenance import report_provenance
 from sengu.experiments.spec.catalogue import split_overrides
-from sengu.experiments.spec.configs.drafts.build import draft_yaml
 from sengu.experiments.spec.configs.file_set import list_input_files
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study.analysis.assumed_rates import infer_site_kind
@@ -55,7 +54,7 @@ class DesignInput:
         deployment = read_deployment(paths, sites, versions, clients, places)
         if copies is not None:
             deployment = replace(deployment, copies=copies, by_login=True)
-        design = Design.of(parse_design(draft_yaml(deployment)), settings)
+        design = Design.of(Design(draft_document(deployment, "design", "design")), settings)
         report_provenance(design.spec.provenance)
         return cls(design, deployment)
 

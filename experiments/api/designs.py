@@ -14,7 +14,7 @@ from html import escape
 from inspect import getsource
 from pathlib import Path
 from textwrap import dedent
-from typing import Any, ClassVar, Generic, Self, TypeVar, cast
+from typing import TYPE_CHECKING, Any, ClassVar, Generic, Self, TypeVar, cast
 
 from sengu.experiments.api.argument_types import Script
 from sengu.experiments.api.arguments import as_list, expose_to_python, to_builtin
@@ -36,6 +36,9 @@ from sengu.models.base.spec.quantities import printable
 from sengu.models.base.spec.remarks import user_stacklevel
 from sengu.models.script.code import Code, code_warnings, use_code
 from sengu.sim.process_lock import Exclusive, exclusive
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
 
 M = TypeVar("M", bound=StrictModel)
 
@@ -168,7 +171,7 @@ class Loaded(Exclusive, Generic[M]):
         return f"<{self.kind} {self.name}: {self.title}>"
 
 
-@unlisted("remarks", "require_service")
+@unlisted("deployment", "remarks", "require_service")
 class Design(Loaded[DesignSpec]):
     """A design: hosts, the programs on them, and their settings.
 
@@ -198,6 +201,11 @@ class Design(Loaded[DesignSpec]):
         return self.spec.provenance.summary_line if self.spec.provenance else ""
 
     @property
+    def deployment(self) -> Deployment | None:
+        """The configuration files from which this process drafted the design, if any."""
+        return self._document.deployment
+
+    @property
     def short_yaml(self) -> str:
         """The YAML that was read, with the changes made by `set`; comments and order are kept."""
         from sengu.experiments.spec.rewriting import apply_settings, format_document
@@ -214,11 +222,11 @@ class Design(Loaded[DesignSpec]):
 
     @classmethod
     def _draft(cls, source: str | Path) -> Self:
-        from sengu.experiments.api.configs import draft
+        from sengu.experiments.api.configs import read_deployment
 
         path = Path(source)
         name = path.name if path.is_dir() else path.stem
-        return cls(Document(name, str(source), draft(source), None))
+        return cls(draft_document(read_deployment([source]), name, str(source)))
 
     def _check_buildable(self) -> None:
         from sengu.experiments.simulation.world.building import build_world
@@ -255,6 +263,13 @@ class Design(Loaded[DesignSpec]):
         note = f"<p><small>Assumed: {escape(assumed)}</small></p>" if assumed else ""
         heading = ": ".join(dict.fromkeys((self.name, get_display_title(self))))
         return drawing_html(heading, self.spec) + note
+
+
+def draft_document(deployment: Deployment, name: str, label: str) -> Document:
+    """Draft a design from configuration files, which the document keeps for the text of fixes."""
+    from sengu.experiments.spec.configs.drafts.build import draft_yaml
+
+    return Document(name, label, draft_yaml(deployment), None, deployment=deployment)
 
 
 def describe_assumptions(design: Design) -> str:

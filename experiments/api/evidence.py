@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
+from sengu.experiments.spec.phrases import join_words
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.evidence import Level
 from sengu.models.base.system import System
@@ -19,12 +20,8 @@ def list_systems_used(designs: Iterable[DesignSpec]) -> list[System]:
     return [system for system in SYSTEMS if system in used]
 
 
-def describe_evidence(design: DesignSpec) -> str:
-    """Return a sentence that groups the models of a design by their level of evidence."""
+def describe_unmeasured(design: DesignSpec) -> Iterator[str]:
+    """Yield a caution if a model of the design was never compared with its real program."""
     models = [system.evidence for system in list_systems_used([design]) if system.evidence]
-    groups = (
-        f"{', '.join(programs)} ({level})"
-        for level in Level
-        if (programs := [model.program for model in models if model.level is level])
-    )
-    return f"Model evidence: {'; '.join(groups)}."
+    if programs := [model.program for model in models if model.level is Level.SOURCE_ONLY]:
+        yield f"Caution: sengu was never compared with measurements of {join_words(programs)}."

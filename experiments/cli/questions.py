@@ -159,8 +159,7 @@ def _build_command(question: Question) -> Callable[..., None]:
 def _load_design(files: list[str], config_options: Mapping[str, list[str]]) -> object:
     """Return the name of a design, or a design drafted from configuration files."""
     from sengu.experiments.api.design_input import DesignInput
-    from sengu.experiments.api.designs import parse_design
-    from sengu.experiments.spec.configs.drafts.build import draft_yaml
+    from sengu.experiments.api.designs import Design, draft_document
 
     argv = [*files]
     for name, values in config_options.items():
@@ -171,7 +170,7 @@ def _load_design(files: list[str], config_options: Mapping[str, list[str]]) -> o
     deployment = DesignInput.of(files, **parsed).deployment
     assert deployment is not None  # these options are rejected with a design
     print_note(f"to see what was assumed, run: sengu design {join(argv)} > {_DRAFT_NAME}")
-    return parse_design(draft_yaml(deployment), _DRAFT_NAME).named("design")
+    return Design(draft_document(deployment, _DRAFT_NAME, _DRAFT_NAME), name="design")
 
 
 def _print_answer(answer: Answer, view: str, printed: Sequence[Part]) -> None:

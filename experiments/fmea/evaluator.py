@@ -263,7 +263,7 @@ class FixEvaluator:
         before, after = self.build(BASELINE), self.build(Scenario(change.settings))
         assert before is not None
         assert after is not None
-        return list_steps(before, after)
+        return list_steps(before, after, self.design.deployment)
 
     def _list_untouched(self, scenario: Scenario, origin: Scenario) -> set[str]:
         """Return the faults that touch only data stores in which two scenarios do not differ."""

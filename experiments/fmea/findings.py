@@ -19,6 +19,7 @@ from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.wording import LONG, PERSON, SOME_TIME, OutageDuration, fault_row
 from sengu.experiments.results.formatting import format_rate
+from sengu.models.base.instructions import Step, describe_risks
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.annual_effect import AnnualEffect, Objection
@@ -27,7 +28,6 @@ if TYPE_CHECKING:
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.base.instructions import Step
     from sengu.models.base.stores.cause import Cause
     from sengu.models.base.system import ProposedChange
 
@@ -88,8 +88,15 @@ class Remedy(NamedTuple):
         return summarise_costs(self.change, self.regressions)
 
     @property
+    def warning(self) -> str:
+        """How the change can harm a healthy system, as sentences. Print it with the change."""
+        return describe_risks(self.steps)
+
+    @property
     def rejection(self) -> str:
-        """The change and the objection to it as a clause, with what gets worse."""
+        """The change and the objection to it as a clause, with what gets worse; or empty."""
+        if not self.objection:
+            return ""
         text = f"“{self.change.text}”, {OBJECTIONS[self.objection]}"
         if self.objection == "harmful" and self.annual:
             text += f": {self.annual.balance}"
@@ -98,7 +105,7 @@ class Remedy(NamedTuple):
 
     @property
     def text(self) -> str:
-        """The change, its result, what remains and its costs, as sentences."""
+        """The change, its result, what remains, its costs and its warning, as sentences."""
         has_gains = bool(self.annual and self.annual.gains)
         sentences = (
             f"{self.change.text}. Then {self.result}.",
@@ -109,6 +116,7 @@ class Remedy(NamedTuple):
             self.annual.text if self.annual else "",
             self.cost and f"Cost: {self.cost}.",
             self.change.note and f"Note: {self.change.note}.",
+            self.warning,
         )
         return " ".join(filter(None, sentences))
 

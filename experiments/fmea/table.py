@@ -52,8 +52,13 @@ def format_finding(number: int, finding: Finding) -> list[str]:
     return [_wrap_item(f"{title}."), _wrap_item(f"   Cause: {finding.cause}")]
 
 
-def format_fix(finding: Finding, earlier: Sequence[Finding] = ()) -> list[str]:
-    """Return the fix of a finding, or say that none was found. A change is spelled out once."""
+def format_fix(
+    finding: Finding, earlier: Sequence[Finding] = (), *, with_steps: bool = False
+) -> list[str]:
+    """Return the fix of a finding, or say that none was found. A change is spelled out once.
+
+    ``with_steps`` adds the lines for the real programs, which only ``--all`` prints.
+    """
     remedy, label = finding.remedy, "Optional" if finding.inherent else "Fix"
     if finding.inherent and not remedy:
         return []
@@ -71,7 +76,7 @@ def format_fix(finding: Finding, earlier: Sequence[Finding] = ()) -> list[str]:
             steps = (Step(f"apply fix {number} first"), *own)
             if advice.startswith(f"{other.remedy.change.text}, "):
                 advice = f"Apply fix {number}{advice.removeprefix(other.remedy.change.text)}"
-    return [_wrap_item(f"   {label}: {advice}"), *indent_steps(steps)]
+    return [_wrap_item(f"   {label}: {advice}"), *indent_steps(steps if with_steps else ())]
 
 
 def indent_steps(steps: Iterable[Step], indent: int = 5) -> list[str]:

@@ -77,7 +77,7 @@ def design_verdict(
         return DesignVerdict(f"The design {survives}", _describe_worst(design, findings))
     if violation := _describe_violation(design):
         return DesignVerdict(f"The design {survives}", violation)
-    rest = "What remains is inherent in its kind." if findings else _describe_worst(design, ())
+    rest = "The limits that remain are usual." if findings else _describe_worst(design, ())
     return DesignVerdict(f"{_SOUND}: it {survives}", rest)
 
 

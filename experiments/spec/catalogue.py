@@ -9,9 +9,9 @@ from __future__ import annotations
 import os
 import warnings
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import TYPE_CHECKING, Final, TypeVar
 
 from sengu.experiments.spec.draft_location import find_moved_draft
 from sengu.experiments.spec.load import read_spec
@@ -23,6 +23,9 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import did_you_mean, format_value
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
 
 PROFILE_PREFIX: Final = "profile."
 """The prefix of overrides that apply to the profile."""
@@ -51,6 +54,7 @@ class Document:
         folder: the base directory for relative paths, if the document is a file.
         has_lines: whether errors give line numbers; false for text generated from a dict.
         kind: design or profile; only a profile can extend another.
+        deployment: the configuration files from which the text was just drafted, if any.
     """
 
     name: str
@@ -59,6 +63,11 @@ class Document:
     folder: Path | None
     has_lines: bool = True
     kind: Kind = "design"
+    deployment: Deployment | None = field(default=None, compare=False, repr=False)
+
+    def __getstate__(self) -> dict[str, object]:
+        """Leave out the configuration files: they cannot be pickled, and may contain passwords."""
+        return vars(self) | {"deployment": None}
 
     def root(self, extended_by: tuple[str, ...] = ()) -> MappingNode:
         """Parse the document and merge it with its base; raise SpecError if that fails.

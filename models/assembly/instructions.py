@@ -26,6 +26,7 @@ from sengu.models.base.instructions import (
 from sengu.models.base.spec.quantities import file_key
 
 if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.base.spec.base import StrictModel
     from sengu.models.base.system import PlacedProgram
@@ -66,12 +67,14 @@ def spell_option(path: Sequence[str], value: str) -> str:
         return phrase_in_words(path[-1], value).replace(" to ", " of ")
 
 
-def list_steps(before: DesignSpec, after: DesignSpec) -> tuple[Step, ...]:
-    """Return the steps that turn the deployment of one design into that of another."""
+def list_steps(
+    before: DesignSpec, after: DesignSpec, deployment: Deployment | None = None
+) -> tuple[Step, ...]:
+    """Return the steps that turn one design into another; ``deployment`` has the first's files."""
     steps = [*_list_host_steps(before, after)]
     changes = sorted(_list_changes(before, after), key=lambda item: [*PACKAGES].index(item[0]))
     for block, change in changes:
-        restarts, options = change.split("restart")
+        restarts, options = change._replace(deployment=deployment).split("restart")
         renderer = _find_manager(after, block, change.name)
         try:
             steps += renderer.steps(options)

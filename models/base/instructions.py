@@ -37,7 +37,8 @@ class Step(NamedTuple):
         text: where the lines go or, without lines, what to do or to know.
         lines: the lines to write into ``file``, or the shell commands to run.
         file: the usual name of the file; empty for commands.
-        is_risk: whether the text states a harm that the simulation cannot show.
+        is_risk: whether the text states a harm that the change can do to a healthy system. It is
+            printed wherever the change is recommended, even without the other steps.
     """
 
     text: str
@@ -66,7 +67,7 @@ class BlockChange(NamedTuple):
         added, removed: the hosts that gain or lose a program.
         old, new: the block's spec before and after the change. ``old`` is None for a new block.
         design: the design after the change.
-        deployment: the configuration files. With these, there are no specs and no design.
+        deployment: the configuration files from which the design was drafted, if any.
     """
 
     name: str
@@ -282,6 +283,16 @@ def load_renderer(package: str) -> Renderer:
     """Return the renderer of a system's package."""
     renderer: Renderer = resolve_name(f"sengu.models.{package}.instructions:RENDERER")
     return renderer
+
+
+def warn(text: str) -> Step:
+    """Return a warning that a change can stop a healthy system."""
+    return Step(f"warning: {text}", is_risk=True)
+
+
+def describe_risks(steps: Iterable[Step]) -> str:
+    """Return the warnings among some steps as sentences; empty if there are none."""
+    return " ".join(f"{step.text[0].upper()}{step.text[1:]}." for step in steps if step.is_risk)
 
 
 def format_steps(steps: Iterable[Step], columns: int = 0) -> list[str]:

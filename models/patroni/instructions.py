@@ -16,6 +16,7 @@ from sengu.models.base.instructions import (
     Step,
     format_yaml,
     nest,
+    warn,
 )
 from sengu.models.patroni.system import PATRONICTL
 from sengu.models.postgresql.instructions import PostgresqlRenderer
@@ -60,6 +61,11 @@ class _PatroniRenderer(Renderer):
 
     def write(self, change: BlockChange) -> Iterator[Step]:
         if watchdog := change.split("watchdog")[0]:
+            if change.new.watchdog.mode == "required":  # docs/watchdog.rst
+                yield warn(
+                    "unless postgres can open the watchdog device on every host, also after a "
+                    "reboot, the healthy primary demotes itself at once and none is promoted"
+                )
             yield from super().write(change._replace(values=watchdog))
         for path, value in change.split("tags")[0].items():
             yield from super().write(change._replace(values={path: value}, hosts=path[1:2]))

@@ -86,9 +86,7 @@ def propose_watchdog(design: DesignSpec, system: System) -> Iterator[ProposedCha
             device = f"patroni.{name}.watchdog={{mode: required, device: /dev/watchdog}}"
             text = "Enable Patroni's watchdog on each database host (mode: required)"
             hosts = design.postgresql[name].hosts
-            # docs/watchdog.rst; Debian's unit has the commands for it, commented out.
-            note = "postgres must be able to open the device, or no host becomes the leader"
-            yield ProposedChange(text, (device,), "split_brain_s", hosts, note=note)
+            yield ProposedChange(text, (device,), "split_brain_s", hosts)
 
 
 def propose_failsafe_mode(design: DesignSpec, system: System) -> Iterator[ProposedChange]:

@@ -396,7 +396,7 @@ class Faults(Rows):
     def parts(self) -> Iterable[Table | str]:
         """Yield the verdict, the first findings with their fixes, and the worst faults."""
         if not self._has_pairs:
-            yield from self._finding_parts(SHOWN)
+            yield from self._finding_parts(everything=False)
             yield from format_other_findings(self.findings)
         elif self.outcomes:
             yield f"{headline(self.outcomes, self.design.name)}."
@@ -419,16 +419,16 @@ class Faults(Rows):
         rows = sorted(groups, key=lambda group: not any(outcome in group for outcome in printed))
         return [group for group in groups if group in rows[:MAX_ROWS]]
 
-    def _finding_parts(self, count: int) -> Iterable[str]:
+    def _finding_parts(self, *, everything: bool) -> Iterable[str]:
         yield from format_paragraph(
             [design_verdict(self.design.spec, self.outcomes, self.findings).text]
         )
         if not self._has_pairs:
             yield from format_paragraph([*describe_safeguards(self._evaluator)])
-        for index, finding in enumerate(self.findings[:count]):
+        for index, finding in enumerate(self.findings[: None if everything else SHOWN]):
             yield from format_finding(index + 1, finding)
             if index < SHOWN:
-                yield from format_fix(finding, self.findings[:index])
+                yield from format_fix(finding, self.findings[:index], with_steps=everything)
 
     def table_parts(self) -> Iterable[Table | str]:
         """Yield the full table of harmful faults, and the number of harmless ones."""
@@ -462,9 +462,9 @@ class Faults(Rows):
             yield Verbatim(f"Replay: {command(self.outcomes[0], self._called)}")
 
     def everything(self) -> Iterable[Table | str]:
-        """Yield the output of ``--all``: every finding, and the full table."""
+        """Yield the output of ``--all``: every finding, the lines of the fixes, the full table."""
         if not self._has_pairs:
-            yield from self._finding_parts(len(self.findings))
+            yield from self._finding_parts(everything=True)
         yield from self.table_parts()
         yield from _list_commands(self.commands)
 

@@ -47,6 +47,7 @@ from sengu.experiments.study.analysis.assumed_rates import describe_rates
 from sengu.experiments.study.worker_map import worker_map
 from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.files.errors import SpecError
+from sengu.models.base.instructions import Step
 from sengu.models.base.system import ProposedChange
 
 if TYPE_CHECKING:
@@ -184,11 +185,14 @@ class Improvements(Rows):
         }
         return {f"{key}_min_{name}": round(value / 60, 3) for name, value in seconds.items()}
 
+    def _list_steps(self, variant: Variant) -> tuple[Step, ...]:
+        return list_steps(self.design.spec, variant.design, self.design.deployment)
+
     def _row(self, variant: Variant) -> dict[str, object]:
         return {
             "change": variant.text,
             "set": list(variant.settings),
-            "apply": [step.to_json() for step in list_steps(self.design.spec, variant.design)],
+            "apply": [step.to_json() for step in self._list_steps(variant)],
             **self._harm_columns(variant, "downtime", "class_down_s"),
             **self._harm_columns(variant, "unserved", "down_s"),
             "split_brain_s_per_year": round(variant.mean_of("split_brain_s"), 3),
@@ -242,7 +246,7 @@ class Improvements(Rows):
         for number, variant in enumerate(helpful, start=1):
             price = describe_price(variant, baseline, self._prices)
             yield f"{number}. {describe_result(variant, baseline)}{price}"
-            yield from indent_steps(list_steps(baseline.design, variant.design), 3)
+            yield from indent_steps(self._list_steps(variant), 3)
         if self.found.best is not None:
             changes = [variant.changes for variant in self.found.helpful]
             number = changes.index(self.found.best.changes) + 1

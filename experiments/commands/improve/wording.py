@@ -20,6 +20,7 @@ from sengu.experiments.fmea.findings import NO_RATE, Finding
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.spec.phrases import capitalise_first, join_words, lowercase_first, pluralise
+from sengu.models.assembly.instructions import list_steps
 from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:
@@ -134,7 +135,9 @@ def describe_dominated(dominated: Sequence[Variant], baseline: Variant) -> str:
     for variant in dominated:
         harms = [harm for harm in NEGLIGIBLE if variant.may_help(harm, baseline)]
         main_harm = "about " * variant.is_rough + _format_harm(harms[0], variant) if harms else ""
-        entries.append(f"{lowercase_first(variant.text)} ({main_harm})")
+        risks = (step.text for step in list_steps(baseline.design, variant.design) if step.is_risk)
+        remarks = "; ".join(filter(None, (main_harm, *risks)))
+        entries.append(f"{lowercase_first(variant.text)} ({remarks})")
     return f"These also help, but less: {'; '.join(entries)}."
 
 
@@ -143,7 +146,8 @@ def describe_unranked(finding: Finding) -> str:
     assert finding.remedy is not None
     reason = NO_RATE if finding.remedy.is_unrated else "Its gain is small beside the total."
     when = lowercase_first(finding.when)
-    return f"Also: {finding.remedy.change.text}. Then, {when}, {finding.remedy.result}. {reason}"
+    text = f"Also: {finding.remedy.change.text}. Then, {when}, {finding.remedy.result}. {reason}"
+    return f"{text} {finding.remedy.warning}".rstrip()
 
 
 def describe_rejected(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from itertools import chain, count
 from pathlib import Path
 from shlex import quote
@@ -62,7 +63,7 @@ def write_draft(
     with report_write_errors("out", path), atomic_write(path) as temporary:
         temporary.write_text(text, encoding="utf-8")
     print_status(f"{path}: the design made from these files; its assumptions are listed at the top")
-    design = Design(document_of(str(path))).require_service()
+    design = Design(replace(document_of(str(path)), deployment=deployment)).require_service()
     if out is None and path != preferred:
         print_status(_describe_conflict(preferred, design))
     if source := describe_site_source(deployment):

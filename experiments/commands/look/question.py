@@ -41,7 +41,8 @@ def look(
         files: configuration files, directories, or a design.
         sites, versions, clients, places: as for :func:`check`.
         out: where to write the design.
-        everything: explain each rule violation, and print all findings, faults and numbers.
+        everything: explain each rule violation, and print all findings, faults and numbers, and
+            the lines that apply each fix.
     """
     from sengu.experiments.commands.look.answer import report_on
 

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.api.arguments import read_workers
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.display import Verbatim, format_notes
-from sengu.experiments.api.evidence import describe_evidence
+from sengu.experiments.api.evidence import describe_unmeasured
 from sengu.experiments.api.progress import emit, show_annual_progress
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
 from sengu.experiments.fmea.evaluator import FixEvaluator
@@ -69,7 +69,7 @@ class FirstLook:
         if everything:
             emit(*faults.table_parts(), CAPACITY)
         search = self._print_chain(everything)
-        emit(describe_evidence(self._design.spec) + " See docs/validation.md." * everything)
+        emit(*describe_unmeasured(self._design.spec))
         review = f"sengu review {join([*self._called, '--profile', self._profile.word])}"
         emit(Verbatim(f"Next: {review}"))
         if everything:
@@ -103,7 +103,7 @@ class FirstLook:
                 evaluator.reuse_baseline(year)
                 emit("", *self._describe_year(year, everything), *[""] * bool(findings))
                 for finding in complete_findings(findings[:SHOWN], evaluator, print_finding):
-                    emit(*format_fix(finding, completed))
+                    emit(*format_fix(finding, completed, with_steps=everything))
                     completed.append(finding)
             finally:
                 for finding in findings[len(begun) : None if everything else SHOWN]:

@@ -48,7 +48,7 @@ def build_verdict(review: Review) -> Verdict:
     if fix := find_compared_fix(review):
         shown = list_shown_fixes(review)
         behind = [QUOTED.format(n) for n in list_fixed_designs(review) if n + FIXED not in shown]
-        rivals = f" It does not close the gap for {join_words(behind, 'or')}." if behind else ""
+        rivals = f" Applied to {join_words(behind, 'or')}, it is not enough." if behind else ""
         text = _describe_fix(review, fix, with_figures=False) + rivals
         lines += [("The fix", text), *_describe_other_fix(review)]
     return Verdict(title, lines)
@@ -132,7 +132,8 @@ def _describe_fix(review: Review, fix: BestFix, *, with_figures: bool = True) ->
     )
     costs = "; ".join(list_costs(fix.remedy.change, fix.remedy.regressions[:1]))
     text = f"{fix.remedy.change.text} (finding\xa0{fix.number})."
-    return text + f" Per year: {figures}." * with_figures + f" Cost: {costs}." * bool(costs)
+    text += f" Per year: {figures}." * with_figures + f" Cost: {costs}." * bool(costs)
+    return f"{text} {fix.remedy.warning}".rstrip()
 
 
 def _describe_other_fix(review: Review) -> list[tuple[str, str]]:

@@ -98,10 +98,8 @@ def test_a_design_is_simulated_as_it_is(capsys: pytest.CaptureFixture[str]) -> N
     assert out.index("The design ") < out.index("Cause: ") < out.index("Fix: ")
     assert out.count("Cause: ") == 3
     assert "Next: sengu review sentinel-2-hosts" in out
-    steps = [line for line in out.splitlines() if line.startswith(" " * 5)]
-    assert "     redis-cli CONFIG SET min-replicas-to-write 1" in steps
-    assert len(steps) <= 10
-    assert len(out.splitlines()) - len(steps) <= 40
+    assert not [line for line in out.splitlines() if line.startswith(" " * 5)]
+    assert len(out.splitlines()) <= 40
     assert [path.name for path in Path().iterdir()] == ["sentinel.conf"]
 
 

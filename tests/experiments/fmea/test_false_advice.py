@@ -19,7 +19,7 @@ from sengu.experiments.fmea.remedies import complete_findings
 from sengu.experiments.fmea.table import format_fix
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.assembly.instructions import list_steps
-from sengu.models.base.instructions import Step, format_steps
+from sengu.models.base.instructions import Step, format_steps, warn
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import HOST_CRASHES, survey, year_with
 
@@ -198,9 +198,20 @@ def test_a_fix_that_extends_an_earlier_one_refers_to_it():
         finding._replace(remedy=Remedy(ProposedChange(text, (text,)), "all is well", steps=steps))
         for text, steps in {"Fence": (first,), "Fence, and wait": (first, second)}.items()
     )
-    advice, steps = format_fix(later, [earlier])
+    advice, steps = format_fix(later, [earlier], with_steps=True)
     assert advice.startswith("   Fix: Apply fix 1, and wait. Then all is well.")
     assert "apply fix 1 first" in steps and "second step" in steps and "first step" not in steps
+
+
+def test_a_fix_without_its_lines_keeps_its_warning():
+    """The first screen would recommend a watchdog, and omit that it can stop a healthy cluster."""
+    finding = build_finding(survey(GALERA, "down g1")[0], GALERA.spec, "outage")
+    steps = warn("it can stop the cluster"), Step("in patroni.yml", ("watchdog:",))
+    remedy = Remedy(ProposedChange("Fence", ()), "all is well", steps=steps)
+    assert format_fix(finding._replace(remedy=remedy)) == [
+        "   Fix: Fence. Then all is well. Warning: it can stop the cluster."
+    ]
+    assert remedy.rejection == ""
 
 
 def test_a_search_claims_no_outage_beyond_its_trial():

@@ -138,7 +138,7 @@ class FaultChains(Rows):
         return self._parts(everything=False)
 
     def everything(self) -> Iterable[str]:
-        """Yield the output of ``--all``: every chain, each with its timeline."""
+        """Yield the output of ``--all``: every chain, with its timeline and its fix's lines."""
         return self._parts(everything=True)
 
     def _parts(self, *, everything: bool) -> Iterator[str]:
@@ -152,7 +152,7 @@ class FaultChains(Rows):
                 yield f"{name}: the shortest chain found that causes {harm} has {length} faults."
             listed = self._findings if everything else self._first_of_each_cause()[:SHOWN_CHAINS]
             for index, finding in enumerate(listed):
-                details = self._details(finding, listed[:index], in_full=everything or not index)
+                details = self._details(finding, listed[:index], everything=everything)
                 yield Verbatim("\n   ".join([f"\n{index + 1}. {self._title(finding)}", *details]))
             hidden = len(self._findings) - len(listed)
             yield f"\nSearched {scope}." + f" --all shows {hidden} more." * bool(hidden)
@@ -200,8 +200,9 @@ class FaultChains(Rows):
         return f"{finding.run.chain.name}: {self._goal.amount_text(finding.run.harm)}"
 
     def _details(
-        self, finding: Finding, earlier: Sequence[Finding], *, in_full: bool
+        self, finding: Finding, earlier: Sequence[Finding], *, everything: bool
     ) -> Iterator[str]:
+        in_full = everything or not earlier
         if in_full:
             yield from (f"{event.at_s:>4} s  {event.text}" for event in build_story(finding.run))
         if finding.cause:
@@ -218,7 +219,7 @@ class FaultChains(Rows):
         elif remedy in (remedies := [other.remedy for other in earlier]):
             yield f"Fix:    as for {remedies.index(remedy) + 1}"
         else:
-            yield from _remedy_lines(remedy, self._goal)
+            yield from _remedy_lines(remedy, self._goal, with_steps=everything)
         yield f"Replay: {self._command(finding.run.chain)}"
 
     def _row(self, finding: Finding) -> dict[str, Any]:
@@ -290,10 +291,11 @@ def _rate_text(rate: YearlyRate, profile: str) -> str:
     return f"{frequency} under {profile} (order of magnitude, for independent faults)"
 
 
-def _remedy_lines(remedy: Remedy, goal: Goal) -> Iterator[str]:
+def _remedy_lines(remedy: Remedy, goal: Goal, *, with_steps: bool) -> Iterator[str]:
     change, remaining = remedy.change, remedy.remaining
     yield f"Fix:    {change.text}"
-    yield from (f"        {line}" for line in format_steps(remedy.steps, WIDTH - 11))
+    steps = (step for step in remedy.steps if with_steps or step.is_risk)
+    yield from (f"        {line}" for line in format_steps(steps, WIDTH - 11))
     yield "        # to simulate it:"
     yield "        " + shlex.join(
         word for setting in change.settings for word in ("--set", setting)

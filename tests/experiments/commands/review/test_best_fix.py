@@ -22,6 +22,7 @@ from sengu.experiments.commands.review.review import DesignReview
 from sengu.experiments.commands.review.verdict import build_verdict
 from sengu.experiments.fmea.counterparts import MatchedFault
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.findings import Remedy
 from sengu.experiments.fmea.verdict import DesignVerdict
 from sengu.experiments.fmea.wording import NO_HARM
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
@@ -48,8 +49,8 @@ def make_review(**fixes: YearlyTotal) -> Any:
         annual={(name, "any"): year for name, year in years.items()},
         recommendations={"any": recommend_by_year({f"“{k}”": v for k, v in years.items()})},
         findings=[
-            SimpleNamespace(harm="outage", remedy=SimpleNamespace(change=c, regressions=()))
-            for c in changes
+            SimpleNamespace(harm="outage", remedy=Remedy(change, "all is well"))
+            for change in changes
         ],
         changed={(name,): SimpleNamespace(annual={"any": year}) for name, year in fixes.items()},
         also_fixed={},
@@ -224,7 +225,7 @@ def test_the_best_fix_is_tried_on_each_design(tmp_path: Path) -> None:
     crashes = sengu.profile({"title": "Crashes", "faults": {"crash": crash}})
     sengu.review([first, other], profiles=crashes, out=tmp_path / "page.html", workers=1)
     page = (tmp_path / "page.html").read_text(encoding="utf-8")
-    assert "<b>first + fix</b>" in page and "It does not close the gap for “other”." in page
+    assert "<b>first + fix</b>" in page and "Applied to “other”, it is not enough." in page
 
 
 @pytest.mark.usefixtures("few_trials")
