@@ -18,8 +18,14 @@ import time
 from _thread import interrupt_main
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Set
-from concurrent.futures import BrokenExecutor, Executor, Future, ProcessPoolExecutor
-from contextlib import contextmanager, nullcontext
+from concurrent.futures import (
+    BrokenExecutor,
+    Executor,
+    Future,
+    InvalidStateError,
+    ProcessPoolExecutor,
+)
+from contextlib import contextmanager, nullcontext, suppress
 from math import ceil, floor
 from multiprocessing import resource_tracker
 from multiprocessing.connection import Connection
@@ -96,6 +102,19 @@ class WorkStopped(BaseException):
     """Raised in a worker to abort its work when it is asked to stop."""
 
 
+class _CancellableFuture(Future[Any]):
+    """A future that ignores an exception once it is cancelled.
+
+    When a worker is killed, the pool sets an exception on every pending future before it ends the
+    other workers. In Python 3.11.7, a cancelled future stops it there, and this process never exits
+    (``terminate_broken`` in ``concurrent/futures/process.py``).
+    """
+
+    def set_exception(self, exception: BaseException | None) -> None:
+        with suppress(InvalidStateError):
+            super().set_exception(exception)
+
+
 class Workers(ProcessPoolExecutor):
     """A process pool whose running work can be aborted.
 
@@ -119,7 +138,9 @@ class Workers(ProcessPoolExecutor):
         module = getattr(getattr(fn, "func", fn), "__module__", "")
         is_own = str(module).startswith("sengu.")
         with block_signals(_BLOCKED_IN_WORKERS), _hide_main_script() if is_own else nullcontext():
-            return super().submit(_run_abortable, pickle.dumps((fn, args, kwargs)))
+            future = super().submit(_run_abortable, pickle.dumps((fn, args, kwargs)))
+        future.__class__ = _CancellableFuture
+        return future
 
     def stop_work(self) -> None:
         """Abort all work with `WorkStopped`."""

@@ -20,7 +20,13 @@ from sengu.experiments.simulation.recording.driven_world import Resettable
 from sengu.experiments.simulation.recording.garbage import collect_after_run, collect_between_runs
 from sengu.experiments.study import worker_map
 from sengu.experiments.study.container import Limits, read_limits
-from sengu.experiments.study.workers import WorkStopped, count_processors, process_pool, submit
+from sengu.experiments.study.workers import (
+    KILLED,
+    WorkStopped,
+    count_processors,
+    process_pool,
+    submit,
+)
 
 
 class Cycle:
@@ -211,3 +217,28 @@ def test_a_small_container_gets_few_workers(monkeypatch: pytest.MonkeyPatch) -> 
             "sengu.experiments.study.workers.read_limits", lambda a=allowed: Limits(*a)
         )
         assert count_processors() == number
+
+
+KILL_WITH_CANCELLED_WORK = """
+import os, signal, time
+from sengu.experiments.study.errors import StudyError
+from sengu.experiments.study.workers import process_pool, submit
+
+try:
+    with process_pool(3) as pool:
+        worker = submit(pool, os.getpid).result()
+        futures = [submit(pool, time.sleep, 600) for _ in range(20)]
+        assert futures[-1].cancel()
+        os.kill(worker, signal.SIGKILL)
+        futures[0].result()
+except StudyError as error:
+    raise SystemExit(str(error)) from None
+"""
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="needs SIGKILL")
+def test_a_killed_worker_ends_the_others_although_work_was_cancelled() -> None:
+    """If this fails, a run that runs out of memory prints a traceback, and then never exits."""
+    command = [sys.executable, "-c", KILL_WITH_CANCELLED_WORK]
+    ended = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
+    assert (ended.returncode, ended.stderr) == (1, f"{KILLED}\n")
