@@ -201,7 +201,7 @@ class IoThread(Entity):
     def _connect_or_retry(self) -> None:
         self._set_status("Connecting")
         spec = self.server.spec
-        self.retry_limit.arm(self.kernel.now + spec.retry_count * spec.master_connect_retry)
+        self.retry_limit.arm(self.kernel.now + spec.master_retry_count * spec.master_connect_retry)
         self.scheduled_outcome = attempt = self._attempt_outcome
         if attempt == "answered":
             self._connect()

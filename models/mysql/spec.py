@@ -162,6 +162,13 @@ class MySqlSpec(StrictModel):
     restart: SupervisorDelay = None
 
     @model_validator(mode="after")
+    def _resolve_retry_count(self) -> MySqlSpec:
+        """Store the default of the version, so that equal specs behave alike."""
+        if "master_retry_count" not in self.model_fields_set and self.version in _RETRY_COUNT:
+            object.__setattr__(self, "master_retry_count", _RETRY_COUNT[self.version])
+        return self
+
+    @model_validator(mode="after")
     def _check_version(self) -> MySqlSpec:
         if self.version == "5.6" and self.rpl_semi_sync_master_wait_point == "AFTER_SYNC":
             raise FieldError(
@@ -184,13 +191,6 @@ class MySqlSpec(StrictModel):
         (MySQL WL#6799).
         """
         return bool(self.read_only) or self.super_read_only
-
-    @property
-    def retry_count(self) -> int:
-        """The number of connection attempts after which a replica gives up."""
-        if "master_retry_count" in self.model_fields_set:
-            return self.master_retry_count
-        return _RETRY_COUNT.get(self.version, self.master_retry_count)
 
     @property
     def roles(self) -> tuple[str, str]:

@@ -227,6 +227,14 @@ def test_restarted_slave_threads_receive_at_once() -> None:
     assert received == pytest.approx(RATE_PER_S * (20.0 - IO_LAG_S))
 
 
+def test_the_default_retry_count_of_a_version_is_part_of_the_spec() -> None:
+    """If this fails, two designs that retry differently compare equal, and share one estimate."""
+    default = make_mysql_spec(version="8.4")
+    patient = make_mysql_spec(version="8.4", master_retry_count=86400)
+    assert (default.master_retry_count, patient.master_retry_count) == (10, 86400)
+    assert default.model_dump_json() != patient.model_dump_json()
+
+
 def test_the_retry_count_limits_the_attempts() -> None:
     """If this fails, a replica would retry forever, or give up too early."""
     world = MySqlWorld(2, make_mysql_spec(master_retry_count=3), supervisor_s=None)
