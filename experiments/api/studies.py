@@ -38,6 +38,7 @@ from sengu.experiments.study.frequent_faults import refuse_frequent_faults
 from sengu.experiments.study.growth import can_grow
 from sengu.experiments.study.plan import Study
 from sengu.experiments.study.result import DeferredResult, Scratch, StudyResult, load_if_complete
+from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.experiments.study.spec_json import study_from_document
 from sengu.experiments.study.stopping import Stopping
 from sengu.experiments.study.storage import count_failed_runs, is_unfinished, read_document, reopen
@@ -98,6 +99,8 @@ def simulate_study(
     An unsaved study that uses the annual model simulates its whole years only on demand.
     """
     directory, is_annual = None if out is None else Path(out), study.estimator == "annual"
+    for point in study.points if is_annual else ():
+        refuse_large_design(point)
     if out is None and is_annual:
         options = {name: value for name, value in vars(execution).items() if not callable(value)}
         result: StudyResult = DeferredResult(study, partial(_simulate_on_demand, study, **options))

@@ -5,6 +5,7 @@ precision       precision targets; decision: the goal of ranking designs
 stopping        interim checks against a goal; incident_looks: interim checks in incident mode
 rare_causes     detects samples that are too small for a rare fault
 frequent_faults detects faults that are too frequent to simulate
+size_limit      refuses a design that is too large for an annual estimate
 annual_tables   estimate_study: the annual model, and its fallback to whole years
 annual_study    estimate_year: the same for one design
 execution       run_study and resume_study

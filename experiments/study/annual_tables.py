@@ -35,18 +35,15 @@ from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.results.checksums import digest
 from sengu.experiments.study.analysis.annual_figures import AnnualFigures
 from sengu.experiments.study.analysis.model_figures import ModelFigures
-from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.pace import TaskProgress
 from sengu.experiments.study.plan import Study, StudyPoint
+from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.experiments.study.spec_json import SPEC
 from sengu.experiments.study.storage import ANNUAL, read_json_object, translate_disk_errors
 from sengu.experiments.study.workers import MapInOrder
 
 if TYPE_CHECKING:
     from sengu.experiments.study.result import StudyResult
-
-_LIMITS: Final = {"hosts": 500, "stores": 50}
-"""Heuristic: the largest design that is estimated. Each shard of a cluster is a store."""
 
 _SOURCE_FIELDS: Final = (
     "cause",
@@ -139,7 +136,7 @@ def _plan_tables(
         if stored := _load(directory, group[0], points):
             tasks[group] = stored
             continue
-        _refuse_large_design(points[0])
+        refuse_large_design(points[0])
         sources = [
             known[index] if known else list_sources(point.design, point.profile)
             for index, point in zip(group, points, strict=True)
@@ -147,16 +144,6 @@ def _plan_tables(
         require_integrable(points[0].design, [source for listed in sources for source in listed])
         tasks[group] = TableTask(points[0], sources, study.seed, rough)
     return tasks
-
-
-def _refuse_large_design(point: StudyPoint) -> None:
-    """Raise StudyRefused if the model would need hours, or more than a few GB of memory."""
-    for what, limit in _LIMITS.items():
-        if (count := len(getattr(point.design, what))) > limit:
-            raise StudyRefused(
-                f"{point.design_name} has {count:,} {what}; annual estimates allow {limit}. "
-                "Simulate a part of it, or whole years with sengu run --years"
-            )
 
 
 def _estimate_points(

@@ -6,7 +6,9 @@ from collections import defaultdict
 from collections.abc import Iterator
 from typing import Final
 
+from sengu.experiments.annual.estimator import FULL
 from sengu.experiments.annual.sources import list_sources
+from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.plan import Study, StudyPoint
@@ -14,24 +16,33 @@ from sengu.experiments.study.plan import Study, StudyPoint
 MAX_FAULTS_PER_YEAR: Final = 100_000
 """Heuristic: with so many faults, one simulated year takes minutes."""
 
+_MANY_FAULTS_PER_YEAR: Final = 10_000
+"""Heuristic: more than the shipped profiles give 500 hosts, so a rate is probably mistyped."""
 
-def describe_frequent_faults(point: StudyPoint) -> Iterator[str]:
-    """Yield a warning if so many faults occur that a rate is probably mistyped."""
+_FAULT_S: Final = 0.001
+"""Measured: the CPU time of a crash in a design with two hosts; larger designs take longer."""
+
+
+def describe_frequent_faults(
+    point: StudyPoint, limit: int = _MANY_FAULTS_PER_YEAR
+) -> Iterator[str]:
+    """Yield a warning, with an estimate of the time, if a year has more faults than a limit."""
     per_year = defaultdict[str, float](float)
     for source in list_sources(point.design, point.profile):
         per_year[source.cause] += source.per_year
-    if (total := sum(per_year.values())) > MAX_FAULTS_PER_YEAR:
+    if (total := sum(per_year.values())) > limit:
         cause = max(per_year, key=per_year.__getitem__)
         yield (
             f"{point.profile_name} implies about {float(f'{total:.2g}'):,.0f} faults a year in "
-            f"{point.design_name}, which is very slow to simulate; check the mtbf of '{cause}'"
+            f"{point.design_name}; check the mtbf of '{cause}'. Simulating {FULL.years} whole "
+            f"years may take {format_seconds(FULL.years * total * _FAULT_S)} of CPU time, or more"
         )
 
 
 def refuse_frequent_faults(study: Study) -> None:
     """Raise StudyRefused if whole years would take hours, unless the user has asked for them."""
     for point in study.points if study.estimator == "annual" else ():
-        for warning in describe_frequent_faults(point):
+        for warning in describe_frequent_faults(point, MAX_FAULTS_PER_YEAR):
             raise StudyRefused(
                 f"{warning}. The limit is {MAX_FAULTS_PER_YEAR:,} a year, except in sengu run with "
                 "--years or --horizon"

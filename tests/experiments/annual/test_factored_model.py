@@ -8,6 +8,7 @@ from sengu.experiments.annual import batches
 from sengu.experiments.annual.batches import forget_outcomes
 from sengu.experiments.annual.incidents import Incident
 from sengu.experiments.spec.parts import DesignParts
+from sengu.experiments.study import size_limit
 from tests.experiments.annual.small_cases import estimate, fault, profile
 
 
@@ -117,7 +118,22 @@ def test_a_stored_study_has_the_same_figures(tmp_path) -> None:
     assert sengu.open_study(tmp_path / "study").frame.equals(saved.frame)
 
 
-def test_a_design_past_the_limit_is_refused() -> None:
-    """It would run for hours, without a word about why."""
-    with pytest.raises(sengu.SenguError, match="has 51 stores; annual estimates allow 50"):
-        sengu.run(stores(51), profile(crash=crashes(2)), workers=1)
+def test_many_small_stores_are_estimated() -> None:
+    """A design that takes seconds would be refused for the mere number of its stores."""
+    names = [f"s{number}" for number in range(51)]
+    design = {
+        "hosts": dict.fromkeys([*names, "web"], "east"),
+        "redis": {f"{name}-store": [name] for name in names},
+        "applications": {"site": ["web"]},
+    }
+    year = estimate(design, profile(crash=fault("down", names, "10y", "1h")), rough=True)
+    assert not year.fallback
+    assert year.mean_of("down_s") == pytest.approx(5.1 * (3600 + 120), rel=0.03)
+
+
+def test_a_design_past_the_limit_is_refused_before_any_work(tmp_path, monkeypatch) -> None:
+    """It would simulate a hundred years first, and leave a study that cannot be resumed."""
+    monkeypatch.setattr(size_limit, "MAX_SIZE", 6)
+    with pytest.raises(sengu.SenguError, match="has 5 hosts and 2 client connections"):
+        sengu.run(stores(2), profile(crash=crashes(2)), out=tmp_path / "study", workers=1)
+    assert not (tmp_path / "study").exists()

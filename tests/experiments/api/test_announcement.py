@@ -141,6 +141,13 @@ def test_terminal_shows_the_annual_phase(
     assert "annual estimate" in capsys.readouterr().err
 
 
+def test_a_very_high_rate_gets_a_note_with_the_time() -> None:
+    """If this fails, a rate just below the limit keeps a user waiting for hours without a word."""
+    rates = sengu.parse_profile("faults: {crash: {fault: down, on: hosts, mtbf: 30min, mttr: 1s}}")
+    (note,) = sengu.run(sengu.parse_design(LONE), rates, years=1, horizon="1min").notes[:1]
+    assert "check the mtbf of 'crash'. Simulating 100 whole years may take" in note
+
+
 def test_a_mistyped_rate_is_reported_before_any_simulation(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
