@@ -108,7 +108,7 @@ class Shuffled:
         self.gaps_ns = gaps_ns
         self.span_ns = sum(gaps_ns)
         self.longest_ns = max(gaps_ns)
-        self.stream = stream
+        self.stream = Stream(stream.key)  # `Streams.redraw` must not move past ticks.
         self._recent: dict[int, list[int]] = {}
 
     def _compute_ticks(self, block: int) -> list[int]:
@@ -157,7 +157,7 @@ class Paired:
         self.phase_ns = phase_ns
         self.low_ns = low_ns
         self.high_ns = high_ns
-        self.stream = stream
+        self.stream = Stream(stream.key)  # As in `Shuffled`.
 
     def _compute_ticks(self, pair: int) -> tuple[int, int, int]:
         start = self.phase_ns + pair * (self.low_ns + self.high_ns)

@@ -103,19 +103,20 @@ class Stream:
     """A random stream with sequential and indexed draws.
 
     Sequential draws (`uniform`, `between`, `choice`, `shuffled`, `next_ordinal`) advance the
-    stream. Indexed draws (`digest_at`, `uniform_at`, `shuffled_at`) depend only on the key and the
-    index, so skipping a tick does not shift them.
+    stream. Indexed draws (`digest_at`, `uniform_at`, `shuffled_at`) depend only on the key, the
+    salt and the index, so skipping a tick does not shift them.
     """
 
-    __slots__ = ("_block", "_branches", "_drawn", "_key", "_ordinal")
+    __slots__ = ("_block", "_branches", "_drawn", "_key", "_ordinal", "salt")
 
     _key: Final[bytes]
 
-    def __init__(self, key: bytes, branches: tuple[int, ...] = ()) -> None:
+    def __init__(self, key: bytes, branches: tuple[int, ...] = (), salt: bytes = b"") -> None:
         """Create a stream, after these `branch` calls; the key must have 16 bytes (ValueError)."""
         if len(key) != KEY_BYTES:
             raise ValueError(f"a stream's key must have {KEY_BYTES} bytes, not {len(key)}")
         self._key = key
+        self.salt = salt
         self._branches = branches
         self._drawn = 0
         self._block: list[float] = []
@@ -209,7 +210,7 @@ class Stream:
             name = index.to_bytes(_INDEX_BYTES, "little")
         except OverflowError:
             raise ValueError(f"an index must be from 0 to 2**64 - 1, not {index}") from None
-        return blake2b(name, key=self._key).digest()
+        return blake2b(name, key=self._key, salt=self.salt).digest()
 
     def uniform_at(self, index: int) -> float:
         """Return the uniform number of `index`, strictly between 0 and 1 (52 bits)."""
@@ -284,7 +285,7 @@ def random_module(stream: StreamRandom) -> ModuleType:
 class Streams:
     """The streams of one replication, created on first use."""
 
-    __slots__ = ("_branches", "_prefix", "_streams", "replication", "seed")
+    __slots__ = ("_branches", "_prefix", "_salt", "_streams", "replication", "seed")
 
     _streams: AppendOnly[dict[tuple[str, ...], Stream]]
 
@@ -295,6 +296,7 @@ class Streams:
         self._prefix = _encode_name((str(seed), str(replication)))
         self._streams = {}
         self._branches: tuple[int, ...] = ()
+        self._salt = b""
 
     def stream(self, *path: str) -> Stream:
         """Return the stream named by `path`. The same path always gives the same object.
@@ -309,7 +311,7 @@ class Streams:
             # The personalisation separates these hashes from others and versions the encoding.
             name = self._prefix + _encode_name(path)
             key = blake2b(name, digest_size=KEY_BYTES, person=b"sengu-stream-1").digest()
-            stream = self._streams[path] = Stream(key, self._branches)
+            stream = self._streams[path] = Stream(key, self._branches, self._salt)
         return stream
 
     def branch(self, number: int) -> None:
@@ -317,6 +319,17 @@ class Streams:
         self._branches = (*self._branches, number)
         for stream in self._streams.values():
             stream.branch(number)
+
+    def redraw(self, number: int) -> None:
+        """Call `branch`, and change all indexed draws too. No event may be scheduled.
+
+        A draw that is indexed by a count, such as that of a host's boots, would otherwise be the
+        same in every incident that starts from one checkpoint.
+        """
+        self.branch(number)
+        self._salt = number.to_bytes(_INDEX_BYTES, "little")
+        for stream in self._streams.values():
+            stream.salt = self._salt
 
 
 def _encode_name(parts: tuple[str, ...]) -> bytes:

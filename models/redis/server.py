@@ -45,7 +45,6 @@ class RedisServer(ReplicatedData):
     socket: Final[ReceiveBuffer]
     append_only_file: Final[AppendOnlyFile | None]
     history: History = hidden(History())
-    run_id_offset: int = hidden(0)
     role: Role = state("master")
     master: RedisServer | None = state(None)
     loading: bool = state(False)

@@ -83,11 +83,6 @@ class RedisStore(BranchingStore[RedisServer]):
         for link in links:
             link.links = links
 
-    def redraw_tiebreakers(self) -> None:
-        """Give each server new run IDs, by which Sentinel chooses among equal replicas."""
-        for server in self.servers.values():
-            server.run_id_offset = self.kernel.stream(server.address, "run-ids").between(0, 2**32)
-
     def in_sync_replicas(self, master: Server) -> list[RedisServer]:
         """Return the replicas that are receiving this master's stream."""
         links = self.links.values()

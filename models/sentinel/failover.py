@@ -330,8 +330,7 @@ class Failover(Entity):
 
     def _runid(self, view: RedisView) -> str:
         """Return the run ID that breaks ties between replicas. It is random for each start."""
-        index = view.link.peer.incarnation + view.instance.server.run_id_offset
-        return self.kernel.stream(view.address, "runid").digest_at(index).hex()
+        return self.kernel.stream(view.address, "runid").digest_at(view.link.peer.incarnation).hex()
 
     def _is_promotable(self, view: RedisView) -> bool:
         sentinel = self.sentinel

@@ -222,6 +222,19 @@ def test_ordinals_are_independent_of_the_draws() -> None:
     assert stream.uniform() == draws(Streams(1, 0).stream("a"), 2)[1]
 
 
+def test_a_redraw_changes_indexed_draws_too() -> None:
+    """If this fails, every incident from one checkpoint has the same boots, orders and run IDs."""
+
+    def drawn(number: int) -> tuple[float, float, float]:
+        streams = Streams(1, 2)
+        existing = streams.stream("host", "boots")
+        streams.redraw(number)
+        return existing.uniform(), existing.uniform_at(1), streams.stream("later").uniform_at(1)
+
+    assert drawn(1) == drawn(1)
+    assert len({*drawn(1), *drawn(2), Streams(1, 2).stream("later").uniform_at(1)}) == 7
+
+
 def test_a_branch_changes_only_sequential_draws() -> None:
     """If this fails, two branches of a run would be identical, or known ticks would move."""
 
