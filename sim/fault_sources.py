@@ -305,9 +305,12 @@ class TriggeredSource:
 
     Raises ValueError unless exactly one of ``lasts`` and ``crew`` is given, or if the probability
     is outside 0 to 1.
+
+    Attributes:
+        triggers: the number of triggering events so far.
     """
 
-    __slots__ = ("_is_active", "_lifecycle", "_rank", "_triggers", "kernel", "p_trigger", "path")
+    __slots__ = ("_is_active", "_rank", "kernel", "lifecycle", "p_trigger", "path", "triggers")
 
     def __init__(
         self,
@@ -328,9 +331,9 @@ class TriggeredSource:
         self.kernel = kernel
         self.path = path
         self.p_trigger = p_trigger
-        self._lifecycle = _Lifecycle(kernel, board, path, cause, kind, member, lasts, crew)
+        self.lifecycle = _Lifecycle(kernel, board, path, cause, kind, member, lasts, crew)
         self._rank = kernel.claim_rank(path)
-        self._triggers = 0
+        self.triggers = 0
         self._is_active = False
 
     def on_trigger(self) -> None:
@@ -339,15 +342,27 @@ class TriggeredSource:
         The fault starts in a separate event at this instant, because the caller, such as a booting
         host, may be in the middle of a state change.
         """
-        self._triggers += 1
-        draw = self.kernel.stream(self.path, "occasion").uniform_at(self._triggers)
-        if draw < self.p_trigger:
+        self.triggers += 1
+        if self._draws.pop_inserted_or_uniform_at(self.triggers) < self.p_trigger:
             self.kernel.call_at(self.kernel.now, self._rank, self._on_due)
+
+    @property
+    def is_next_drawn(self) -> bool:
+        """Whether the fault occurs at the next trigger, unless `decide_next` overrides that."""
+        return self._draws.uniform_at(self.triggers + 1) < self.p_trigger
+
+    def decide_next(self, *, occurs: bool) -> None:
+        """Decide whether the fault occurs at the next trigger."""
+        self._draws.put(0.0 if occurs else 1.0)
+
+    @property
+    def _draws(self) -> Stream:
+        return self.kernel.stream(self.path, "occasion")
 
     def _on_due(self) -> None:
         if not self._is_active:
             self._is_active = True
-            self._lifecycle.begin(self._on_recovered)
+            self.lifecycle.begin(self._on_recovered)
 
     def _on_recovered(self) -> None:
         self._is_active = False

@@ -19,10 +19,10 @@ from sengu.experiments.annual.incidents import (
     Outcome,
     Outline,
     Setup,
-    Subjects,
     read_outline,
     simulate,
 )
+from sengu.experiments.annual.routes import Subjects
 
 Steps = Generator[list[Incident], list[Outcome], None]
 """Work that yields a batch of incidents whenever it needs their outcomes to continue."""

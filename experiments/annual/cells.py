@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Generator
-from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -20,7 +19,7 @@ from sengu.experiments.annual.harm import (
     count_long_split_brains,
     to_vector,
 )
-from sengu.experiments.annual.incidents import History, Incident, Outcome, Setup, Subjects
+from sengu.experiments.annual.incidents import Incident, Outcome
 from sengu.experiments.annual.sampling import (
     Injection,
     PointSequence,
@@ -28,6 +27,7 @@ from sengu.experiments.annual.sampling import (
     select_probe,
 )
 from sengu.experiments.annual.sources import IncidentSource
+from sengu.experiments.annual.strata import Draw, Simulated, Stratum
 from sengu.experiments.annual.table import CellSample, weigh
 from sengu.experiments.simulation.recording.rest_state import RestState
 
@@ -37,9 +37,9 @@ FIRST_SIZE: Final = 2
 _PLAUSIBLE, _IMPLAUSIBLE = 1 / 3, 0.005
 """Heuristic: a sample of n incidents may hide an outcome that has a probability of this / n.
 
-The first applies to an outage if the fault caused any downtime, and to a split brain if it caused a
-failover. For example, mysqlfailover exits in 1 failover of 130, and the outage lasts until the
-repair.
+The first applies to an outage if the fault caused any downtime or affects random hosts, and to a
+split brain if it caused a failover. For example, mysqlfailover exits in 1 failover of 130, and the
+outage lasts until the repair.
 """
 
 _INTERVENTION_S: Final = 300.0
@@ -64,44 +64,12 @@ class Point(NamedTuple):
     outcome: Outcome
 
 
-@dataclass(eq=False)
-class Stratum:
-    """A state, and the worlds that represent it.
-
-    Attributes:
-        setup: the design in which its incidents are simulated.
-        subjects: whose state they report.
-        state: the state of those subjects before an incident.
-        key: names its random numbers.
-        histories: the ways to reach it.
-        is_pooled: the histories are a sample of many states, and not variants of one.
-        cells: the cell of each representative source, by its index.
-    """
-
-    setup: Setup
-    subjects: Subjects
-    state: RestState
-    key: tuple[str, ...]
-    histories: list[History]
-    is_pooled: bool = False
-    cells: dict[int, Cell] = field(default_factory=dict)
-
-    def plan(self, injection: Injection, index: int, coordinate: float) -> Incident:
-        """Return the incident of a point.
-
-        Worlds in the same state still differ, for example in the leader of etcd, and in the offset
-        between two timers of equal period. Each costs a checkpoint, so larger samples use more.
-        """
-        count = None if self.is_pooled else max(FIRST_SIZE, index.bit_length() + 1, index // 2)
-        available = self.histories[:count]
-        history = available[int(coordinate * len(available))]
-        return Incident(self.setup, self.subjects, history, injection)
-
-
 class Cell:
     """The growing sample of one fault in one state.
 
-    A severe *probe* comes first. If it has no effect, the cell starts without a sample.
+    A severe *probe* comes first. If it has no effect, the cell starts without a sample, unless no
+    single incident is the worst case: the fault affects only some hosts of a site, or random
+    at-boot faults come with it.
 
     Attributes:
         stratum: the state before each incident.
@@ -121,17 +89,18 @@ class Cell:
     ) -> None:
         self.stratum, self.number, self.source = stratum, number, source
         self._on_outcome, self.moves_only = on_outcome, moves_only
+        self._is_erratic = bool(source.exposed_hosts or source.booted_hosts or source.follows)
         self._key = source.name, *stratum.key
         self._sequence = PointSequence(stratum.setup.seed, *self._key)
         self.points: list[Point] = []
         self._sample: tuple[object, CellSample] | None = None
 
     def explore(self) -> Steps:
-        """Simulate the probe and, unless it is harmless, the first sample."""
+        """Simulate the probe and, unless it shows the fault to be harmless, the first sample."""
         injection = select_probe(self.source, self._sequence.nonce(-1))
         self._probed_s = self._duration_of(injection)
         (self.probe,) = yield from self._simulate({-1: injection})
-        if not self.is_harmless:
+        if self._is_erratic or not self.is_harmless:
             yield from self.refine()
 
     def refine(self) -> Steps:
@@ -156,14 +125,38 @@ class Cell:
     def _simulate(
         self, injections: dict[int, Injection]
     ) -> Generator[list[Incident], list[Outcome], list[Outcome]]:
-        incidents = [
-            self.stratum.plan(injection, max(0, index), self._sequence.coordinate(index, 1))
+        draws = [
+            Draw(injection, max(0, index), self._sequence.coordinate(index, 1))
             for index, injection in injections.items()
         ]
-        outcomes = yield incidents
+        simulated = yield from self.stratum.simulate(draws)
+        outcomes = yield from self._separate_boot_faults(simulated)
         if self._on_outcome:
-            for incident, outcome in zip(incidents, outcomes, strict=True):
+            for (incident, _), outcome in zip(simulated, outcomes, strict=True):
                 self._on_outcome(self, incident, outcome)
+        return outcomes
+
+    def _separate_boot_faults(
+        self, simulated: Simulated
+    ) -> Generator[list[Incident], list[Outcome], list[Outcome]]:
+        """Divide the harm between a fault and the at-boot faults that followed it.
+
+        The fault has the harm of the same incident without them, and the state that it leaves with
+        them. They share the rest of the harm, each in a cell of its own.
+        """
+        plain = {
+            incident: incident._replace(first=incident.first._replace(has_boot_faults=False))
+            for incident, outcome in simulated
+            if outcome.boot_faults and not self.moves_only
+        }
+        without = dict(zip(plain, (yield [*plain.values()]), strict=True)) if plain else {}
+        outcomes = []
+        for incident, both in simulated:
+            harm, state = without.get(incident, both).harm, both.state
+            if self.source.follows:
+                harm, state = (both.harm - harm) / max(1, both.boot_faults), self.stratum.state
+                harm[LONG] = count_long_split_brains(harm)
+            outcomes.append(both._replace(harm=harm, state=state))
         return outcomes
 
     @property
@@ -241,8 +234,9 @@ class Cell:
         fails_over, has_downtime = bool(seen[:, _FAILOVERS].any()), bool(seen[:, DOWN].any())
         lasts_s = source.duration.mean_s if source.duration else self.mean_duration_s
         mean_down_s = float(self.weights @ harms[:, DOWN])
-        # A fault of some of a site's hosts may also be milder than all that were sampled.
-        missed_s = max(0.0, lasts_s - mean_down_s * (not source.exposed_hosts))
+        # If the affected hosts are random, a fault may also be milder than all that were sampled.
+        has_random_hosts = bool(source.exposed_hosts or source.follows)
+        missed_s = lasts_s if has_random_hosts else max(0.0, lasts_s - mean_down_s)
         outage = {"down_s": missed_s + _INTERVENTION_S * fails_over}
         split_s = lasts_s if source.is_transient else _INTERVENTION_S * fails_over
         written_s = min(mean_down_s, 1.0)
@@ -255,5 +249,6 @@ class Cell:
         split["writes_lost"] = written_s * max(write_rates.values(), default=0.0)
         vectors = np.array([to_vector(harm, columns.stores) for harm in (outage, split, {})])
         vectors[:, LONG] = count_long_split_brains(vectors)
-        counts = np.where([has_downtime or fails_over, fails_over], _PLAUSIBLE, _IMPLAUSIBLE)
+        may_stop = has_downtime or fails_over or has_random_hosts
+        counts = np.where([may_stop, fails_over], _PLAUSIBLE, _IMPLAUSIBLE)
         return vectors, np.append(counts, _PLAUSIBLE * fails_over)

@@ -7,25 +7,25 @@ them. The work therefore grows with the sum of the parts' states, and not with t
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
 from functools import cache
-from typing import Final
+from typing import Final, NamedTuple
 
 import numpy as np
 
 from sengu.experiments.annual.batches import Steps, find_outline
-from sengu.experiments.annual.cells import Cell, Numbering, Stratum
+from sengu.experiments.annual.cells import Cell, Numbering
 from sengu.experiments.annual.harm import Columns, Floats
-from sengu.experiments.annual.incidents import History, Incident, Outcome, Rule, Setup
-from sengu.experiments.annual.sampling import Injection
+from sengu.experiments.annual.incidents import History, Incident, NotIntegrable, Outcome, Setup
+from sengu.experiments.annual.routes import Goal, Move
 from sengu.experiments.annual.sources import IncidentSource
+from sengu.experiments.annual.strata import Stratum
 from sengu.experiments.annual.table import CellSample
 from sengu.experiments.results.statistics.markov_chain import occupancy
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.recording.rest_state import RestState
-from sengu.experiments.spec.parts import DesignParts
+from sengu.experiments.spec.parts import Coupling, DesignParts
 
 _MAX_WORLDS, _MAX_PART_WORLDS = 16, 6
 """Heuristic: the most worlds that represent a state; half of the initial state's are fresh ones.
@@ -36,23 +36,30 @@ One of several parts needs fewer, since the errors of the parts average out.
 _MANY_STATES: Final = 12
 """Heuristic: beyond this many states, a further one must be ever more likely to be explored."""
 
+_MAX_STATES: Final = 100
+"""Heuristic: exploring more states takes longer than the whole years that can replace them."""
 
-@dataclass(frozen=True)
-class Move:
-    """A fault that has led from one state to another, and whether it touches other parts too."""
 
-    injection: Injection
-    is_wide: bool
+class _Unexplored(NamedTuple):
+    """A state, with its occupancy if it is never left, and if it is left like its stand-in."""
+
+    bound: float
+    share: float
+    state: RestState
 
 
 class Chain:
     """The explored states of one part, and its cells.
 
-    ``sources`` are the representative sources that touch the part, by index, and ``wide`` those of
-    them that touch other parts too.
+    ``sources`` are the representative sources that touch the part, by index, and ``scopes`` the
+    parts that each source is assumed to touch.
 
     Attributes:
+        name: the name of the part.
+        subjects: whose state it has.
         strata: the explored states; the first is that of the design file.
+        cells: the cells of all states, in the order of the table.
+        couplings: the effects on other parts that its incidents were observed to have.
     """
 
     def __init__(
@@ -61,25 +68,31 @@ class Chain:
         parts: DesignParts,
         name: str,
         sources: Mapping[int, IncidentSource],
-        wide: frozenset[int],
+        scopes: Sequence[frozenset[str]],
     ) -> None:
-        self._sources, self._wide, self._subjects = sources, wide, parts.subjects_of(name)
+        self.name, self.subjects = name, parts.subjects_of(name)
+        self._parts, self._sources, self._scopes = parts, sources, scopes
         self._setup = self._choose_setup(whole, parts, name)
-        outline = find_outline(self._setup, self._subjects)
+        outline = find_outline(self._setup, self.subjects)
         own_rates = {
             store: rate
             for store, rate in outline.write_rates.items()
-            if self._subjects is None or store == name
+            if self.subjects is None or store in parts.stores_of(name)
         }
         stores = tuple(find_outline(whole, frozenset()).write_rates)
         self._columns = Columns(stores, tuple(outline.write_rates), own_rates)
         self._initial = outline.state
         self.strata: dict[RestState, Stratum] = {}
+        self.cells: list[Cell] = []
+        self.couplings: set[Coupling] = set()
         self._histories = defaultdict[RestState, list[History]](list)
-        self._max_worlds = _MAX_WORLDS if self._subjects is None else _MAX_PART_WORLDS
-        self._histories[self._initial] = [*map(History, range(self._max_worlds // 2))]
+        self._max_worlds = _MAX_WORLDS if self.subjects is None else _MAX_PART_WORLDS
+        goals = (Goal(self.subjects, self._initial),)
+        self._histories[self._initial] = [
+            History(n, (), goals) for n in range(self._max_worlds // 2)
+        ]
         self._origins: set[tuple[RestState, RestState, int]] = set()
-        self._moves: dict[tuple[RestState, RestState], Move] = {}
+        self._moves = defaultdict[tuple[RestState, RestState], dict[int, Move]](dict)
         self._numbering: tuple[tuple[int, int], Numbering] | None = None
 
     def _choose_setup(self, whole: Setup, parts: DesignParts, name: str) -> Setup:
@@ -87,28 +100,35 @@ class Chain:
         if (design := parts.design_of(name)) is not whole.design:
             setup = Setup(design, whole.profile, whole.seed)
             with suppress(ValueError):
-                names = find_outline(setup, self._subjects).sources
+                names = find_outline(setup, self.subjects).sources
                 if all(source.name in names for source in self._sources.values()):
                     return setup
         return whole
 
-    @property
-    def cells(self) -> Iterator[Cell]:
-        """The cells of all states, in the order of the table."""
-        return (cell for stratum in self.strata.values() for cell in stratum.cells.values())
+    def explore(self, rates: Floats, min_occupancy: float, max_stand_in: float) -> list[Steps]:
+        """Add the states that the part is likely to reach; return the work of sampling them.
 
-    def explore(self, rates: Floats, min_occupancy: float) -> list[Steps]:
-        """Add the states that the part is likely to reach; return the work of sampling them."""
-        frontier = self._frontier(rates) if self.strata else {self._initial: np.inf}
+        The other states may together have the share ``max_stand_in`` of the service life. Raises
+        NotIntegrable if that takes too many states.
+        """
+        frontier = (
+            self._frontier(rates) if self.strata else [_Unexplored(np.inf, 1.0, self._initial)]
+        )
+        stand_in = sum(unexplored.share for unexplored in frontier)
         steps: list[Steps] = []
-        for state in sorted(frontier, key=lambda state: -frontier[state]):
-            if frontier[state] < min_occupancy * max(1.0, len(self.strata) / _MANY_STATES) ** 2:
+        for bound, share, state in sorted(frontier, key=lambda unexplored: -unexplored.bound):
+            is_rare = bound < min_occupancy * max(1.0, len(self.strata) / _MANY_STATES) ** 2
+            if is_rare and stand_in <= max_stand_in:
                 break
+            if len(self.strata) == _MAX_STATES:
+                raise NotIntegrable("the design has too many states")
+            stand_in -= share
             histories = self._histories[state]
-            stratum = Stratum(self._setup, self._subjects, state, state.masters, histories)
+            stratum = Stratum(self._setup, self.subjects, state, state.masters, histories)
             for number, source in self._sources.items():
-                cell = Cell(stratum, number, source, self._record, moves_only=number in self._wide)
-                stratum.cells[number] = cell
+                is_wide = len(self._scopes[number]) > 1
+                cell = Cell(stratum, number, source, self._record, moves_only=is_wide)
+                self.cells.append(cell)
                 steps.append(cell.explore())
             self.strata[state] = stratum
         return steps
@@ -128,39 +148,55 @@ class Chain:
             self._numbering = (start, len(explored)), number_of
         return (cell.to_sample(self._numbering[1], self._columns) for cell in self.cells)
 
-    def find_route(self, target: RestState) -> Iterator[tuple[Move, Rule]]:
-        """Yield the next fault on the way from each state to a target, avoiding wide faults."""
-        reached, moves = {target}, sorted(self._moves.items(), key=lambda item: item[1].is_wide)
-        while steps := [(a, move) for (a, b), move in moves if b in reached and a not in reached]:
-            origin, move = steps[0]
-            reached.add(origin)
-            yield move, Rule(self._subjects, origin, move.injection)
+    def find_route(self, target: RestState) -> Goal:
+        """Return the moves that lead from each state towards a target.
+
+        The route avoids wide faults, and prefers short ones, which disturb other parts least.
+        """
+        ranks = {target: 0}
+        known = [(move, after) for (_, after), own in self._moves.items() for move in own.values()]
+        known.sort(key=lambda item: item[0][:2])
+        while origins := [
+            m.origin for m, after in known if after in ranks and m.origin not in ranks
+        ]:
+            ranks[origins[0]] = len(ranks)
+        moves = (
+            move for move, after in known if ranks.get(after, np.inf) < ranks.get(move.origin, 0)
+        )
+        return Goal(self.subjects, target, tuple(moves))
 
     def _record(self, cell: Cell, incident: Incident, outcome: Outcome) -> None:
-        """Remember how an incident has led to another state."""
+        """Check what an incident has touched, and remember how it has led to another state."""
+        scope = self._scopes[cell.number]
+        self.couplings.update(self._parts.find_couplings(self.name, scope, outcome.side_effects))
         before, after, history = cell.stratum.state, outcome.state, incident.history
         if after == before:
             return
-        move = Move(incident.first, cell.moves_only)
-        if self._moves.setdefault((before, after), move).is_wide > move.is_wide:
-            self._moves[before, after] = move
+        move, moves = Move(cell.moves_only, outcome.active_s, before, incident.first), self._moves
+        moves[before, after][cell.number] = min(
+            moves[before, after].get(cell.number, move), move, key=lambda move: move.lasts_s
+        )
         origin, known = (after, before, history.replication), self._histories[after]
         if origin not in self._origins and len(known) < self._max_worlds:
             self._origins.add(origin)
-            known.append(History(history.replication, (*history.injections, incident.first)))
+            injections, goal = (*history.injections, incident.first), Goal(self.subjects, after)
+            known.append(History(history.replication, injections, (goal,)))
 
-    def _frontier(self, rates: Floats) -> dict[RestState, float]:
-        """Return the unexplored states, each with its occupancy if it were never left."""
+    def _frontier(self, rates: Floats) -> list[_Unexplored]:
+        """Return the states that incidents have led to, but that have no cells."""
         if all(after in self.strata for _, after in self._moves):
-            return {}
+            return []
         moves = defaultdict[tuple[RestState, RestState], float](float)
         for cell in self.cells:
             for point, weight in zip(cell.points, cell.weights.tolist(), strict=True):
                 if point.outcome.state != cell.stratum.state:
                     moves[cell.stratum.state, point.outcome.state] += rates[cell.number] * weight
         states = [*dict.fromkeys([*self.strata, *(target for _, target in moves)])]
+        numbers = {state: number for number, state in enumerate(states)}
         transitions = np.zeros((len(states), len(states)))
         for (origin, target), rate in moves.items():
-            transitions[states.index(origin), states.index(target)] = rate
-        shares = zip(states, occupancy(transitions, SERVICE_LIFE_YEARS).tolist(), strict=True)
-        return {state: share for state, share in shares if state not in self.strata}
+            transitions[numbers[origin], numbers[target]] = rate
+        bounds = occupancy(transitions, SERVICE_LIFE_YEARS).tolist()
+        stand_ins = [numbers[min(self.strata, key=state.distance_to)] for state in states]
+        shares = occupancy(transitions[stand_ins], SERVICE_LIFE_YEARS).tolist()
+        return [*map(_Unexplored, bounds, shares, states)][len(self.strata) :]

@@ -84,6 +84,9 @@ def require_integrable(design: DesignSpec, sources: Sequence[IncidentSource]) ->
     for source in sources:
         if isinstance(source.every, Replay):
             raise NotIntegrable(f"{source.cause} replays a trace")
+    mixes = {(source.name, source.follows_shares) for source in sources if source.follows}
+    if len(mixes) > len(dict(mixes)):
+        raise NotIntegrable("the varied rates change which faults an at-boot fault follows")
 
 
 def summarise_table(

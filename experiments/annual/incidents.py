@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
 from hashlib import sha256
-from itertools import chain
 from typing import Final, NamedTuple
+
+import numpy as np
 
 from sengu.experiments.annual.harm import (
     LONG,
@@ -15,6 +16,8 @@ from sengu.experiments.annual.harm import (
     mark_data_loss,
     read_harm,
 )
+from sengu.experiments.annual.injector import count_boot_faults, inject
+from sengu.experiments.annual.routes import Goal, Subjects, pursue
 from sengu.experiments.annual.sampling import Injection
 from sengu.experiments.annual.sources import IncidentSource, read_sources
 from sengu.experiments.simulation.recording.driven_world import (
@@ -25,12 +28,11 @@ from sengu.experiments.simulation.recording.driven_world import (
 )
 from sengu.experiments.simulation.recording.garbage import collect_after_run, collect_after_trial
 from sengu.experiments.simulation.recording.rest_state import RestState, read_rest_state
-from sengu.experiments.simulation.world.faults import resolve_targets
-from sengu.experiments.simulation.world.patch_days import begin_round
+from sengu.experiments.simulation.recording.side_effects import read_baseline
 from sengu.experiments.simulation.world.world import World
+from sengu.experiments.spec.parts import SideEffects
 from sengu.experiments.spec.profile import DAY_NS, ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.assembly.faults.effects import site_fault_stream
 from sengu.sim.clock import FOREVER_NS, YEAR_NS, to_seconds
 from sengu.sim.process_lock import exclusive
 
@@ -56,9 +58,6 @@ _GRID_NS: Final = 30 * DAY_NS
 _MAX_HOSTS: Final = 2500
 """The hosts of all checkpoints that a process keeps; a world counts as ten more than it has."""
 
-_STEPS_PER_PART: Final = 3
-"""Heuristic: the most faults for each part on the way to a joint state."""
-
 _RESET_COST: Final = 20
 """Measured: restoring a checkpoint and reading the result take as long as this many events."""
 
@@ -82,30 +81,18 @@ class Setup:
         return hash(self._digest)
 
 
-Subjects = frozenset[str] | None
-"""The result of `DesignParts.subjects_of`: whose state is read."""
-
-
-class Rule(NamedTuple):
-    """A step towards a joint state: a fault to inject while a part is in some state."""
-
-    subjects: Subjects
-    state: RestState
-    injection: Injection
-
-
 class History(NamedTuple):
     """A way to reach a state.
 
     Attributes:
         replication: the replication number of a new world.
         injections: the faults since its start.
-        rules: more faults follow while one of these applies; an earlier rule takes precedence.
+        goals: the state in which each part must then be; their moves are further faults.
     """
 
     replication: int
     injections: tuple[Injection, ...] = ()
-    rules: tuple[Rule, ...] = ()
+    goals: tuple[Goal, ...] = ()
 
 
 class Incident(NamedTuple):
@@ -127,6 +114,9 @@ class Outcome(NamedTuple):
         duration_s: from the first fault until the world is at rest.
         active_s: from the first fault until the last one has ended.
         cost: the work of simulating it, in kernel events.
+        side_effects: the hosts, processes and data stores that it changed.
+        boot_faults: the number of at-boot faults on the hosts that its fault booted.
+        missed: the result of `pursue`. If the world missed its goals, nothing was simulated.
     """
 
     harm: Floats
@@ -134,6 +124,9 @@ class Outcome(NamedTuple):
     duration_s: float
     active_s: float
     cost: int
+    side_effects: SideEffects = SideEffects()
+    boot_faults: int = 0
+    missed: frozenset[Subjects] = frozenset()
 
 
 class Outline(NamedTuple):
@@ -145,10 +138,11 @@ class Outline(NamedTuple):
 
 
 class _Stage(NamedTuple):
-    """A world at rest, and the sources of its faults by name."""
+    """A world at rest, the sources of its faults by name, and the result of `pursue`."""
 
     run: Resettable[DrivenWorld]
     sources: dict[str, IncidentSource]
+    missed: frozenset[Subjects]
 
 
 _stages: dict[tuple[Setup, History], _Stage] = {}
@@ -176,15 +170,17 @@ def simulate(incident: Incident) -> Outcome:
     counts for at most `_SETTLING_NS` after its faults: whole years would be too few to meet it.
     """
     stage, second = _find_stage(incident.setup, incident.history), incident.second
+    if stage.missed:
+        return Outcome(np.zeros(0), RestState((), ()), 0.0, 0.0, 0, missed=stage.missed)
     run = stage.run.reset()
     collect_after_trial()
-    rested_ns = run.kernel.now
+    rested_ns, baseline = run.kernel.now, read_baseline(run.world)
     _wait(run, incident.first)
     start_ns, events, before = run.kernel.now, run.kernel.events, _harm_so_far(run)
-    _inject(run, stage.sources, incident.first)
+    armed = inject(run, stage.sources[incident.first.source], incident.first)
     if second:
         run.kernel.run_until(start_ns + second[0])
-        _inject(run, stage.sources, second[1])
+        inject(run, stage.sources[second[1].source], second[1])
     while run.world.board.active and (due_ns := run.kernel.next_due_ns()) is not None:
         if due_ns > start_ns + _MAX_FAULT_NS:
             raise NotIntegrable("some faults last for more than a century")
@@ -201,7 +197,11 @@ def simulate(incident: Incident) -> Outcome:
         mark_data_loss(harm, _write_rates(run.world), to_seconds(start_ns - rested_ns))
     state = read_rest_state(run.world, incident.subjects)
     cost = _RESET_COST + run.kernel.events - events
-    return Outcome(harm, state, to_seconds(run.kernel.now - start_ns), active_s, cost)
+    duration_s, effects = (
+        to_seconds(run.kernel.now - start_ns),
+        baseline.find_side_effects(run.world),
+    )
+    return Outcome(harm, state, duration_s, active_s, cost, effects, count_boot_faults(armed))
 
 
 @exclusive
@@ -221,6 +221,12 @@ def _build_stage(setup: Setup, history: History) -> _Stage:
     while sum(len(kept.design.hosts) + 10 for kept, _ in _stages) > _MAX_HOSTS:
         del _stages[next(iter(_stages))]
     sources: dict[str, IncidentSource] = {}
+    missed: set[Subjects] = set()
+
+    def run_incident(run: DrivenWorld, injection: Injection) -> None:
+        _wait(run, injection)
+        inject(run, sources[injection.source], injection)
+        _run_to_rest(run)
 
     def replay() -> DrivenWorld:
         config = RunConfig("", setup.design, "", setup.profile, setup.seed, history.replication)
@@ -229,40 +235,12 @@ def _build_stage(setup: Setup, history: History) -> _Stage:
         for store in run.world.stores.values():
             store.use_mean_lag()  # Rare long lags cause most of the loss, and a sample misses them.
         _run_to_rest(run)
-        for injection in chain(history.injections, _follow(history.rules, run.world)):
-            _wait(run, injection)
-            _inject(run, sources, injection)
-            _run_to_rest(run)
+        for injection in history.injections:
+            run_incident(run, injection)
+        missed.update(pursue(history.goals, run.world, partial(run_incident, run)))
         return run
 
-    return _Stage(Resettable(replay), sources)
-
-
-def _follow(rules: Sequence[Rule], world: World) -> Iterator[Injection]:
-    """Yield the fault of the first rule that applies, until none does.
-
-    A fault that touches several parts can undo the work of another rule, so the steps are limited.
-    The world is then in another state than intended, but in one that incidents do lead to.
-    """
-    parts = {rule.subjects for rule in rules}
-    for _ in range(_STEPS_PER_PART * len(parts)):
-        states = {subjects: read_rest_state(world, subjects) for subjects in parts}
-        applicable = (rule for rule in rules if states[rule.subjects] == rule.state)
-        if (rule := next(applicable, None)) is None:
-            return
-        yield rule.injection
-
-
-def _inject(run: DrivenWorld, sources: Mapping[str, IncidentSource], injection: Injection) -> None:
-    source = sources[injection.source]
-    if work := source.planned:
-        begin_round(run.world, source.cause, work, resolve_targets(work, run.world.service.design))
-        run.kernel.run_until(run.kernel.now + 1)
-        return
-    for host in source.exposed_hosts:
-        stream = site_fault_stream(run.kernel, source.cause, source.target, host)
-        stream.put(float(host in injection.spared))
-    run.trigger(source.number, injection.quantile)
+    return _Stage(Resettable(replay), sources, frozenset(missed))
 
 
 def _wait(run: DrivenWorld, injection: Injection) -> None:
@@ -270,7 +248,7 @@ def _wait(run: DrivenWorld, injection: Injection) -> None:
 
     Tiebreakers are redrawn too. Otherwise the few worlds of a state would decide every election.
     """
-    run.kernel.branch(injection.nonce)
+    run.kernel.streams.redraw(injection.nonce)
     for store in run.world.stores.values():
         store.redraw_tiebreakers()
     start_ns = (run.kernel.now // _GRID_NS + 1) * _GRID_NS

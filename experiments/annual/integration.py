@@ -7,14 +7,15 @@ allocation). Work is counted in kernel events, so the result does not depend on 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections import defaultdict
+from collections.abc import Callable, Iterator, Set
 from itertools import accumulate, pairwise
 from typing import Final, NamedTuple
 
 import numpy as np
 
 from sengu.experiments.annual.batches import BatchRunner, MapTasks, Steps, find_outline
-from sengu.experiments.annual.cells import Cell, Stratum
+from sengu.experiments.annual.cells import Cell
 from sengu.experiments.annual.chains import Chain
 from sengu.experiments.annual.harm import (
     DOWN,
@@ -31,9 +32,10 @@ from sengu.experiments.annual.joint import JointStrata
 from sengu.experiments.annual.model import AnnualModel, pool_rates
 from sengu.experiments.annual.overlaps import Overlaps
 from sengu.experiments.annual.sources import IncidentSource
+from sengu.experiments.annual.strata import Stratum
 from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
-from sengu.experiments.spec.parts import DesignParts
+from sengu.experiments.spec.parts import Coupling, DesignParts
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.models.assembly.design.design import DesignSpec
@@ -58,6 +60,12 @@ _TARGETED: Final = [DOWN, SPLIT, LOST, LONG, MEASURED.index("false_removals")]
 _TOLERANCES: Final = np.array([1.0, 2.0, 3.0, 1.5, 3.0])
 """Heuristic: the acceptable error of each targeted harm, in multiples of `Effort.error_share`."""
 
+_MAX_TABLE_STATES: Final = 500
+"""`AnnualModel.gradient` has an entry for every three states, and would need more than 1 GB."""
+
+_RARE_STATES: Final = 10
+"""Heuristic: the states that are not simulated may together count as much as so many rare ones."""
+
 _NEGLIGIBLE_OVERLAP: Final = 0.001
 """Heuristic: overlaps are not simulated if their exposure is below this share of the downtime."""
 
@@ -81,6 +89,11 @@ class Effort(NamedTuple):
     years: int = 2 * SERVICE_LIFE_YEARS
     joint_worlds: int = 8
 
+    @property
+    def max_stand_in(self) -> float:
+        """The largest share of the time for which another state may stand in for the real one."""
+        return _RARE_STATES * self.min_occupancy
+
 
 class _Candidate(NamedTuple):
     """A sample: the variance of its targeted harms, and the cost and function that double it."""
@@ -90,10 +103,20 @@ class _Candidate(NamedTuple):
     refine: Callable[[], Steps]
 
 
+class _Coupled(Exception):
+    """Some parts of the design cannot be simulated apart."""
+
+    def __init__(self, couplings: Set[Coupling]) -> None:
+        self.couplings = couplings
+
+
 class Integration:
     """The growing table of incidents of one design under one profile.
 
     ``sources`` may be replaced by the same sources at other rates between two runs.
+
+    Attributes:
+        parts: the division of the design, with the couplings that have been observed.
     """
 
     def __init__(
@@ -110,19 +133,28 @@ class Integration:
             firsts.setdefault((source.cause, symmetry.representative(source.target)), number)
             for number, source in enumerate(sources)
         )
-        whole, parts = Setup(design, profile, seed), DesignParts(design)
-        scopes = [parts.names if s.planned else parts.touched_by(s.target) for s in sources]
+        self._whole = Setup(design, profile, seed)
+        self._stores = tuple(find_outline(self._whole, frozenset()).write_rates)
+        self._planned_cost = 0
+        self._divide(DesignParts(design))
+
+    def _divide(self, parts: DesignParts) -> None:
+        """Begin an empty table with these parts. Incidents that still apply are remembered."""
+        self.parts = parts
+        scopes = [_find_scope(parts, source) for source in self.sources]
         self._touches = np.array([[name in scope for scope in scopes] for name in parts.names])
-        wide = {number: sources[number] for number in firsts.values() if len(scopes[number]) > 1}
+        sources = {number: self.sources[number] for number in self._representatives}
+        wide = {number: source for number, source in sources.items() if len(scopes[number]) > 1}
+        # The state that an at-boot fault leaves counts with the fault before it.
+        moving = {n: source for n, source in sources.items() if not (n in wide and source.follows)}
         self._chains = [
-            Chain(whole, parts, name, own, frozenset(wide))
+            Chain(self._whole, parts, name, own, scopes)
             for name in parts.names
-            for own in [{n: sources[n] for n in firsts.values() if name in scopes[n]}]
+            for own in [{n: source for n, source in moving.items() if name in scopes[n]}]
         ]
-        self._joint = JointStrata(whole, self._chains, wide)
-        self._stores = tuple(find_outline(whole, frozenset()).write_rates)
+        self._joint = JointStrata(self._whole, self._chains, wide)
         self._overlaps: Overlaps | None = None
-        self._refinement_cost = self._planned_cost = 0
+        self._refinement_cost = self._runner.cost = 0
 
     @property
     def cost(self) -> int:
@@ -141,8 +173,12 @@ class Integration:
         """
         self._planned_cost = max(self._planned_cost, effort.max_events * effort.overtime)
         self._runner.on_progress = lambda: on_progress(min(1.0, self.cost / self._planned_cost))
-        while self._refine(effort, self._explore(effort)):
-            pass
+        while True:
+            try:
+                if not self._refine(effort, self._explore(effort)):
+                    return
+            except _Coupled as error:
+                self._divide(self.parts.with_couplings(error.couplings))
 
     def table(self) -> IncidentTable:
         """Return the incidents so far."""
@@ -168,7 +204,8 @@ class Integration:
         return [*strata, *self._joint.strata.values()]
 
     def _cells(self) -> Iterator[Cell]:
-        return (cell for stratum in self._strata() for cell in stratum.cells.values())
+        blocks: list[Chain | JointStrata] = [*self._chains, self._joint]
+        return (cell for block in blocks for cell in block.cells)
 
     def _count_incidents(self) -> int:
         return sum(1 + len(cell.points) for cell in self._cells() if hasattr(cell, "probe"))
@@ -178,14 +215,20 @@ class Integration:
     def _explore(self, effort: Effort) -> AnnualModel:
         """Sample all states that have become likely, and the overlaps; return the model."""
         rates = pool_rates(self._representatives, self.sources)
-        while steps := [
-            step for chain in self._chains for step in chain.explore(rates, effort.min_occupancy)
-        ]:
+        limits = effort.min_occupancy, effort.max_stand_in
+        while steps := [step for chain in self._chains for step in chain.explore(rates, *limits)]:
+            if len(self._strata()) > _MAX_TABLE_STATES:
+                raise NotIntegrable("the design has too many states")
             self._run_exploration(steps, rates)
         model = AnnualModel(self.table(), self.sources)
         if len(self._chains) > 1 and self._joint.is_outdated(model):
             self._run_exploration(self._joint.explore(model, effort.joint_worlds), rates)
             model = AnnualModel(self.table(), self.sources)
+        if coupling := self._joint.find_coupling(model, effort.max_stand_in):
+            raise _Coupled({coupling})
+        shares = zip(self._strata(), model.occupancy.tolist(), strict=True)
+        if sum(share * stratum.p_missed for stratum, share in shares) > effort.max_stand_in:
+            raise NotIntegrable("some states of the design cannot be reproduced")
         if self._overlaps is None:
             overlaps = self._plan_overlaps(model)
             down_s = model.frequencies @ model.harms[:, DOWN]
@@ -196,9 +239,11 @@ class Integration:
         return model
 
     def _run_exploration(self, steps: list[Steps], rates: Floats) -> None:
-        self._runner.run(steps)
-        for stratum in self._strata():
-            cells = stratum.cells.values()
+        self._simulate(steps)
+        by_state = defaultdict[Stratum, list[Cell]](list)
+        for cell in self._cells():
+            by_state[cell.stratum].append(cell)
+        for cells in by_state.values():
             if (
                 sum(rates[cell.number] * cell.mean_duration_s for cell in cells)
                 > _MAX_LOAD * YEAR_S
@@ -211,6 +256,12 @@ class Integration:
             )
             if any(sum(window) > next_s for window, (next_s, _) in pairwise(windows_s)):
                 raise NotIntegrable("maintenance windows overlap")
+
+    def _simulate(self, steps: list[Steps]) -> None:
+        """Run some work; raise _Coupled if an incident has left the scope of its fault."""
+        self._runner.run(steps)
+        if couplings := {coupling for chain in self._chains for coupling in chain.couplings}:
+            raise _Coupled(couplings)
 
     def _plan_overlaps(self, model: AnnualModel) -> Overlaps:
         """Return an empty sample of overlapping faults, in the states of the whole design."""
@@ -249,7 +300,7 @@ class Integration:
                 steps.append(refine())
                 planned += cost
                 variances -= own / 2
-        self._runner.run(steps)
+        self._simulate(steps)
         self._refinement_cost += self.cost - start
         return bool(steps)
 
@@ -266,6 +317,12 @@ class Integration:
             variances = overlaps.size * terms.var(axis=0)
             variances[DOWN] += (overlaps.exposure_s / overlaps.size) ** 2
             yield _Candidate(variances, overlaps.refinement_cost, overlaps.refine)
+
+
+def _find_scope(parts: DesignParts, source: IncidentSource) -> frozenset[str]:
+    """Return the parts that the faults of a source are assumed to touch."""
+    own = frozenset(parts.names) if source.planned else parts.touched_by(source.target)
+    return own.union(*(_find_scope(parts, earlier) for earlier in source.follows))
 
 
 def _levels(model: AnnualModel) -> Floats:

@@ -7,6 +7,7 @@ spread over a sample of them.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cache
 from typing import Final
@@ -14,14 +15,17 @@ from typing import Final
 import numpy as np
 
 from sengu.experiments.annual.batches import Steps, find_outline
-from sengu.experiments.annual.cells import Cell, Numbering, Stratum
+from sengu.experiments.annual.cells import Cell, Numbering
 from sengu.experiments.annual.chains import Chain
 from sengu.experiments.annual.harm import Columns, Floats, Ints
-from sengu.experiments.annual.incidents import History, Rule, Setup
+from sengu.experiments.annual.incidents import History, Setup
 from sengu.experiments.annual.model import AnnualModel
+from sengu.experiments.annual.routes import Goal
 from sengu.experiments.annual.sampling import PointSequence
 from sengu.experiments.annual.sources import IncidentSource
+from sengu.experiments.annual.strata import Stratum
 from sengu.experiments.annual.table import CellSample
+from sengu.experiments.spec.parts import Coupling
 
 _OWN_CELLS: Final = 3
 """Heuristic: a joint state gets its own cells if it would fill this many worlds of the sample."""
@@ -51,12 +55,13 @@ class JointStrata:
         stores = tuple(self._outline.write_rates)
         self._columns = Columns(stores, stores, self._outline.write_rates)
         self.strata: dict[tuple[int, ...], Stratum] = {}
+        self._cells: dict[Stratum, list[Cell]] = {}
         self._occupancies: list[Floats] = []
 
     @property
     def cells(self) -> Iterator[Cell]:
         """The cells of all joint states, in the order of the table."""
-        return (cell for stratum in self.strata.values() for cell in stratum.cells.values())
+        return (cell for stratum in self.strata.values() for cell in self._cells[stratum])
 
     def is_outdated(self, model: AnnualModel) -> bool:
         """Return whether the joint states must be chosen, for the first time or again."""
@@ -76,11 +81,24 @@ class JointStrata:
         steps = []
         for state in dict.fromkeys([(0,) * len(self._chains), *likely]):
             if state not in self.strata:
-                rules = self._find_rules(state)
-                steps += self._add(state, [History(n, (), rules) for n in range(_WORLDS)])
+                goals = self._find_goals(state)
+                steps += self._add(state, [History(n, (), goals) for n in range(_WORLDS)])
         if others := {state: share for state, share in shares.items() if state not in self.strata}:
             steps += self._add(_OTHERS, self._sample(others, worlds))
         return steps
+
+    def find_coupling(self, model: AnnualModel, max_share: float) -> Coupling | None:
+        """Return the parts to merge if more than a share of the time is in unreachable states."""
+        shares = model.occupancy[len(model.table.masters) :].tolist()
+        strata = zip(self.strata.values(), shares, strict=True)
+        missed = {stratum: share * stratum.p_missed for stratum, share in strata}
+        if sum(missed.values()) <= max_share:
+            return None
+        blamed = Counter(max(missed, key=missed.__getitem__).missed.values()).most_common(1)[0][0]
+        parts = {chain.name for chain in self._chains if chain.subjects in blamed}
+        if len(parts) == 1:  # The part behaves differently in the whole design.
+            parts = {chain.name for chain in self._chains}
+        return Coupling(frozenset(parts), "unreachable state")
 
     def number(self, starts: Sequence[int]) -> tuple[tuple[int, ...], ...]:
         """Return `IncidentTable.joint`."""
@@ -89,16 +107,16 @@ class JointStrata:
     def to_samples(self, start: int) -> Iterator[CellSample]:
         """Yield the samples, with the joint states numbered from ``start``."""
         for number, stratum in enumerate(self.strata.values(), start):
-            for cell in stratum.cells.values():
+            for cell in self._cells[stratum]:
                 yield cell.to_sample(_constant(number), self._columns)
 
     def _add(self, state: tuple[int, ...], histories: list[History]) -> list[Steps]:
         parts = ([*chain.strata][place] for chain, place in zip(self._chains, state, strict=False))
         key = "joint", *sorted(address for part in parts for address in part.masters)
         stratum = Stratum(self._setup, frozenset(), self._outline.state, key, histories, not state)
-        stratum.cells = {number: Cell(stratum, number, of) for number, of in self._sources.items()}
+        self._cells[stratum] = [Cell(stratum, number, of) for number, of in self._sources.items()]
         self.strata[state] = stratum
-        return [cell.explore() for cell in stratum.cells.values()]
+        return [cell.explore() for cell in self._cells[stratum]]
 
     def _sample(self, shares: Mapping[tuple[int, ...], float], worlds: int) -> list[History]:
         """Return a systematic sample of some joint states, each with a way to reach it."""
@@ -106,17 +124,12 @@ class JointStrata:
         shift = PointSequence(self._setup.seed, "joint").position(0)
         places = np.searchsorted(cumulative, (np.arange(worlds) + shift) / worlds * cumulative[-1])
         numbers = {place: number for number, place in enumerate(dict.fromkeys(places.tolist()))}
-        return [History(numbers[place], (), self._find_rules(states[place])) for place in places]
+        return [History(numbers[place], (), self._find_goals(states[place])) for place in places]
 
-    def _find_rules(self, state: tuple[int, ...]) -> tuple[Rule, ...]:
-        """Return the rules that lead a new world to a joint state; wide faults come first."""
-        steps = [
-            step
-            for chain, place in zip(self._chains, state, strict=True)
-            for step in chain.find_route([*chain.strata][place])
-        ]
-        steps.sort(key=lambda step: not step[0].is_wide)
-        return tuple(rule for _, rule in steps) if any(state) else ()
+    def _find_goals(self, state: tuple[int, ...]) -> tuple[Goal, ...]:
+        """Return the route of each part to its place in a joint state."""
+        places = zip(self._chains, state, strict=True)
+        return tuple(chain.find_route([*chain.strata][place]) for chain, place in places)
 
 
 @cache

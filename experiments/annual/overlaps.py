@@ -13,10 +13,10 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.experiments.annual.batches import Steps, in_parallel
-from sengu.experiments.annual.cells import Stratum
 from sengu.experiments.annual.harm import LONG, Floats, count_long_split_brains
 from sengu.experiments.annual.sampling import Injection, PointSequence, select_injection
 from sengu.experiments.annual.sources import IncidentSource
+from sengu.experiments.annual.strata import Draw, Stratum
 from sengu.experiments.annual.table import OverlapSample
 from sengu.sim.clock import YEAR_S, from_seconds
 
@@ -64,6 +64,8 @@ class Overlaps:
         exposures = np.outer(rates, rates) * self._potential_s2 / YEAR_S
         is_planned = [bool(source.planned) for source in sources]
         exposures *= ~np.outer(is_planned, is_planned)  # Their windows are known to be apart.
+        is_primary = [not source.follows for source in sources]
+        exposures *= np.outer(is_primary, is_primary)  # A pair includes its at-boot faults.
         self._cumulative_s = exposures.cumsum()
         self.exposure_s = float(self._cumulative_s[-1])
         self._pairs: dict[int, tuple[tuple[int, int], float, Floats]] = {}
@@ -91,8 +93,9 @@ class Overlaps:
         second, second_ratio = self._injection(second_number, index, 1)
         share = sequence.coordinate(index, 4) * self._cumulative_shares[-1]
         stratum = self._strata[int(np.searchsorted(self._cumulative_shares, share))]
-        incident = stratum.plan(first, 0, sequence.coordinate(index, 3))
-        (alone,) = outcomes = yield [incident]
+        draw = Draw(first, 0, sequence.coordinate(index, 3))
+        ((incident, alone),) = yield from stratum.simulate([draw])
+        outcomes = [alone]
         delay_s = alone.duration_s * sequence.coordinate(index, 2)
         excess = np.zeros_like(alone.harm)
         # A source cannot fail again while its fault lasts, and its rate already allows for that.

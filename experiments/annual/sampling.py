@@ -35,12 +35,14 @@ class Injection(NamedTuple):
         quantile: of its duration; None if that is constant.
         spared: the exposed hosts that it does not affect.
         nonce: selects all other random numbers of the incident.
+        has_boot_faults: whether at-boot faults may occur on the hosts that it boots.
     """
 
     source: str
     quantile: float | None
     spared: tuple[str, ...]
     nonce: int
+    has_boot_faults: bool = True
 
 
 class PointSequence:

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from typing import NamedTuple
+from collections.abc import Iterator, Sequence
+from typing import Final, NamedTuple
 
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.recording.failovers import TRANSIENT_KINDS
@@ -18,6 +18,12 @@ from sengu.sim.clock import YEAR_NS, YEAR_S
 from sengu.sim.distributions import Distribution, Exponential
 from sengu.sim.engine import Kernel
 
+_BOOTING_KINDS: Final = ("down", "shutdown", "reboot")
+"""The faults that end with a boot of their hosts.
+
+An at-boot fault after any other boot, as after fencing, counts as part of that incident.
+"""
+
 
 @aliases(a_year="per_year", is_silence="is_transient", length="duration")
 class IncidentSource(NamedTuple):
@@ -28,12 +34,15 @@ class IncidentSource(NamedTuple):
         target: the host, process, site or link; several are joined by commas.
         per_year: its rate.
         is_transient: nothing crashes, as in a pause or a partition.
-        every: the distribution of the time between faults; None for planned work.
+        every: the distribution of the time between faults; None for planned work, and for an
+            at-boot fault.
         duration: the distribution of its duration or repair; None if that is constant.
-        number: its index in `World.sources`.
+        number: its index in `World.sources`, or in `World.boot_sources`.
         exposed_hosts: the hosts of the site, if the fault affects only some of them.
         p_affected: the probability that it affects each of these.
         planned: the schedule, if this is planned work.
+        booted_hosts: the hosts with an at-boot fault that boot when it ends.
+        follows: for an at-boot fault, the sources that boot its host.
     """
 
     cause: str
@@ -46,6 +55,8 @@ class IncidentSource(NamedTuple):
     exposed_hosts: tuple[str, ...] = ()
     p_affected: float = 1.0
     planned: PlannedSpec | None = None
+    booted_hosts: tuple[str, ...] = ()
+    follows: tuple[IncidentSource, ...] = ()
 
     @property
     def name(self) -> str:
@@ -73,6 +84,12 @@ class IncidentSource(NamedTuple):
     def effective_per_year(self) -> float:
         """The rate of the faults that affect at least one host."""
         return self.per_year * self.p_effective
+
+    @property
+    def follows_shares(self) -> tuple[float, ...]:
+        """The share of an at-boot fault's occurrences that follow each source of ``follows``."""
+        boots = _count_boots(self.follows)
+        return tuple(round(_count_boots([earlier]) / boots, 9) for earlier in self.follows)
 
     @property
     def stands_s(self) -> float:
@@ -105,14 +122,47 @@ def read_sources(world: World, profile: ProfileSpec) -> list[IncidentSource]:
                 number,
                 tuple(sorted(world.targets.names.hosts_of(target))) if is_partial else (),
                 spec.options.share or 1.0 if is_partial else 1.0,
+                booted_hosts=_list_booted_hosts(world, spec.fault, source.targets),
             )
         )
-    return [*sources, *_list_planned_work(design, profile)]
+    sources += _list_planned_work(world, profile)
+    return [*sources, *_list_boot_faults(world, sources)]
 
 
-def _list_planned_work(design: DesignSpec, profile: ProfileSpec) -> Iterator[IncidentSource]:
+def _list_planned_work(world: World, profile: ProfileSpec) -> Iterator[IncidentSource]:
     for cause, planned in sorted(profile.planned.items()):
-        targets = resolve_targets(planned, design)
-        source = IncidentSource(cause, build_maintenance(targets, None).kind, 0.0, planned=planned)
+        targets = resolve_targets(planned, world.service.design)
+        kind = build_maintenance(targets, None).kind
+        hosts = _list_booted_hosts(world, kind, targets)
+        source = IncidentSource(cause, kind, 0.0, planned=planned, booted_hosts=hosts)
         if targets and source.windows_ns:
             yield source._replace(per_year=len(source.windows_ns) / SERVICE_LIFE_YEARS)
+
+
+def _list_booted_hosts(world: World, kind: str, targets: Sequence[str]) -> tuple[str, ...]:
+    if kind not in _BOOTING_KINDS or not world.boot_sources:
+        return ()
+    hosts = {host for target in targets for host in world.targets.names.hosts_of(target)}
+    return tuple(sorted(hosts.intersection(world.boot_sources.values())))
+
+
+def _count_boots(sources: Sequence[IncidentSource]) -> float:
+    """Return the boots a year of a host that all these sources can affect."""
+    return sum(source.per_year * source.p_affected for source in sources)
+
+
+def _list_boot_faults(world: World, sources: Sequence[IncidentSource]) -> Iterator[IncidentSource]:
+    """Yield each at-boot fault, at the rate that follows from the boots of its host."""
+    for number, (source, host) in enumerate(world.boot_sources.items()):
+        follows = tuple(earlier for earlier in sources if host in earlier.booted_hosts)
+        fault, duration = source.lifecycle, source.lifecycle.duration_source
+        if per_year := source.p_trigger * _count_boots(follows):
+            yield IncidentSource(
+                fault.cause,
+                fault.target,
+                per_year,
+                fault.kind in TRANSIENT_KINDS,
+                duration=duration and duration[0],
+                number=number,
+                follows=follows,
+            )

@@ -9,10 +9,12 @@ from functools import partial
 from itertools import groupby
 from typing import Final, Literal, NamedTuple
 
+from sengu.experiments.simulation.recording.side_effects import read_baseline
 from sengu.experiments.simulation.trials.causes import CauseRecorder, HarmKind
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
 from sengu.experiments.simulation.world.service_state import ServiceState
+from sengu.experiments.spec.parts import SideEffects
 from sengu.models.base.stores.cause import Cause
 from sengu.models.base.stores.stages import Stage
 from sengu.sim.clock import to_seconds
@@ -77,6 +79,7 @@ class Consequences:
         blocking_stores: the data stores for which users waited.
         extension_ns: how much longer than usual the trial ran, to include a slow recovery.
         new_masters: the host of each store's master at the end, if it has moved.
+        side_effects: the hosts, processes and data stores that the trial changed.
     """
 
     unserved_s: float
@@ -98,6 +101,7 @@ class Consequences:
     blocking_stores: tuple[str, ...] = field(default=(), compare=False, kw_only=True)
     extension_ns: int = field(default=0, compare=False, kw_only=True)
     new_masters: Mapping[str, str] = field(default_factory=dict, compare=False)
+    side_effects: SideEffects = field(default_factory=SideEffects, compare=False, repr=False)
 
     @property
     def causes(self) -> dict[HarmKind, str]:
@@ -157,7 +161,7 @@ class ConsequenceRecorder:
 
     def attach(self, trial: Trial) -> None:
         """Start recording."""
-        service = trial.world.service
+        service, self._baseline = trial.world.service, read_baseline(trial.world)
         self._split = _ConditionMeter(
             trial, "split-brain", lambda: service.availability_class == "split-brain"
         )
@@ -198,6 +202,7 @@ class ConsequenceRecorder:
                 if len(store.writable_masters) == 1
                 and store.writable_masters[0] is not store.first_master
             },
+            side_effects=self._baseline.find_side_effects(trial.world),
         )
         unserved = [
             (users, max(start, trial.fault_ns), end)

@@ -269,9 +269,9 @@ def survey_with(
     )
     for fault in faults:
         classes[equivalence_key(symmetry, fault)].append(fault)
-    batches = _batches(design, [members[0] for members in classes.values()], seeds)
+    firsts = [members[0] for members in classes.values()]
     several = len(design.stores) > 1
-    for simulated, by_seed in map_over(run_batch, batches):
+    for simulated, by_seed in _run_in_scopes(map_over, design, firsts, seeds):
         for fault in classes[equivalence_key(symmetry, simulated)]:
             results[fault.name] |= {
                 seed: _translate(fault, simulated, trial, symmetry)
@@ -335,11 +335,26 @@ class TrialBatch(NamedTuple):
     fault: FailureMode
 
 
+def _run_in_scopes(
+    map_over: MapInOrder, design: DesignSpec, faults: Iterable[FailureMode], seeds: range
+) -> Iterator[tuple[FailureMode, dict[int, Consequences]]]:
+    """Yield the result of each batch; one that has left its part of the design is run again."""
+    scopes, repeated = FaultScopes(design), []
+    batches = [*_batches(scopes, faults, seeds)]
+    for batch, (fault, by_seed) in zip(batches, map_over(run_batch, batches), strict=True):
+        needed = scopes.design_for(fault, (trial.side_effects for trial in by_seed.values()))
+        if needed is batch.design:
+            yield fault, by_seed
+        else:
+            repeated.append(batch._replace(design=needed))
+    yield from map_over(run_batch, repeated)
+
+
 def _batches(
-    design: DesignSpec, faults: Iterable[FailureMode], seeds: range
+    scopes: FaultScopes, faults: Iterable[FailureMode], seeds: range
 ) -> Iterator[TrialBatch]:
     """Yield the batches, ordered so that consecutive ones reuse the same worlds."""
-    scopes, by_part = FaultScopes(design), defaultdict(list)
+    by_part = defaultdict(list)
     for fault in faults:
         part = scopes.design_for(fault)
         by_part[id(part)].append((part, fault))

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from dataclasses import replace
 
 from sengu.experiments.fmea.failure_modes import FailureMode
 from sengu.experiments.simulation.trials.trial import no_faults
 from sengu.experiments.simulation.world.building import build_world
-from sengu.experiments.spec.parts import SHARED, DesignParts
+from sengu.experiments.spec.parts import SHARED, DesignParts, SideEffects
 from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.cache import cache_per_design
@@ -37,8 +37,12 @@ class FaultScopes:
         self._parts: dict[frozenset[str], DesignParts] = {}
         self._scopes: dict[tuple[frozenset[str], str], DesignSpec] = {}
 
-    def design_for(self, fault: FailureMode) -> DesignSpec:
-        """Return the design without the hosts and stores that cannot notice a fault."""
+    def design_for(self, fault: FailureMode, observed: Iterable[SideEffects] = ()) -> DesignSpec:
+        """Return the design without the hosts and stores that cannot notice a fault.
+
+        ``observed`` are the side effects of its trials. If they reach another store, as fencing
+        may, that design keeps all stores.
+        """
         targets = [command.target for command in fault.script]
         peers = [self._peers.get(target.rpartition("@")[2], frozenset()) for target in targets]
         if not all(peers):
@@ -47,10 +51,12 @@ class FaultScopes:
         if hosts not in self._parts:
             group = self._scopes[hosts, SHARED] = _restrict_to(hosts, self._design)
             self._parts[hosts] = DesignParts(group)
-        part, *others = self._parts[hosts].touched_by(", ".join(targets))
-        key = hosts, SHARED if others else part
+        parts = self._parts[hosts]
+        part, *others = scope = parts.touched_by(", ".join(targets))
+        is_wide = others or any(any(parts.find_couplings(part, scope, each)) for each in observed)
+        key = hosts, SHARED if is_wide else part
         if key not in self._scopes:
-            self._scopes[key] = self._parts[hosts].design_of(part)
+            self._scopes[key] = parts.design_of(part)
         return self._scopes[key]
 
 

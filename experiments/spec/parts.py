@@ -2,15 +2,18 @@
 
 Each data store is a part, with its manager and the virtual IPs on its hosts. All other programs
 form the part `SHARED`. A design with at most one data store is a single part.
+
+That division is an assumption. Whoever simulates a part on its own must pass the side effects of
+each incident to `DesignParts.find_couplings`, and simulate again if there are any.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from functools import cached_property
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from sengu.models.assembly.design.checks import check_design
 from sengu.models.assembly.design.design import DesignSpec
@@ -19,6 +22,8 @@ from sengu.models.base.system import PlacedProgram
 
 SHARED: Final = ""
 
+_RESTARTS_SHARED: Final = "restarts a shared program"
+
 _DESCRIPTIVE: Final = frozenset({"title", "description", "provenance"})
 _FLOATING: Final = ("keepalived", "vip_manager")
 _NOT_NAMED_BY_STORE: Final = ("applications", "haproxy", "scripts", *_FLOATING)
@@ -26,13 +31,44 @@ _CONSUL_SERVERS: Final = ("consul", "servers")
 _COORDINATION: Final = (("etcd", "members"), ("kubernetes", "control-plane"), _CONSUL_SERVERS)
 
 
-class DesignParts:
-    """The parts of one design; ``names`` lists them, sorted."""
+class SideEffects(NamedTuple):
+    """What an incident has changed, by name.
 
-    def __init__(self, design: DesignSpec) -> None:
-        self._design = design
+    Attributes:
+        hosts: those that a program has powered off, as fencing and watchdogs do.
+        processes: those that have stopped or started.
+        stores: those with another master.
+    """
+
+    hosts: frozenset[str] = frozenset()
+    processes: frozenset[str] = frozenset()
+    stores: frozenset[str] = frozenset()
+
+
+class Coupling(NamedTuple):
+    """Parts that act on each other, and so become one; the reason says how that was observed.
+
+    A single part restarts a program of `SHARED`, which every store's clients may notice. It keeps
+    its own states, but needs the whole design.
+    """
+
+    parts: frozenset[str]
+    reason: str
+
+
+class DesignParts:
+    """The parts of one design; ``names`` lists them, sorted. A merged part has its first name."""
+
+    def __init__(self, design: DesignSpec, couplings: Iterable[Coupling] = ()) -> None:
+        self._design, self.couplings = design, frozenset(couplings)
         self._stores = frozenset(design.stores if len(design.stores) > 1 else ())
-        self._programs = {program: self._stores_of(program) for program in design.programs()}
+        self._part_of = {name: name for name in (SHARED, *self._stores)}
+        for coupling in self.couplings:
+            merged = self._rename(coupling.parts)
+            self._part_of |= {
+                old: min(merged) for old, new in self._part_of.items() if new in merged
+            }
+        self._programs = {p: self._rename(self._stores_of(p)) for p in design.programs()}
         on_host = defaultdict[str, frozenset[str]](frozenset)
         for program, stores in self._programs.items():
             on_host[program.host] |= stores
@@ -46,15 +82,52 @@ class DesignParts:
                 self._programs[program] = frozenset({self._addresses[program.group]})
                 on_host[program.host] |= self._programs[program]
         self._touched = {host: on_host[host] or frozenset({SHARED}) for host in design.hosts}
-        for program, parts in self._programs.items():
-            self._touched[f"{program.process}@{program.host}"] = (
-                parts or self._touched[program.host]
-            )
+        self._processes = {f"{p.process}@{p.host}": p for p in self._programs}
+        for name, program in self._processes.items():
+            self._touched[name] = self._programs[program] or self._touched[program.host]
         for name, host in design.hosts.items():
             self._touched[host.site] = (
                 self._touched.get(host.site, frozenset()) | self._touched[name]
             )
-        self.names = tuple(sorted({*self._stores}.union(*self._touched.values())))
+        self.names = tuple(sorted(self._rename(self._stores).union(*self._touched.values())))
+
+    def _rename(self, parts: frozenset[str]) -> frozenset[str]:
+        return frozenset(self._part_of[part] for part in parts)
+
+    def with_couplings(self, couplings: Iterable[Coupling]) -> DesignParts:
+        """Return the parts that remain with further couplings."""
+        return DesignParts(self._design, self.couplings.union(couplings))
+
+    def stores_of(self, part: str) -> frozenset[str]:
+        """Return the data stores of one of several parts."""
+        return frozenset(store for store in self._stores if self._part_of[store] == part)
+
+    def find_couplings(
+        self, part: str, scope: frozenset[str], effects: SideEffects
+    ) -> Iterator[Coupling]:
+        """Yield each way in which an incident of a part has contradicted the division.
+
+        ``scope`` are the parts that its fault was assumed to touch.
+        """
+        for host in effects.hosts:
+            parts = (
+                self._touched[host]
+                if self._touched[host] <= scope
+                else self._touched[host] | {part}
+            )
+            # Even if the fault touches all of them, the others' smaller designs lack the fencing.
+            if len(parts) > 1:
+                yield Coupling(parts, "powers off a shared host")
+        if moved := self._rename(effects.stores & self._stores) - scope:
+            yield Coupling(moved | {part}, "moves another master")
+        for name in effects.processes & self._processes.keys():
+            program = self._processes[name]
+            if self._touched[program.host] <= scope:
+                continue
+            if others := self._programs[program] - scope:
+                yield Coupling(others | {part}, "restarts another store's program")
+            elif not self._programs[program] and not self._needs_whole_design(part):
+                yield Coupling(frozenset({part}), _RESTARTS_SHARED)
 
     def touched_by(self, target: str) -> frozenset[str]:
         """Return the parts that a fault of a host, process, site or link touches.
@@ -97,7 +170,7 @@ class DesignParts:
         if len(self.names) == 1:
             return None
         owners = {name: _owner(parts) for name, parts in self._touched.items()} | self._addresses
-        owners |= {store: store for store in self._stores}
+        owners |= {store: self._part_of[store] for store in self._stores}
         return frozenset(name for name, owner in owners.items() if owner == part)
 
     def design_of(self, part: str) -> DesignSpec:
@@ -107,13 +180,14 @@ class DesignParts:
         such as an application, that may depend on them.
         """
         design = self._design
-        if part == SHARED or part in self._with_neighbours:
+        if self._needs_whole_design(part):
             return design
-        kept = next(
-            {name, *design.parts_of(name)}
+        kept = {
+            store
             for name in design.used_stores
-            if part in design.parts_of(name)
-        )
+            if not self.stores_of(part).isdisjoint(design.parts_of(name))
+            for store in (name, *design.parts_of(name))
+        }
         dropped = {*design.stores, *design.used_stores} - kept
         unused = {
             program.place[: 1 + bool(program.group)]
@@ -126,6 +200,9 @@ class DesignParts:
             return smaller
         return design
 
+    def _needs_whole_design(self, part: str) -> bool:
+        return part == SHARED or part in self._with_neighbours
+
     def _stores_of(self, program: PlacedProgram) -> frozenset[str]:
         """Return the data stores that a program belongs to, or whose leader it records."""
         design, block = self._design, program.place[0]
@@ -137,12 +214,14 @@ class DesignParts:
 
     @cached_property
     def _with_neighbours(self) -> set[str]:
-        """The parts with a host that also runs a program on which other stores may depend."""
-        return {
-            _owner(self._touched[program.host])
-            for program, parts in self._programs.items()
+        """The parts that host or restart a program on which other stores may depend."""
+        restarting = (each.parts for each in self.couplings if each.reason == _RESTARTS_SHARED)
+        return {*self._rename(frozenset().union(*restarting))} | {
+            _owner(self._touched[target])
+            for name, program in self._processes.items()
             if program.place[:2] == _CONSUL_SERVERS
-            or not (parts or program.place[0] in ("consul", "names"))
+            or not (self._programs[program] or program.place[0] in ("consul", "names"))
+            for target in (name, program.host)
         }
 
 

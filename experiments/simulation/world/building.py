@@ -41,7 +41,6 @@ from sengu.models.script.code import missing_code_error, to_function_name
 from sengu.models.script.script import Script
 from sengu.sim.distributions import Distribution
 from sengu.sim.engine import Kernel
-from sengu.sim.fault_sources import FaultSource
 from sengu.sim.faults import FaultBoard
 from sengu.sim.recorded_faults import RecordedFault
 from sengu.sim.repair import Crew
@@ -83,11 +82,10 @@ def build_world(
     swaps: dict[str, PlannedSwaps] = {}
     targets = _build_targets(infra, swaps, built := list[World]())
     crew, on_call = _build_crews(kernel, profile, infra.trace)
-    sources: tuple[FaultSource, ...] = ()
-    if faults is not None:
-        replay_faults(faults, design, profile, targets, board, crew)
-    else:
-        sources = draw_faults(design, profile, targets, board, crew, driven=driven)
+    attach = (
+        partial(draw_faults, driven=driven) if faults is None else partial(replay_faults, faults)
+    )
+    sources, boot_sources = attach(design, profile, targets, board, crew)
     world = World(
         kernel=kernel,
         trace=infra.trace,
@@ -104,6 +102,7 @@ def build_world(
         targets=targets,
         crews=tuple(group for group in (crew, on_call) if group is not None),
         sources=sources,
+        boot_sources=boot_sources,
         swaps=swaps,
     )
     built.append(world)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import combinations
 from typing import NamedTuple
 
@@ -11,6 +11,7 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.kinds import FAULT_KINDS, build_effect, target_host
 from sengu.models.assembly.faults.targets import Targets
 from sengu.models.assembly.systems import SYSTEMS
+from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.spec.blocks import shortest_timeout_ns
 from sengu.models.base.system import System
@@ -19,6 +20,9 @@ from sengu.sim.fault_sources import FaultSource, TriggeredSource, source_path
 from sengu.sim.faults import Effect, FaultBoard
 from sengu.sim.recorded_faults import RecordedFault, RecordedSource
 from sengu.sim.repair import Crew
+
+Sources = tuple[tuple[FaultSource, ...], dict[TriggeredSource, str]]
+"""The sources with a distribution of uptimes, and those of at-boot faults with their hosts."""
 
 
 class _Group(NamedTuple):
@@ -30,9 +34,9 @@ class _Group(NamedTuple):
     effects: list[tuple[str, Effect]]
     crew: Crew | None
 
-    def at_boot(self, targets: Targets, callback: Callable[[], object]) -> None:
-        """Call ``callback`` at each boot of the target host."""
-        target_host(self.spec.fault, self.effects[0][0], targets).at_boot(callback)
+    def find_host(self, targets: Targets) -> Host:
+        """Return the host at whose boot an at-boot fault may occur."""
+        return target_host(self.spec.fault, self.effects[0][0], targets)
 
 
 def draw_faults(
@@ -43,14 +47,13 @@ def draw_faults(
     crew: Crew | None,
     *,
     driven: bool = False,
-) -> tuple[FaultSource, ...]:
+) -> Sources:
     """Create the sources that draw the faults of a profile from its distributions.
 
-    Returns the sources that have a distribution of times between failures, sorted by cause and
-    target. If ``driven``, they fire only on request. Raises ValueError for a target that is not in
-    the design.
+    They are sorted by cause and target. If ``driven``, only at-boot faults occur without a request.
+    Raises ValueError for a target that is not in the design.
     """
-    sources = []
+    sources, boot_sources = [], {}
     for group in _build_groups(design, profile, targets, crew):
         cause, spec = group.cause, group.spec
         if spec.every is not None:
@@ -80,8 +83,10 @@ def draw_faults(
                 _duration(spec, design, group.effects[0][0]),
                 group.crew,
             )
-            group.at_boot(targets, boot_source.on_trigger)
-    return tuple(sources)
+            host = group.find_host(targets)
+            host.at_boot(boot_source.on_trigger)
+            boot_sources[boot_source] = host.name
+    return tuple(sources), boot_sources
 
 
 def _duration(spec: FaultSpec, design: DesignSpec, target: str) -> Distribution | None:
@@ -104,8 +109,8 @@ def replay_faults(
     targets: Targets,
     board: FaultBoard,
     crew: Crew | None,
-) -> None:
-    """Replay the faults of an earlier run instead of drawing new ones.
+) -> Sources:
+    """Replay the faults of an earlier run instead of drawing new ones; there are no `Sources`.
 
     Raises ValueError if the profile could not have produced one of them.
     """
@@ -130,9 +135,10 @@ def replay_faults(
         if group.spec.at_boot is None:
             source.schedule_all()
         else:
-            group.at_boot(targets, source.on_trigger)
+            group.find_host(targets).at_boot(source.on_trigger)
     if matched != len(recorded):
         raise ValueError(f"{len(recorded) - matched} recorded faults match no fault of the profile")
+    return (), {}
 
 
 def _build_groups(

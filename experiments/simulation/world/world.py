@@ -22,7 +22,7 @@ from sengu.models.consul.cluster import ConsulCluster
 from sengu.models.names.names import Names
 from sengu.models.script.script import Script
 from sengu.sim.engine import Kernel
-from sengu.sim.fault_sources import FaultSource
+from sengu.sim.fault_sources import FaultSource, TriggeredSource
 from sengu.sim.faults import FaultBoard
 from sengu.sim.network import Network
 from sengu.sim.repair import Crew
@@ -35,7 +35,8 @@ class World:
 
     ``managers`` holds the failover manager of each store, and ``runbooks`` the actions that
     operators can perform on each store. ``switchovers`` is filled on first use. ``sources``
-    generate the faults that have a distribution of times between failures.
+    generate the faults that have a distribution of times between failures, and ``boot_sources``
+    those that may occur at a boot, each with its host.
     """
 
     kernel: Kernel
@@ -53,6 +54,7 @@ class World:
     targets: Targets
     crews: tuple[Crew, ...]
     sources: tuple[FaultSource, ...]
+    boot_sources: dict[TriggeredSource, str]
     operators: list[Operator] = field(default_factory=list)
     runbooks: dict[str, Runbook] = field(default_factory=dict)
     swaps: dict[str, PlannedSwaps] = field(default_factory=dict)

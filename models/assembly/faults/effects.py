@@ -114,7 +114,7 @@ def _keep_stopped(fault: FaultContext, *, crash: bool) -> Effect:
 )
 def power_off_host(fault: FaultContext) -> Effect:
     """Power the host off, and boot it when the fault ends."""
-    return Effect(fault.host.power_off, fault.host.power_on)
+    return Effect(partial(fault.host.power_off, is_fault=True), fault.host.power_on)
 
 
 @register_effect(

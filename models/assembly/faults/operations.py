@@ -222,7 +222,7 @@ def _shut_down(fault: FaultContext, *, includes_boot: bool, waits_for_exit: bool
         # Overlapping shutdowns halt together; each keeps the power off until it ends.
         while host.halting:
             host.halting -= 1
-            host.power_off()
+            host.power_off(is_fault=True)
         for process in disabled:
             process.enabled = True
         disabled = ()

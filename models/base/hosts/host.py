@@ -33,6 +33,7 @@ class Host(Entity):
         down: powered off. Memory is lost and nothing answers.
         paused: frozen, as in a live migration. Nothing answers, but connections survive.
         halting: pending shutdown requests, which wait for the host's programs to exit.
+        resets: how often a program has powered it off, as fencing and watchdogs do.
         running: whether it executes code and answers packets.
         slow_factor: the multiplier of all work durations.
         added_fsync_ns: the delay that a slow disk adds to each fsync.
@@ -48,6 +49,7 @@ class Host(Entity):
     down: int = state(0)
     paused: int = state(0)
     halting: int = state(0)
+    resets: int = hidden(0)
     running: bool = state(True)
     slow_factor: float = state(1.0)
     resolv_conf_lost: int = state(0)
@@ -79,8 +81,10 @@ class Host(Entity):
         left_ns = self.stall_ends_ns - self.kernel.now
         return left_ns if left_ns >= 0 else UNKNOWN_STALL_NS
 
-    def power_off(self) -> None:
-        """Power the host off, killing all its processes."""
+    def power_off(self, *, is_fault: bool = False) -> None:
+        """Power the host off, killing all its processes; ``is_fault`` unless a program does it."""
+        if not is_fault:
+            self.resets += 1
         self.down += 1
         self.running = False
         if self.down == 1:

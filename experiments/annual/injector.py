@@ -1,0 +1,72 @@
+"""Start a sampled fault in a world, and decide on the at-boot faults that follow it."""
+
+from __future__ import annotations
+
+from itertools import accumulate
+
+from sengu.experiments.annual.sampling import Injection
+from sengu.experiments.annual.sources import IncidentSource
+from sengu.experiments.simulation.recording.driven_world import DrivenWorld
+from sengu.experiments.simulation.world.faults import resolve_targets
+from sengu.experiments.simulation.world.patch_days import begin_round
+from sengu.models.assembly.faults.effects import site_fault_stream
+from sengu.sim.fault_sources import TriggeredSource
+
+Armed = dict[TriggeredSource, int]
+"""The at-boot faults that occur at the next boot of their hosts, with the boots so far."""
+
+
+def inject(run: DrivenWorld, source: IncidentSource, injection: Injection) -> Armed:
+    """Start a fault; for an at-boot fault, start one that boots its host."""
+    if source.follows:
+        return _inject_at_boot(run, source, injection)
+    for host in source.exposed_hosts:
+        stream = site_fault_stream(run.kernel, source.cause, source.target, host)
+        stream.put(float(host in injection.spared))
+    armed = _arm(run, source, injection)
+    _start(run, source, injection.quantile)
+    return armed
+
+
+def count_boot_faults(armed: Armed) -> int:
+    """Return how many of the armed faults have occurred."""
+    return sum(source.triggers > boots for source, boots in armed.items())
+
+
+def _inject_at_boot(run: DrivenWorld, source: IncidentSource, injection: Injection) -> Armed:
+    """Draw the fault that boots the host, and make the at-boot fault follow it."""
+    own, host = [*run.world.boot_sources.items()][source.number]
+    bounds = [*accumulate(source.follows_shares)]
+    position = run.kernel.stream("annual", "boot").uniform() * bounds[-1]
+    earlier = source.follows[sum(bound < position for bound in bounds)]
+    if earlier.exposed_hosts:
+        site_fault_stream(run.kernel, earlier.cause, earlier.target, host).put(0.0)
+    armed = _arm(run, earlier, injection)
+    if injection.has_boot_faults:
+        own.decide_next(occurs=True)
+        armed[own] = own.triggers
+        if injection.quantile is not None and (duration := own.lifecycle.duration_source):
+            duration[1].put(injection.quantile)
+    _start(run, earlier, None)
+    return armed
+
+
+def _arm(run: DrivenWorld, source: IncidentSource, injection: Injection) -> Armed:
+    """Draw the at-boot faults of the hosts that a fault boots, or suppress them."""
+    armed = {}
+    for boot_source, host in run.world.boot_sources.items():
+        if host not in source.booted_hosts:
+            continue
+        if not injection.has_boot_faults:
+            boot_source.decide_next(occurs=False)
+        elif boot_source.is_next_drawn:
+            armed[boot_source] = boot_source.triggers
+    return armed
+
+
+def _start(run: DrivenWorld, source: IncidentSource, quantile: float | None) -> None:
+    if work := source.planned:
+        begin_round(run.world, source.cause, work, resolve_targets(work, run.world.service.design))
+        run.kernel.run_until(run.kernel.now + 1)
+    else:
+        run.trigger(source.number, quantile)
