@@ -25,7 +25,7 @@ from sengu.experiments.study.annual_study import estimate_year
 
 T = TypeVar("T")
 
-DESIGN: Final = str(Path(__file__).parents[1] / "validation/annual/designs/readme.yaml")
+DESIGN: Final = str(Path(__file__).parent / "inputs/readme.yaml")
 PROFILE: Final = "two-regions"
 QUORUM: Final = "sentinel.shop.quorum"
 

@@ -20,7 +20,7 @@ from typing import Final
 from tests.benchmarks.earlier import Usage, measure, unpack
 from tests.benchmarks.stores import build_service
 
-RELEASE: Final = "91a1138b"
+RELEASE: Final = "6daacb65"
 _ROOT: Final = Path(__file__).parents[2]
 _QUORUMS: Final = (
     "--vary sentinel.cache.quorum=1,2,3 "
@@ -57,7 +57,6 @@ def write_inputs(directory: Path) -> None:
     """Put the files that the commands name into a directory."""
     shutil.copytree(Path(__file__).parent / "inputs", directory)
     shutil.copy(_ROOT / "notebooks/baseline.yaml", directory)
-    shutil.copy(_ROOT / "tests/validation/annual/designs/readme.yaml", directory)
     for name, size in {"1-store": (1,), "10-stores": (10,), "100-hosts": (10, 100)}.items():
         (directory / f"{name}.yaml").write_text(json.dumps(build_service(*size)))
 

@@ -102,15 +102,15 @@ _NETWORKS: Final = (
 class _Builder:
     """A design under construction. Each store's method returns how applications connect to it."""
 
-    def __init__(self, random: Random) -> None:
-        self.random = random
+    def __init__(self, random: Random, *, entangled: bool) -> None:
+        self.random, self.entangled = random, entangled
         prefix, network = random.choice(_NETWORKS)
         self.sites = [f"{prefix}-{letter}" for letter in "abc"[: random.choice([1, 2, 3, 3])]]
         self.hosts: dict[str, str] = {}
         self.design: Block = {"hosts": self.hosts}
         if len(self.sites) > 1:
             self.design["network"] = dict(network)
-        self.p_shared = random.choice([0.0, 0.0, 0.4, 1.0])
+        self.p_shared = random.choice([0.4, 1.0] if entangled else [0.0, 0.0, 0.4, 1.0])
         self.is_tiny = self.chance(0.08)
         self.occupied: defaultdict[str, set[str]] = defaultdict(set)
         self.web = self.place("web", "web", self.size(1, 2, 2, 2, 3))
@@ -253,7 +253,7 @@ class _Builder:
         monitor = self.add("mysqlfailover", f"{name}-monitor", placement)
         route = self.random.choice(["hosts", "haproxy", "consul"])
         if route != "consul":
-            if self.chance(0.3) and monitor["host"] not in servers:
+            if (self.chance(0.3) or self.entangled) and monitor["host"] not in servers:
                 monitor["exec-before"] = "power-off-old-master"
             return self.via_haproxy(name) if route == "haproxy" else {"resolver": "hosts"}
         names = {"master-name": f"{name}-master", "slave-name": f"{name}-replica"}
@@ -267,7 +267,7 @@ class _Builder:
         servers = self.mysql(name)
         hosts = self.place_voters("orchestrator", "orc", servers)
         orchestrator = self.add("orchestrator", name, {"hosts": hosts})
-        if self.chance(0.4) and {*hosts}.isdisjoint(servers):
+        if (self.chance(0.4) or self.entangled) and {*hosts}.isdisjoint(servers):
             orchestrator["pre-failover-processes"] = "power-off-old-master"
         return self.via_proxy("proxysql", name) if self.chance(0.6) else self.via_haproxy(name)
 
@@ -288,7 +288,9 @@ class _Builder:
 
     def patroni(self, name: str) -> Block:
         servers = self.replicated("postgresql", name, 1, 2, 2, 3, 3, 3)
-        self.add("patroni", name, {})
+        patroni = self.add("patroni", name, {})
+        if self.entangled:
+            patroni["watchdog"] = {"device": "/dev/watchdog"}
         dcs = self.random.choice(["etcd", "etcd", "etcd", "consul", "kubernetes"])
         if dcs == "etcd":
             self.design["etcd"] = {"members": self.place_voters("etcd", "etcd", servers)}
@@ -342,6 +344,7 @@ class _Builder:
         caller = self.add_application("web", self.web)
         for name in names[1:]:
             route = self.random.choice(["consul", "consul", "haproxy", "haproxy", "hosts-file"])
+            route = "hosts-file" if self.entangled and self.chance(0.5) else route
             call = self.options("call")
             hosts = self.place(name, name, self.size(1, 2, 2, 3))
             if route == "haproxy":
@@ -356,6 +359,14 @@ class _Builder:
         for store, use in stores.items():
             application = self.design["applications"][self.random.choice(names)]
             application.setdefault("stores", {})[store] = use | self.client_options(store)
+
+    def add_subnets(self) -> None:
+        """Give each site a subnet, so that callers prefer the lines of their own site."""
+        self.design["hosts-file"]["multi"] = True
+        self.design["hosts"] = {
+            host: {"site": site, "address": f"10.0.{self.sites.index(site)}.{number}/24"}
+            for number, (host, site) in enumerate(self.hosts.items(), 1)
+        }
 
     def add_application(self, name: str, hosts: list[str]) -> Block:
         application = {"instances": list(hosts)} | self.options("application")
@@ -382,6 +393,7 @@ SYSTEMS: Final = tuple(_STORES)
 
 _WEIGHTS: Final = {"redis": 1, "mysql": 1, "postgresql": 1, "managed": 2, "sentinel": 6}
 _WEIGHTS_OF_OTHERS: Final = 3
+_FENCING: Final = ("mysqlfailover", "orchestrator", "patroni")
 _STORE_NAMES: Final = (
     *("orders", "carts", "users", "stock", "queue"),
     *("ledger", "search", "tokens", "prices", "events"),
@@ -389,20 +401,34 @@ _STORE_NAMES: Final = (
 
 
 def generate_document(
-    seed: int, *, stores: int | None = None, systems: Sequence[str] = SYSTEMS
+    seed: int,
+    *,
+    stores: int | None = None,
+    systems: Sequence[str] = SYSTEMS,
+    entangled: bool = False,
 ) -> Block:
-    """Return the design of a seed as a dict; see ``generate_design``."""
-    random = Random(seed)
-    number = random.choice([1, 1, 1, 1, 1, 1, 1, 2, 2, 3]) if stores is None else stores
+    """Return the design of a seed as a dict; see ``generate_design``.
+
+    An ``entangled`` design has what shortcuts find hardest: several stores on shared hosts, fencing
+    and watchdogs wherever they are possible, and callers that prefer their own subnet.
+    """
+    random, usual = Random(seed), [2, 2, 2, 3] if entangled else [1, 1, 1, 1, 1, 1, 1, 2, 2, 3]
+    number = random.choice(usual) if stores is None else stores
     if not 1 <= number <= len(_STORE_NAMES):
         raise ValueError(f"stores must be between 1 and {len(_STORE_NAMES)}, not {number}")
-    builder, uses = _Builder(random), {}
+    builder, uses = _Builder(random, entangled=entangled), {}
     for name in _STORE_NAMES[:number]:
         # A design has at most one Patroni cluster.
         allowed = [kind for kind in systems if kind != "patroni" or kind not in builder.design]
         weights = [_WEIGHTS.get(kind, _WEIGHTS_OF_OTHERS) for kind in allowed]
+        if entangled:
+            weights = [
+                w * (2 if kind in _FENCING else 1) for kind, w in zip(allowed, weights, strict=True)
+            ]
         uses[name] = _STORES[random.choices(allowed, weights)[0]](builder, name)
     builder.add_applications(uses)
+    if entangled and "hosts-file" in builder.design:
+        builder.add_subnets()
     return builder.design
 
 

@@ -169,7 +169,7 @@ def test_a_decision_pairs_the_incidents(tmp_path: Path) -> None:
 @pytest.mark.slow
 def test_incidents_can_rank_designs() -> None:
     """Incident mode ranks designs for which rare long repairs would need over 1,000 years."""
-    base = sengu.design(ROOT / "tests/validation/annual/designs/readme.yaml")
+    base = sengu.design(ROOT / "tests/benchmarks/inputs/readme.yaml")
     designs = [base.set("sentinel.shop.quorum", n, name=f"quorum-{n}") for n in (2, 3)]
     comparison = sengu.run(designs, "two-regions", years=20, decide="downtime").compare()
     assert comparison.decisions[0].startswith("quorum-2 has less downtime")

@@ -16,6 +16,7 @@ from statistics import fmean
 from time import monotonic
 
 from sengu.experiments.simulation.recording.garbage import collect_after_run, collect_between_runs
+from tests.validation.campaign.annual import format_accuracy
 from tests.validation.campaign.cases import Case
 from tests.validation.campaign.rows import ROWS, Result, describe_failure, run_check
 
@@ -29,7 +30,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--designs", type=int, help="the seeds per row; by default 300, or 40 for the slow rows")
     add("--stores", type=int, help="data stores per design; by default 1, and sometimes 2 or 3")
     add("--thorough", action="store_true", help="all faults and commands, at full precision")
-    add("--years", type=int, default=Case.years, help="of a reference; a multiple of 10")
+    add("--events", type=int, default=Case.events, help="the most work for each reference")
     add("--references", type=Path, help="cache whole years here; empty it when a model changes")
     add("--out", type=Path, help="append results to this file, and skip the seeds that it has")
     add("--limit-s", type=float, default=float("inf"), help="start no design after this time")
@@ -55,7 +56,7 @@ def run_campaign(options: argparse.Namespace, done: Sequence[Result]) -> Iterato
             if (row, seed) in skipped or monotonic() > until_s:
                 continue
             document = ROWS[row].generate(seed, options.stores)
-            case = Case(seed, document, options.thorough, options.years, options.references)
+            case = Case(seed, document, options.thorough, options.events, options.references)
             yield (result := run_check(row, case))
             if result.problem:
                 print(describe_failure(result, case, options.shrink_s), flush=True)
@@ -85,6 +86,8 @@ def main() -> int:
             with options.out.open("a") as file:
                 print(json.dumps(result._asdict()), file=file)
     print(*format_table(results), sep="\n")
+    if annual := [result.figures for result in results if result.row == "annual"]:
+        print("", *format_accuracy(annual), sep="\n")
     return int(any(result.problem for result in results))
 
 

@@ -1,97 +1,153 @@
-"""The annual model must agree with whole years: in total, by cause, in the median and in the risk.
+"""The annual model must agree with whole years, in each headline figure and each major cause.
 
-Both methods use the shipped profile for the design's sites, with each duration capped. Without the
-cap, an affordable number of years would be too imprecise to refute anything.
+Three of four designs get a generated profile with frequent, light-tailed faults. The others get a
+shipped profile with each duration capped; without the cap, whole years would refute nothing.
 """
 
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import cache
 from hashlib import sha256
-from math import sqrt
+from math import hypot, sqrt
+from time import process_time
 from typing import Final, NamedTuple
+from unittest import mock
 
 import numpy as np
 import numpy.typing as npt
 
 import sengu
+from sengu.experiments.annual.estimate import YearlyTotal
+from sengu.experiments.annual.harm import LOST
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
+from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
-from sengu.experiments.study.analysis.assumed_rates import infer_site_kind
+from sengu.experiments.spec.parts import DesignParts
+from sengu.experiments.study.annual_study import estimate_year
 from sengu.sim.distributions import Distribution
 from tests.support.generated_designs import Block
+from tests.support.generated_profiles import generate_profile
 from tests.validation.campaign.cases import Case, Disagreement, Figures, read_profile
 
 CAP_S: Final = 1800.0
 """Longer than the slowest failover: mysqlfailover needs up to 22 minutes."""
 
-TOLERANCE: Final = 0.25
-"""The share by which the model may differ, beyond the error of the reference."""
+PRECISE: Final = 0.05
+"""The relative standard error of the downtime at which a reference is complete."""
 
+_CLOSE: Final = 0.15
+_LAG: Final = {"law": "lognormal", "median": "200ms", "log-sd": 0.4}
+_MAJOR_SHARE: Final = 0.1
+_BATCH_YEARS, _MIN_YEARS = 50, 200
 _QUANTILES: Final = (np.arange(100) + 0.5) / 100
-_NEGLIGIBLE_S: Final = 1.0
-"""A smaller difference in the downtime of a year is ignored; many figures are exactly 0."""
 
-_RESAMPLES: Final = 400
-_Z: Final = 1.96
-_Z_OF_CAUSES: Final = 3.0
-"""Each design has some twenty causes, so chance alone would often exceed `_Z`."""
+_Z: Final = 3.0
+"""A campaign compares hundreds of figures, so chance alone would often exceed a smaller limit."""
 
 _UNSEEN: Final = 3.0
 """The rule of three: a sample can miss an event that it should contain this many times."""
 
-Years = dict[str, list[float]]
-"""The downtime of each year in seconds, by cause. Under `_RISK`, 1 for a long split brain."""
-
+_HARMS: Final = {"downtime": "down_s", "split brain": "split_brain_s", "lost writes": "writes_lost"}
+_COLUMNS: Final = dict(zip(_HARMS, ("unserved_s", "split_brain_s", "writes_lost"), strict=True))
 _RISK: Final = "split-brain risk"
-_Floats = npt.NDArray[np.float64]
+HEADLINES: Final = (*_HARMS, _RISK)
+
+Years = dict[str, list[float]]
+"""Each headline figure of each year, and the downtime of each cause."""
 
 
 class Contrast(NamedTuple):
-    """A figure of the model, and the same from whole years with its confidence interval."""
+    """A figure of the model with its 95 % interval, and the mean of whole years.
+
+    Attributes:
+        error: the standard error of the reference.
+        unseen: what a harm that the reference has missed may add to it.
+    """
 
     model: float
-    reference: float
     low: float
     high: float
+    reference: float
+    error: float
+    unseen: float
 
-    def agrees(self, negligible: float) -> bool:
-        """Return whether the model is within `TOLERANCE` of the interval."""
-        slack = max(TOLERANCE * self.reference, negligible)
-        return self.low - slack <= self.model <= self.high + slack
+    @property
+    def agrees(self) -> bool:
+        """Whether the model's interval reaches that of the reference."""
+        most = self.reference + hypot(_Z * self.error, self.unseen)
+        return self.low <= most and self.high >= self.reference - _Z * self.error
 
 
 def check_annual(case: Case) -> Figures:
-    """Compare the model with ``case.years`` whole years. Downtime is in seconds a year."""
-    design = case.load()
-    profile_name = infer_site_kind(design.spec).profile
-    profile = cap_durations(profile_name)
+    """Compare the model with whole years. Times are in seconds a year."""
+    design, profile = case.load(_shorten_lags(case.document)), _choose_profile(case)
     years = _load_reference(case, design, profile)
-    estimate = sengu.faults(design, profile=profile, seed=case.seed, workers=1).year
-    assert estimate.distribution is not None
-    model = estimate.downtime_by_cause | {
-        "downtime": estimate.mean_of("down_s"),
-        "median year": estimate.distribution.quantile(0.5).estimate,
-        _RISK: estimate.risk().estimate,
+    began_s, divide = process_time(), DesignParts.with_couplings
+    with mock.patch.object(DesignParts, "with_couplings", autospec=True, side_effect=divide) as spy:
+        estimate = estimate_year(design.spec, profile.spec, case.seed)
+    reasons = {coupling.reason for call in spy.call_args_list for coupling in call.args[1]}
+    figures: Figures = {
+        "years": len(years[_RISK]),
+        "model_cpu_s": round(process_time() - began_s, 1),
+        "recoveries": sorted(reasons | {estimate.fallback} - {""}),
     }
-    contrasts = dict(_contrast(case, model, years))
-    figures: Figures = {"profile": profile_name, "fallback": estimate.fallback}
+    contrasts = dict(_contrast(estimate, years, profile))
     figures |= {name: [float(f"{x:.4g}") for x in values] for name, values in contrasts.items()}
-    wrong = {
-        name: values
-        for name, values in contrasts.items()
-        if not values.agrees(0.0 if name == _RISK else _NEGLIGIBLE_S)
-    }
-    if wrong:
+    if wrong := {name: values for name, values in contrasts.items() if not values.agrees}:
         details = "; ".join(
-            "{}: {:.4g}, but {:.4g} ({:.4g} to {:.4g}) in whole years".format(name, *values)
+            "{}: {:.4g} ({:.4g} to {:.4g}), but {:.4g} ± {:.2g} in whole years".format(
+                name, *values
+            )
             for name, values in wrong.items()
         )
-        kind = "the downtime differs" if "downtime" in wrong else "another figure differs"
-        raise Disagreement(kind, f"under {profile_name}, {details}", figures)
+        kind = "a cause differs" if wrong.keys().isdisjoint(HEADLINES) else "a figure differs"
+        raise Disagreement(kind, f"under {profile.name}, {details}", figures)
     return figures
+
+
+def format_accuracy(results: Sequence[Figures]) -> Iterator[str]:
+    """Yield a Markdown table of the headline figures; one that neither method saw is left out."""
+    columns = (
+        "| figure | designs | interval contains the reference | the same, widened by its error"
+    )
+    yield f"{columns} | within 15 % | references good to 7.5 % | of those, within 15 % |"
+    yield "| --- " * 7 + "|"
+    for name in HEADLINES:
+        contrasts = (Contrast(*figures[name]) for figures in results if name in figures)
+        seen = [each for each in contrasts if each.model or each.reference]
+        close = [
+            each for each in seen if abs(each.model - each.reference) <= _CLOSE * each.reference
+        ]
+        precise = [each for each in seen if each.error < _CLOSE / 2 * each.reference]
+        counts = (
+            len(seen),
+            sum(each.low <= each.reference <= each.high for each in seen),
+            sum(_covers_widened(each) for each in seen),
+            len(close),
+            len(precise),
+            sum(each in close for each in precise),
+        )
+        yield f"| {name} | {' | '.join(map(str, counts))} |"
+
+
+def _covers_widened(each: Contrast) -> bool:
+    reach = each.high - each.model if each.reference > each.model else each.model - each.low
+    return abs(each.reference - each.model) <= hypot(reach, 1.96 * each.error)
+
+
+def _shorten_lags(document: Block) -> Block:
+    """Replace MySQL's default lag, whose rare long values cause nearly all its lost writes."""
+    lags = dict.fromkeys(("io-thread-lag", "sql-thread-lag"), _LAG)
+    stores = {name: store | lags for name, store in document.get("mysql", {}).items()}
+    return document | {"mysql": stores} if stores else document
+
+
+def _choose_profile(case: Case) -> sengu.Profile:
+    if case.seed % 8 < 2:
+        return cap_durations(case.profile().name)
+    return sengu.profile(generate_profile(case.seed, case.document))
 
 
 @cache
@@ -118,7 +174,7 @@ def _load_reference(case: Case, design: sengu.Design, profile: sengu.Profile) ->
     if case.references is None:
         return _simulate_reference(case, design, profile)
     key = sha256(f"{design.text}{profile.text}".encode()).hexdigest()[:16]
-    path = case.references / f"{case.seed}-{case.years}-{key}.json"
+    path = case.references / f"{case.seed}-{case.events}-{key}.json"
     if not path.exists():
         case.references.mkdir(parents=True, exist_ok=True)
         path.write_text(json.dumps(_simulate_reference(case, design, profile)))
@@ -127,39 +183,76 @@ def _load_reference(case: Case, design: sengu.Design, profile: sengu.Profile) ->
 
 
 def _simulate_reference(case: Case, design: sengu.Design, profile: sengu.Profile) -> Years:
-    study = sengu.run(design, profile, years=case.years, seed=case.seed, workers=1)
-    if study.failed:
-        raise Disagreement("whole years fail", f"{study.failed} of {case.years}")
-    years: Years = {_RISK: [0.0] * case.years}
-    cause = "aftermath"
+    """Add years until the downtime is `PRECISE`, or the work exceeds ``case.events``."""
+    batches: list[Years] = []
+    events = 0
+    while True:
+        seed = 1000 * case.seed + len(batches)
+        study = sengu.run(design, profile, years=_BATCH_YEARS, seed=seed, workers=1)
+        if study.failed:
+            raise Disagreement("whole years fail", f"{study.failed} of {_BATCH_YEARS}")
+        batches.append(_read_years(study))
+        events += int(study.tables.runs["kernel_events"].sum())
+        years = {
+            name: [value for batch in batches for value in batch.get(name, [0.0] * _BATCH_YEARS)]
+            for name in dict.fromkeys(name for batch in batches for name in batch)
+        }
+        mean, error = _summarise(years["downtime"])
+        is_precise = len(years[_RISK]) >= _MIN_YEARS and error <= PRECISE * mean
+        if is_precise or events >= case.events:
+            return years
+
+
+def _read_years(study: sengu.Results) -> Years:
+    runs = study.tables.runs.sort_values("replication")
+    years: Years = {name: runs[column].tolist() for name, column in _COLUMNS.items()}
+    years[_RISK], cause = [0.0] * len(runs), "aftermath"
     for row in study.tables.incidents.sort_values(["replication", "start_s"]).to_dict("records"):
         # The model counts an after-effect as part of the incident that caused it.
         cause = cause if row["cause"] == "aftermath" else row["cause"]
-        years.setdefault(cause, [0.0] * case.years)[row["replication"]] += row["unserved_s"]
+        years.setdefault(cause, [0.0] * len(runs))[row["replication"]] += row["unserved_s"]
         if row["split_brain_s"] > LONG_SPLIT_BRAIN_S:
             years[_RISK][row["replication"]] = 1.0
     return years
 
 
-def _contrast(case: Case, model: dict[str, float], years: Years) -> Iterator[tuple[str, Contrast]]:
-    """Yield each figure. The years of one service life are correlated, so lives are the sample."""
-    lives = {name: np.reshape(values, (-1, SERVICE_LIFE_YEARS)) for name, values in years.items()}
-    risk = lives.pop(_RISK)
-    total = sum(lives.values(), np.zeros_like(risk))
-    yield "downtime", _contrast_mean(model["downtime"], total, _Z, CAP_S)
-    picks = case.stream("bootstrap").generator().integers(len(total), size=(_RESAMPLES, len(total)))
-    low, high = np.quantile(np.median(total[picks], axis=(1, 2)), [0.005, 0.995]).tolist()
-    yield "median year", Contrast(model["median year"], float(np.median(total)), low, high)
-    yield _RISK, _contrast_mean(model[_RISK], risk, _Z_OF_CAUSES, 1.0)
-    causes = (model.keys() - {"downtime", "median year", _RISK}) | lives.keys()
-    for cause in sorted(causes):
-        sample = lives.get(cause, np.zeros_like(risk))
-        if sample.any() or cause in model:
-            yield cause, _contrast_mean(model.get(cause, 0.0), sample, _Z_OF_CAUSES, CAP_S)
+def _summarise(values: npt.ArrayLike) -> tuple[float, float]:
+    """Return a mean and its standard error. The years of a service life are correlated."""
+    lives = np.reshape(values, (-1, SERVICE_LIFE_YEARS)).mean(axis=1)
+    return float(lives.mean()), float(lives.std(ddof=1)) / sqrt(len(lives))
 
 
-def _contrast_mean(model: float, lives: _Floats, z: float, unseen: float) -> Contrast:
-    """Compare a mean. The upper bound also allows for missed events of the size ``unseen``."""
-    mean, error = float(lives.mean()), float(lives.mean(axis=1).std(ddof=1)) / sqrt(len(lives))
-    reach = sqrt((z * error) ** 2 + (_UNSEEN * unseen / lives.size) ** 2)
-    return Contrast(model, mean, max(0.0, mean - z * error), mean + reach)
+def _contrast(
+    estimate: YearlyTotal, years: Years, profile: sengu.Profile
+) -> Iterator[tuple[str, Contrast]]:
+    """Yield the headline figures, and the downtime of each major cause."""
+    count = len(years[_RISK])
+
+    def contrast(interval: Interval, values: npt.ArrayLike, largest: float) -> Contrast:
+        model = interval.estimate
+        bounds = interval.low or 0.0, np.inf if interval.high is None else interval.high
+        return Contrast(model, *bounds, *_summarise(values), _UNSEEN * largest / count)
+
+    assert estimate.distribution is not None
+    most_lost = float(estimate.distribution.harms[:, LOST].max(initial=0.0))
+    for name, harm in _HARMS.items():
+        largest = most_lost if name == "lost writes" else CAP_S
+        yield name, contrast(estimate.interval_of(harm), years[name], largest)
+    yield _RISK, contrast(estimate.risk(), years[_RISK], 1.0)
+    major_s = _MAJOR_SHARE * np.mean(years["downtime"])
+    for causes in _group_causes(profile):
+        own = (fault for fault in estimate.faults if fault.source.cause in causes)
+        interval = estimate.restrict_to(own).interval_of("down_s")
+        values = np.sum([years.get(cause, [0.0] * count) for cause in causes], axis=0)
+        if max(interval.estimate, values.mean()) > major_s:
+            yield " and ".join(causes), contrast(interval, values, CAP_S)
+
+
+def _group_causes(profile: sengu.Profile) -> list[list[str]]:
+    """Return the causes; whole years count an at-boot fault with the incident before it."""
+    faults = profile.spec.faults
+    causes = [*faults, *profile.spec.planned]
+    if all(fault.at_boot is None for fault in faults.values()):
+        return [[cause] for cause in causes]
+    boots = [c for c in causes if c not in faults or faults[c].at_boot or faults[c].fault == "down"]
+    return [boots, *([cause] for cause in causes if cause not in boots)]

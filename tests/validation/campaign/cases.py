@@ -48,14 +48,14 @@ class Case:
         seed: selects the design, the profile, the faults and the random numbers.
         document: the design.
         thorough: use all faults, all commands and the usual sample sizes.
-        years: the whole years of a reference.
+        events: the most kernel events for the whole years of a reference.
         references: a directory in which references are cached.
     """
 
     seed: int
     document: Block
     thorough: bool = False
-    years: int = 200
+    events: int = 400_000
     references: Path | None = None
 
     def load(self, document: Block | None = None, name: str = "design") -> sengu.Design:

@@ -16,19 +16,20 @@ _CAUSES: Final = 5
 def check_parts(case: Case) -> Figures:
     """Compare incidents in each store's smaller design with the same in the whole design.
 
-    The imports are local, so that the other rows also run on releases without these modules.
+    An incident whose side effects show a coupling is not compared, since the model then merges the
+    parts. The imports are local, so that the other rows also run on releases without these modules.
     """
-    from sengu.experiments.annual.incidents import History, Incident, Setup
+    from sengu.experiments.annual.incidents import History, Incident, Setup, simulate
     from sengu.experiments.annual.sampling import select_probe
     from sengu.experiments.annual.sources import list_sources
     from sengu.experiments.spec.parts import DesignParts
 
     design, profile = case.load().spec, case.profile().spec
     whole, parts = Setup(design, profile, case.seed), DesignParts(design)
-    sources, trials = list_sources(design, profile), 0
+    sources, trials, coupled = list_sources(design, profile), 0, 0
     shuffled = case.shuffled("sources", sources)
     for part in parts.names:
-        own = [s for s in shuffled if not s.planned and parts.touched_by(s.target) == {part}]
+        own = [s for s in shuffled if s.every and parts.touched_by(s.target) == {part}]
         if not own or (smaller := parts.design_of(part)) is design:
             continue
         setup = Setup(smaller, profile, case.seed)
@@ -37,23 +38,33 @@ def check_parts(case: Case) -> Figures:
         for nonce, source in enumerate(chosen, 1):
             probe = select_probe(source, nonce)
             incident = Incident(whole, parts.subjects_of(part), History(0, earlier), probe)
-            if _find_difference(incident, setup, 1) and (
-                difference := _find_difference(incident, setup, CONFIRMING_TRIALS)
-            ):
+            if not _find_difference(incident, setup, 1):
+                continue
+            effects = [
+                simulate(each).side_effects for each in _vary(incident._replace(setup=setup))
+            ]
+            if any(any(parts.find_couplings(part, frozenset({part}), each)) for each in effects):
+                coupled += 1
+            elif difference := _find_difference(incident, setup, CONFIRMING_TRIALS):
                 raise Disagreement("a part differs from the whole", f"{source.name}: {difference}")
         trials += len(chosen)
-    return {"trials": trials}
+    return {"trials": trials, "coupled": coupled}
 
 
-def _find_difference(in_whole: Incident, smaller: Setup, trials: int) -> str:
-    """Describe how an incident differs in the smaller design; each trial has its own phases."""
-    incidents = [
-        in_whole._replace(
-            history=in_whole.history._replace(replication=number),
-            first=in_whole.first._replace(nonce=in_whole.first.nonce + number),
+def _vary(incident: Incident, trials: int = CONFIRMING_TRIALS) -> list[Incident]:
+    """Return trials of an incident, each with its own timer phases."""
+    return [
+        incident._replace(
+            history=incident.history._replace(replication=number),
+            first=incident.first._replace(nonce=incident.first.nonce + number),
         )
         for number in range(trials)
     ]
+
+
+def _find_difference(in_whole: Incident, smaller: Setup, trials: int) -> str:
+    """Describe how an incident differs in the smaller design."""
+    incidents = _vary(in_whole, trials)
     in_part = [incident._replace(setup=smaller) for incident in incidents]
     return describe_difference([*map(_observe, in_part)], [*map(_observe, incidents)])
 

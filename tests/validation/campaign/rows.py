@@ -36,23 +36,26 @@ class Row(NamedTuple):
         small_samples: the check holds at any sample size, and so uses the smallest.
         designs: the default number of designs.
         stores: the default number of data stores in each; None leaves it to the generator.
+        entangles: odd seeds give designs with shared hosts, fencing and watchdogs.
     """
 
     check: Callable[[Case], Figures]
     small_samples: bool = False
     designs: int = 300
     stores: int | None = None
+    entangles: bool = False
 
     def generate(self, seed: int, stores: int | None = None) -> Block:
         """Return the design of a seed."""
-        return generate_document(seed, stores=stores or self.stores)
+        entangled = self.entangles and seed % 2 == 1
+        return generate_document(seed, stores=stores or self.stores, entangled=entangled)
 
 
 ROWS: Final[Mapping[str, Row]] = {
     "restored": Row(check_restored),
     "symmetry": Row(check_symmetry),
-    "parts": Row(check_parts, stores=3),
-    "annual": Row(check_annual, designs=40),
+    "parts": Row(check_parts, stores=3, entangles=True),
+    "annual": Row(check_annual, designs=40, entangles=True),
     "paired": Row(check_paired, small_samples=True),
     "rewritten": Row(check_rewritten, small_samples=True),
     "workers": Row(check_workers, designs=40),

@@ -1,1 +1,0 @@
-"""The annual estimate against whole years: `python -m tests.validation.annual`."""
