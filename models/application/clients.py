@@ -31,6 +31,8 @@ class Client:
         is_jvm: Whether the client caches DNS answers as the JVM does.
         fetches_slots: The order in which the client queries nodes for a new slot map while a
             cluster is down (``slot_map.py``).
+        leaves_on_loading: Whether the client leaves a Redis server that replies LOADING: always,
+            or only with resolver ``sentinel``.
         sentinel_overrides: The values that differ with resolver ``sentinel``.
         connect_timeout: The timeout of a connection attempt.
         read_timeout: How long the client waits for a reply.
@@ -43,6 +45,7 @@ class Client:
         *,
         is_jvm: bool = False,
         fetches_slots: Literal["never", "in order", "in random order"] = "never",
+        leaves_on_loading: Literal["never", "sentinel", "always"] = "never",
         sentinel_overrides: Mapping[str, object] = MappingProxyType({}),
         connect_timeout: str = SYN_TIMEOUT,
         read_timeout: str = _TCP_TIMEOUT,
@@ -51,6 +54,7 @@ class Client:
         self.drivers = drivers
         self.is_jvm = is_jvm
         self.fetches_slots = fetches_slots
+        self.leaves_on_loading = leaves_on_loading
         self.sentinel_overrides = sentinel_overrides
         timeouts = {"connect_timeout": connect_timeout, "read_timeout": read_timeout}
         self.values = {name.replace("_", "-"): value for name, value in (timeouts | values).items()}
@@ -168,7 +172,7 @@ CLIENTS: Final[dict[str, Client]] = {
         {"mysql": "mysql2"}, connect_timeout="10s", leaves_on_read_only=True, pool_size=10
     ),
     # redis-py 8, redis/_defaults.py: both timeouts; connection.py: max_connections. Versions below
-    # 8 have none of these: "redis-py-7".
+    # 8 have none of these: "redis-py-7". exceptions.py: BusyLoadingError is a ConnectionError.
     "redis-py": Client(
         {"redis": "redis-py"},
         connect_timeout="5s",
@@ -176,6 +180,7 @@ CLIENTS: Final[dict[str, Client]] = {
         pool_size=100,
         sentinel_overrides=_RECONNECT_ON_READ_ONLY,
         fetches_slots="in random order",
+        leaves_on_loading="always",
     ),
     # redis-py 4 to 7, redis/connection.py: socket_timeout is None.
     "redis-py-7": Client(
@@ -183,6 +188,7 @@ CLIENTS: Final[dict[str, Client]] = {
         pool_size=_NO_LIMIT,
         sentinel_overrides=_RECONNECT_ON_READ_ONLY,
         fetches_slots="in order",
+        leaves_on_loading="always",
     ),
     # ioredis 6, lib/redis/RedisOptions.ts: connectTimeout, reconnectOnError null. It has one
     # connection. retryStrategy waits 50 ms, doubling up to 5 s, plus up to 0.2 s of jitter.
@@ -220,12 +226,14 @@ CLIENTS: Final[dict[str, Client]] = {
     ),
     # go-redis 9, options.go: DialTimeout, ReadTimeout (5 s since 9.22), PoolSize for each
     # processor (4 assumed); error.go, isBadConn: a read-only error closes the connection.
+    # sentinel.go, onFailover: +switch-master closes the connections to the old master.
     "go-redis": Client(
         {"redis": "go-redis"},
         connect_timeout="5s",
         read_timeout="3s",
         leaves_on_read_only=True,
         pool_size=40,
+        leaves_on_loading="sentinel",
     ),
     # lettuce 5 to 7, SocketOptions.java: connectTimeout, tcpUserTimeout off. A command timeout
     # leaves the single connection open. DefaultClientResources.java: Delay.exponential.
@@ -238,9 +246,14 @@ CLIENTS: Final[dict[str, Client]] = {
         is_jvm=True,
     ),
     # Jedis 3 to 7, Protocol.java: DEFAULT_TIMEOUT for both timeouts; commons-pool2,
-    # GenericObjectPoolConfig: maxTotal 8.
+    # GenericObjectPoolConfig: maxTotal 8. JedisSentinelPool.java follows +switch-master.
     "jedis": Client(
-        {"redis": "Jedis"}, connect_timeout="2s", read_timeout="2s", pool_size=8, is_jvm=True
+        {"redis": "Jedis"},
+        connect_timeout="2s",
+        read_timeout="2s",
+        pool_size=8,
+        is_jvm=True,
+        leaves_on_loading="sentinel",
     ),
     # redis-rb 5 and 6, redis_client/config.rb: DEFAULT_TIMEOUT for all timeouts; redis_client.rb: a
     # ReadOnlyError is a ConnectionError, which closes the single connection.

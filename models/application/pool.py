@@ -4,6 +4,7 @@ The pool is modelled as one connection with a write rate. It resolves the master
 has no connection. An error reply (READONLY, LOADING, NOREPLICAS, or MySQL's read_only) leaves the
 connection open. The pool therefore stays on a demoted master until CLIENT KILL, a crash or an
 operator closes the connection, unless ``max-lifetime`` or ``leaves-on-read-only`` is set.
+Some libraries also leave a server that is loading.
 """
 
 from __future__ import annotations
@@ -46,6 +47,7 @@ class Pool(Entity):
         abandoned: The connections on which requests still wait for an unresponsive server, while
             later requests use new ones.
         reads: The pool through which the same instance reads from replicas, if any.
+        has_free_slots: Whether new connections no longer wait, since their proxy refuses them.
         awaits_slots: Whether requests are blocked until a cluster client has its slot map.
         blocked_timeouts: The consecutive timeouts on a server that blocks writes.
         held_ns: Returns how long the store blocks a request that arrives just before a planned
@@ -69,6 +71,7 @@ class Pool(Entity):
     connection: Connection | None = state(None)
     reads: Pool | None = state(None)
     abandoned: Connection | None = state(None)
+    has_free_slots: bool = state(False)
     awaits_slots: bool = state(False)
     blocked_timeouts: int = state(0)
     attempts: int = hidden(0)
@@ -116,7 +119,7 @@ class Pool(Entity):
             name, expiries = f"{self.path}/lifetime", Regular(age_ns, spec.max_lifetime)
             self.expiry_ticker = Ticker(kernel, name, expiries, self._should_replace, self._replace)
         self.waiters = (
-            WaitingRequests(kernel, self.path, self._is_served_elsewhere, self._open_new_connection)
+            WaitingRequests(kernel, self.path, self._has_other_outcome, self._try_new_connection)
             if spec.pool_size > 1
             else None
         )
@@ -274,7 +277,12 @@ class Pool(Entity):
         connection = self.connection
         if connection is None or not self.process.running:
             return False
-        return self.stalled.due or connection.is_closed(self.end) or self._is_rejected
+        return (
+            self.stalled.due
+            or connection.is_closed(self.end)
+            or self._is_rejected
+            or self._leaves_loading_server
+        )
 
     # Leaving a server whose role has changed ---------------------------------------------------
 
@@ -327,6 +335,14 @@ class Pool(Entity):
             not other.read_only for other in self.resolution.servers
         )
 
+    @property
+    def _leaves_loading_server(self) -> bool:
+        """Whether the pool drops its connection to a server that is loading, for a better one."""
+        server = self.reached_server if self.spec.leaves_on_loading else None
+        if server is None or not server.is_loading:
+            return False
+        return self._resolves_elsewhere() or any(map(self._is_served_by, self.resolution.servers))
+
     def _replace(self) -> None:
         """Replace a connection that has reached its maximum lifetime."""
         self.disconnect("lifetime")
@@ -334,11 +350,23 @@ class Pool(Entity):
 
     # Bypassing an unresponsive server ----------------------------------------------------------
 
-    def _is_served_elsewhere(self) -> bool:
-        """Return whether a new connection would be served while the open ones are blocked."""
+    def _has_other_outcome(self) -> bool:
+        """Return whether a new connection is served, or now refused by the proxy without a wait."""
         if not self.is_awaiting_reply or not self._resolves_elsewhere():
             return False
-        return self._predict_best_attempt(self.resolution).succeeds
+        attempt = self._predict_best_attempt(self.resolution)
+        is_proxied = self.connection is not None and self.connection.relay is not None
+        return attempt.succeeds or (is_proxied and not attempt.takes_ns and not self.has_free_slots)
+
+    def _try_new_connection(self) -> None:
+        if self._predict_best_attempt(self.resolution).succeeds:
+            self._open_new_connection()
+        elif self.waiters is not None:
+            self.has_free_slots, spec = True, self.spec
+            every_ns = max(
+                spec.request_interval_ns, spec.longest_retry_interval or spec.retry_interval
+            )
+            self.waiters.opening.reschedule_ticks(Regular(self.kernel.now + every_ns, every_ns))
 
     def _open_new_connection(self) -> None:
         abandoned = self.connection
@@ -537,12 +565,20 @@ class Pool(Entity):
 
     def _on_silence(self, reply_timeout_ns: int) -> None:
         if reply_timeout_ns:
-            silence = Silence.of(self.spec, reply_timeout_ns)
+            self.has_free_slots = False
+            silence = Silence.of(self.spec, reply_timeout_ns, self._predict_proxy_wait_ns())
             self.stalled.arm(self.kernel.now + silence.ends_ns)
             if self.waiters is not None:
                 self.waiters.start(silence)
         else:
             self.stalled.disarm()
+
+    def _predict_proxy_wait_ns(self) -> int:
+        """Return when the proxy closes a new connection to the silent server; 0 if it does not."""
+        if self.connection is None or (relay := self.connection.relay) is None:
+            return 0
+        attempt = self._predict_attempt(Resolution((self.connection.server,), relays=(relay,)), 0)
+        return 0 if attempt.succeeds else attempt.takes_ns
 
     def _is_unblocked(self) -> bool:
         return bool(self.blocked_timeouts) and self.write_target is not None

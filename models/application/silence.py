@@ -39,8 +39,12 @@ class Silence(NamedTuple):
     connect_ns: int
 
     @classmethod
-    def of(cls, spec: StoreUseSpec, reply_timeout_ns: int) -> Silence:
-        """Compute the times for a pool whose requests wait ``reply_timeout_ns`` for a reply."""
+    def of(cls, spec: StoreUseSpec, reply_timeout_ns: int, proxy_ns: int = 0) -> Silence:
+        """Compute the times for a pool whose requests wait ``reply_timeout_ns`` for a reply.
+
+        ``proxy_ns`` is the time after which a proxy, if any, closes each new connection.
+        """
+        connect_ns = min(spec.connect_timeout, proxy_ns or spec.connect_timeout)
         request_ns = spec.request_interval_ns
         waiting = min(spec.pool_size, spec.workers or spec.pool_size)
         in_use = _count_recently_used(spec)
@@ -58,8 +62,8 @@ class Silence(NamedTuple):
             first_ns + used_ns + (rounds - 1) * idle_ns,
             int((open_count * spec.pipeline + 0.5) * request_ns),
             waiting - open_count,
-            spec.connect_timeout if spec.connects_in_turn else request_ns,
-            spec.connect_timeout,
+            connect_ns if spec.connects_in_turn else request_ns,
+            connect_ns,
         )
 
     def connection_times(self, now_ns: int) -> Grid:
@@ -93,14 +97,14 @@ class WaitingRequests:
         self,
         kernel: Kernel,
         owner: str,
-        is_served_elsewhere: Callable[[], bool],
-        open_new_connection: Callable[[], object],
+        has_other_outcome: Callable[[], bool],
+        try_new_connection: Callable[[], object],
     ) -> None:
         self.kernel = kernel
         self.timed_out = Alarm(kernel, f"{owner}/gone")
         never = Regular(0, NS_PER_S)
         self.opening = Ticker(
-            kernel, f"{owner}/another", never, is_served_elsewhere, open_new_connection
+            kernel, f"{owner}/another", never, has_other_outcome, try_new_connection
         )
 
     def start(self, silence: Silence) -> None:

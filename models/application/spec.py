@@ -297,6 +297,12 @@ class StoreUseSpec(StrictModel):
         return is_short_lived or self.resolver == "proxysql"
 
     @property
+    def leaves_on_loading(self) -> bool:
+        """Whether the client leaves a Redis server that is loading, once another is the master."""
+        when = CLIENTS[self.client].leaves_on_loading if self.client else "never"
+        return when in ("always", self.resolver)
+
+    @property
     def concurrent_attempts(self) -> int:
         """The number of connections that the pool opens concurrently."""
         return 1 if self.connects_in_turn else min(self.pool_size, self.workers or self.pool_size)

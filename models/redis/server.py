@@ -132,6 +132,11 @@ class RedisServer(ReplicatedData):
         return self.role == "slave"
 
     @property
+    def is_loading(self) -> bool:
+        """Whether the server rejects commands with LOADING."""
+        return self.loading
+
+    @property
     def listening(self) -> bool:
         """Whether the server's port is open, which it is even while loading."""
         return self.process.alive

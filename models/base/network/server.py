@@ -61,6 +61,11 @@ class Server(Entity):
         raise NotImplementedError
 
     @property
+    def is_loading(self) -> bool:
+        """Whether the server accepts connections, but rejects requests until its data is loaded."""
+        return False
+
+    @property
     def accepts_writes(self) -> bool:
         """Whether the server acknowledges the writes that reach it."""
         raise NotImplementedError
