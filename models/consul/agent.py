@@ -13,8 +13,9 @@ A client replaces a killed server at once. It replaces a silent server
   connection (``rpc_connection.py``). Calls in flight always wait for the keepalive.
 
 Since Consul 0.7, a client also moves to the next server after any failed call
-(``NotifyFailedServer``). That matters only while there is no leader, because the client may then
-pick a restarted server that cannot answer.
+(``NotifyFailedServer``). It thus leaves a server that has lost the leader once a consistent lookup,
+a write or a coordinate update has failed. While there is no leader at all, it may pick a restarted
+server that cannot answer.
 """
 
 from __future__ import annotations
@@ -225,7 +226,21 @@ class Agent(Entity):
         if self.reachability == "silent" and self.era == "new":
             answers_probes = self.gossip.can_probe(self.process.host.name, server)
             return "silent" if answers_probes else "suspect", server
-        return ("held", server) if self.are_reads_delayed else (self.reachability, None)
+        fails_lookups = not self.gossip.spec.allows_stale and self._is_on_leaderless_server
+        if self.are_reads_delayed or fails_lookups:
+            return "held", server
+        return self.reachability, None
+
+    @property
+    def _is_on_leaderless_server(self) -> bool:
+        """Whether its server answers but has no leader, while another server has one."""
+        if (
+            self.era == "2015"
+            or self.reachable_leader is not None
+            or self.reachability != "answered"
+        ):
+            return False
+        return any(other.reachable_leader is not None for other in self._known_servers())
 
     def _on_server_state(self, change: tuple[ServerState, Server | None]) -> None:
         (server_state, server), now = change, self.kernel.now
@@ -258,12 +273,19 @@ class Agent(Entity):
         self.decay_timer.clear()
 
     def _should_rotate(self) -> bool:
-        """Return whether a failed coordinate update could select a server that cannot answer."""
+        """Return whether a failed coordinate update could select a better or worse server."""
         server = self.server
+        if self._is_on_leaderless_server:
+            return True
         if self.reachable_leader is not None or server is None or self.reachability != "answered":
             return False
         others = self._known_servers()
         return server.has_seen_leader and not all(other.has_seen_leader for other in others)
+
+    def on_failed_call(self) -> None:
+        """Move on after a call has failed, if another server could have completed it."""
+        if self.own_server is None and self._is_on_leaderless_server:
+            self._rotate()
 
     def _rotate(self) -> None:
         """Move to the next server in the list (``cycleServer``)."""

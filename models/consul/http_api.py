@@ -153,6 +153,7 @@ class HttpApi(Entity):
         elif state == "no-leader" and self._is_held(request):
             self._wait(request)
         else:
+            self.agent.on_failed_call()
             request.done(500)
 
     def _is_held(self, request: Request) -> bool:
