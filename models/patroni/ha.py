@@ -338,7 +338,7 @@ class Ha:
             released = yield from self._stop_gracefully(checkpoint=True)
         else:
             released = False
-            yield from patroni.control.stop(mode)
+            yield from patroni.control.stop(mode, on_safepoint=patroni.watchdog.on_safepoint)
         patroni.watchdog.disable()
         patroni.control.role = "demoted"
         patroni.lose_lock()
@@ -380,8 +380,14 @@ class Ha:
                 patroni.control.role = "demoted"
                 yield from self.release_lock()
                 released = True
+            patroni.watchdog.disable()
 
-        yield from patroni.control.stop("fast", checkpoint=checkpoint, on_shutdown=hand_over)
+        yield from patroni.control.stop(
+            "fast",
+            checkpoint=checkpoint,
+            on_safepoint=patroni.watchdog.on_safepoint,
+            on_shutdown=hand_over,
+        )
         return released
 
     def shut_down(self) -> Work[None]:

@@ -142,9 +142,13 @@ class ServerControl(Entity):
         mode: StopMode,
         *,
         checkpoint: bool = False,
+        on_safepoint: Callable[[], object] | None = None,
         on_shutdown: Callable[[], Work[None]] | None = None,
     ) -> Work[None]:
         """Shut the server down and wait for it to exit; with ``checkpoint``, checkpoint first.
+
+        ``on_safepoint`` runs once the clients' backends have exited, which a hang or a stalled disk
+        prevents.
 
         ``on_shutdown`` runs once the server has written its last record but is still waiting for a
         standby (``on_shutdown`` of ``_do_stop``). Patroni checks for that state once a second.
@@ -155,8 +159,11 @@ class ServerControl(Entity):
                 yield self.scaled_wait(_CHECKPOINT_NS)
             self.enter("stopping")
             self.server.stop(mode)
-            if on_shutdown is not None or self.waits_for_close:
+            if on_safepoint is not None or on_shutdown is not None or self.waits_for_close:
                 yield Wait(self.kernel.now + NS_PER_S)
+            if on_safepoint is not None:
+                yield Wait(None, self._have_backends_exited)
+                on_safepoint()
             while on_shutdown is not None and process.alive:
                 if self.server.checkpointed:
                     yield from on_shutdown()
@@ -164,6 +171,10 @@ class ServerControl(Entity):
                 yield Wait(self.kernel.now + NS_PER_S)
             yield Wait(None, lambda: not process.alive)
         self.enter("stopped")
+
+    def _have_backends_exited(self) -> bool:
+        process = self.server.process
+        return not process.alive or (process.running and not self.server.has_stalled_disk)
 
     # Promote -----------------------------------------------------------------------------------
 

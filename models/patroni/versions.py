@@ -75,5 +75,11 @@ WAITS_FOR_CLOSED_CONNECTION: Final = RELEASES.since("4.1.2")
 (``postgresql/__init__.py``, ``_do_stop`` and ``_wait_for_connection_close``).
 """
 
+KEEPS_WATCHDOG_ARMED: Final = RELEASES.since("4.1.4")
+"""The watchdog stays armed while a primary waits for its standbys. Earlier versions disarm it once
+the clients are gone (``postgresql/__init__.py``, ``_do_stop``; ``wait_for_user_backends_to_close``
+now returns None if they are gone already).
+"""
+
 READINESS_NEEDS_STREAM: Final = RELEASES.since("4.1.0")
 """``/readiness`` fails on a replica that is not streaming (``api.py``, ``_readiness``)."""

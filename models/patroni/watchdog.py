@@ -12,6 +12,7 @@ from typing import Final
 
 from sengu.models.base.hosts.host import Host
 from sengu.models.patroni.spec import PatroniSpec
+from sengu.models.patroni.versions import KEEPS_WATCHDOG_ARMED
 from sengu.sim.alarm import Alarm
 from sengu.sim.state import Entity, state
 from sengu.sim.watch import Watch
@@ -40,6 +41,12 @@ class Watchdog(Entity):
     def timeout_ns(self) -> int:
         """The time without a keepalive after which the watchdog fires."""
         return max(self.spec.timers.ttl_ns - self.spec.watchdog.safety_margin, 0)
+
+    @property
+    def on_safepoint(self) -> Callable[[], None] | None:
+        """The callback that disarms it once a stopping server has no clients, if Patroni does."""
+        is_disarmed = self.active and not KEEPS_WATCHDOG_ARMED.applies_to(self.spec.version)
+        return self.disable if is_disarmed else None
 
     def activate(self) -> bool:
         """Arm the watchdog before a promotion; return False if it is required but unusable."""
