@@ -33,7 +33,12 @@ OPTIONS: Final = Options(
     "orchestrator.OrchestratorSpec",
     separator="",
     synonyms={"replication_lag_query": "slave_lag_query"},
-    exclude=("raft_enabled", "fences_takeovers", "recover_master_cluster_filters"),
+    exclude=(
+        "raft_enabled",
+        "fences_takeovers",
+        "fences_non_writeable_master",
+        "recover_master_cluster_filters",
+    ),
     replication_lag_query=lambda line: "no" if line.value in ("", "false") else "yes",
 )
 """The options by lower-case name, since Go's JSON decoder ignores case."""

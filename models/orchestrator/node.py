@@ -187,11 +187,16 @@ class Orchestrator(Entity):
     def _make_writable(self) -> None:
         """Make the source writable (``checkAndRecoverNonWriteableMaster``).
 
-        This counts as a recovery, so it blocks the next one.
+        This counts as a recovery, so it runs ``PreFailoverProcesses``, and blocks the next one.
         """
         self.cluster.block_recoveries(self.kernel.now)
-        self.cluster.source.set_read_only(False)
-        self.probes[self.cluster.source].read()
+        self._start_operation("recovers", self._run_read_only_recovery(self.cluster.source))
+
+    def _run_read_only_recovery(self, source: MySqlServer) -> Work[None]:
+        fences = self.spec.fences_non_writeable_master
+        may_continue = yield from self._run_pre_failover_hook(source, fences=fences)
+        if may_continue and self.probes[source].is_responsive:
+            source.set_read_only(False)
 
     # A failover --------------------------------------------------------------------------------
 

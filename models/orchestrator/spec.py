@@ -134,6 +134,11 @@ class OrchestratorSpec(StrictModel):
     """Whether the fencing actions also hit the healthy source in a planned takeover, which runs
     both hooks. Set `no` if the scripts skip them when `ORC_COMMAND` is `graceful-master-takeover`.
     """
+    fences_non_writeable_master: YesNo = True
+    """Whether the fencing actions also hit a healthy source that `recover-non-writeable-master`
+    makes writable, which runs `pre-failover-processes` first. Set `no` if the scripts skip them
+    when `ORC_FAILURE_TYPE` is `NoWriteableMasterStructureWarning`.
+    """
     fencing: FencingSpec = FencingSpec()
     """The options of these actions. By default, a failover is aborted if fencing fails."""
     restart: SupervisorDelay = None

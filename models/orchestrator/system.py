@@ -41,15 +41,17 @@ def propose_advised_settings(design: DesignSpec, system: System) -> Iterator[Pro
             option = f"{servers.roles[1]}_net_timeout"
             yield ProposedChange(f"Set {option} to 4 on the replicas of {name}", settings)
         starts_writable = servers.read_only is not True and not servers.super_read_only
-        makes_writable = f"{prefix}.recover-non-writeable-master=yes"
+        makes_writable = [f"{prefix}.recover-non-writeable-master=yes"]
+        if POWER_OFF in list_actions(spec.pre_failover_processes):
+            makes_writable.append(f"{prefix}.fences-non-writeable-master=no")
         price = "making a source writable blocks automatic failovers for a while"
         if starts_writable:
             text = f"Start each server of {name} read-only"
-            settings = (f"mysql.{name}.read-only=yes", makes_writable)
+            settings = (f"mysql.{name}.read-only=yes", *makes_writable)
             yield ProposedChange(text, settings, "split_brain_s", price=price)
         elif not spec.recover_non_writeable_master:
             text = f"Let Orchestrator make the source of {name} writable after its restart"
-            yield ProposedChange(text, (makes_writable,), price=price)
+            yield ProposedChange(text, tuple(makes_writable), price=price)
 
 
 def propose_hooks(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -59,17 +61,20 @@ def propose_hooks(design: DesignSpec, system: System) -> Iterator[ProposedChange
             f"orchestrator.{name}", "pre-failover-processes", spec.pre_failover_processes
         )
         after = HookSetting(before.block, "post-failover-processes", spec.post_failover_processes)
-        guard = f"{before.block}.fences-takeovers=no"
+        guards = tuple(
+            f"{before.block}.fences-{case}=no" for case in ("takeovers", "non-writeable-master")
+        )
+        is_present = POWER_OFF in list_actions(before.value)
         for change in propose_power_off(name, before, spec.fencing):
-            fence = change
-            if spec.fences_takeovers and not spec.fences_healthy_source:
-                text = f"{change.text}, except in a planned takeover"
-                fence = change._replace(text=text, settings=(*change.settings, guard))
-            moves = () if POWER_OFF in list_actions(before.value) else _propose_move(design, name)
-            yield reduce(combine, moves, fence)
-        if spec.fences_healthy_source:
-            text = f"Skip the fencing of {name} if ORC_COMMAND is graceful-master-takeover"
-            yield ProposedChange(text, (guard,))
+            if is_present:
+                yield change
+            else:
+                text = f"{change.text}, unless it is healthy"
+                fence = change._replace(text=text, settings=(*change.settings, *guards))
+                yield reduce(combine, _propose_move(design, name), fence)
+        fences_read_only = spec.recover_non_writeable_master and spec.fences_non_writeable_master
+        if spec.fences_healthy_source or (is_present and fences_read_only):
+            yield ProposedChange(f"Skip the fencing of {name} if its master is healthy", guards)
         yield from propose_address_move(design, name, after)
 
 
@@ -138,7 +143,7 @@ ORCHESTRATOR: Final = System(
         label_by_name,
     ),
     log=ORCHESTRATOR_LOG,
-    facts=("fencing", "fences-takeovers"),
+    facts=("fencing", "fences-takeovers", "fences-non-writeable-master"),
     changes=(
         propose_advised_settings,
         propose_hooks,
