@@ -15,6 +15,8 @@ from sengu.models.base.instructions import (
     format_with_suffix,
     phrase_in_words,
     read_duration,
+    require,
+    warn,
 )
 from sengu.sim.clock import NS_PER_S
 
@@ -25,8 +27,8 @@ JVM_PROPERTIES: Final = ("networkaddress.cache.ttl=0", "networkaddress.cache.neg
 """Security properties, which ``-D`` does not set ("Networking Properties", "Address Cache")."""
 
 _RESOLVERS: Final = {
-    "sentinel": "use the client's Sentinel mode, with the addresses of all Sentinels and the "
-    "master name {store}",
+    "sentinel": "use their Sentinel mode, with the addresses of all Sentinels and the "
+    "name under which they monitor {store}",
     "hosts": "list all servers of {store} in the connection string, with {role}",
     "address": "connect to the virtual IP {lookup}",
     "consul": "connect to {lookup}; the resolver must forward the domain consul to the local agent",
@@ -35,12 +37,12 @@ _RESOLVERS: Final = {
 _BEHAVIOUR: Final = {
     ("leaves-on-read-only", True): "close the connection after a read-only error",
     ("leaves-on-read-only", False): "keep the connection after a read-only error",
-    ("keeps-slots", True): "turn the client's topology refresh off",
-    ("keeps-slots", False): "turn the client's topology refresh on; in Lettuce, with "
+    ("keeps-slots", True): "do not refresh the topology",
+    ("keeps-slots", False): "refresh the topology; in Lettuce, with "
     "ClusterTopologyRefreshOptions",  # Source: redis/lettuce, discussion 2814.
     ("tries-next-address", True): "try each address of the name until one accepts the connection",
     ("runtime", "libc"): "look the name up for each new connection. nginx does so only with a "
-    "variable in proxy_pass and a resolver with a short valid=, and then ignores /etc/hosts",
+    "variable in proxy_pass and a resolver with a short valid=, which ignores /etc/hosts",
 }
 """The values that describe what a client does, whatever its options are called."""
 
@@ -85,8 +87,8 @@ def format_call_timeout(call: Any, key: str, value_ns: int) -> str:
 
 class _ApplicationRenderer(Renderer):
     members = ("instances",)
-    joining = "deploy {name} on {hosts}, and let its load balancer send requests there"
-    leaving = "then take the old instance on {hosts} out of the load balancer"
+    joining = "{name} runs on {hosts}, and its load balancer sends requests there"
+    leaving = "the load balancer no longer uses the instance on {hosts}"
     risks: ClassVar = {
         "read-timeout": "a query or request that takes longer than {value} fails",
         "max-lifetime": "each connection is opened again after {value}, which loads the server",
@@ -107,14 +109,15 @@ class _ApplicationRenderer(Renderer):
             driver = find_driver(change.design, target, new.client) if kind == "stores" else None
             if key in ("resolver", "lookup"):
                 names = {"store": target, "role": find_role_option(driver), "lookup": new.lookup}
-                yield Step(f"{where}, {_RESOLVERS[new.resolver].format(**names)}")
+                state = _RESOLVERS[new.resolver].format(**names)
+                yield require(f"the clients of {change.name} {state}")
             elif old.resolver != new.resolver:
                 continue  # The client library's defaults for the new resolver.
             elif key == "runtime" and old.runtime == "jvm":
                 text = f"in the file java.security of {change.name}'s JVM; -D has no effect"
                 yield Step(text, JVM_PROPERTIES, "java.security")
             elif (key, value) in _BEHAVIOUR:
-                yield Step(f"{where}, {_BEHAVIOUR[key, value]}")
+                yield require(f"the clients of {target} in {change.name} {_BEHAVIOUR[key, value]}")
             elif (value_ns := read_duration(value)) is None:
                 raise MissingTextError(key)
             elif kind == "calls" and new.library.values:
@@ -125,34 +128,21 @@ class _ApplicationRenderer(Renderer):
 
 
 def _write_readiness_check(change: BlockChange) -> Iterator[Step]:
-    """Yield the endpoint and HAProxy's lines, as measured in ``tests/fidelity/data/readiness``."""
+    """Yield the endpoint and the timing, as measured in ``tests/fidelity/data/readiness``."""
     name, check = change.name, change.new.readiness_check
     interval = format_with_suffix(check.interval)
     timing = f"default-server check inter {interval} fall {check.fall} rise {check.rise}"
-    where = (
-        f"in the haproxy.cfg in front of {name}, above the backend's servers and in place of their "
-        "check options"
-    )
-    if change.old.readiness_check is not None:
-        yield Step(where, (timing,), "haproxy.cfg")
-        return
-    stores = " and ".join([*change.new.stores, *change.new.calls])
-    yield Step(
-        f"in {name}, serve /ready: it writes to {stores} through the connections that requests "
-        "use, and returns 503 if that fails. The instances that stay ready must bear all the load"
-    )
-    lines = ("option httpchk GET /ready", timing)
-    yield Step(where, lines, "haproxy.cfg")
-    if check.fail_open:
-        servers = (f"    server {host} {host}:PORT check" for host in change.hosts)
-        yield Step(
-            "in its frontend, to use all instances while none is ready (AWS's Application Load "
-            "Balancer does so by itself)",
-            (f"use_backend {name}-any if {{ nbsrv(BACKEND) eq 0 }}",),
-            "haproxy.cfg",
+    if change.old.readiness_check is None:
+        stores = " and ".join([*change.new.stores, *change.new.calls])
+        if not check.fail_open:
+            yield warn("an instance that does not serve the check gets no requests")
+        yield require(
+            f"{name} serves /ready, which writes to {stores} through the connections that requests "
+            "use, and returns 503 if that fails. Its load balancer checks that page"
+            + ", and uses all instances while none is ready" * check.fail_open
+            + ". The instances that stay ready can bear all the load"
         )
-        backend = (f"backend {name}-any", "    mode http", *servers)
-        yield Step("at the end of that file, then reload HAProxy", backend, "haproxy.cfg")
+    yield Step(f"if HAProxy is in front of {name}, in its backend", (timing,), "haproxy.cfg")
 
 
 def _set_driver_timeout(where: str, driver: Driver | None, key: str, value_ns: int) -> Step:
@@ -161,7 +151,11 @@ def _set_driver_timeout(where: str, driver: Driver | None, key: str, value_ns: i
     for name, option in driver.options.items() if driver else ():
         if option.key == key:
             line = f"{name}={amounts[option.unit]}"
-            return Step(f"{where}, in the connection's options", (line,), "the application")
+            return Step(
+                f"{where}, in the connection's options; needs new connections",
+                (line,),
+                "the application",
+            )
     if driver and find_timeout_option(driver) == (driver.code, key) and amounts["s"] == "30":
         return Step(f"{where}, {driver.code_location}", (driver.code,), "the application")
     time = f"{amounts['s']} if its unit is seconds, or {amounts['ms']} if it is milliseconds"

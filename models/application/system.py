@@ -32,6 +32,12 @@ _ADVISED_TIMEOUT_NS: Final = 30 * NS_PER_S
 _READ_TIMEOUTS_S: Final = (30, 5)
 """Heuristic: the first of these that is less than half of the present timeout is proposed."""
 
+_STOPS_AT_SILENT_HOST: Final = {
+    "pgx": "this needs pgx 5, since pgx 4 never gets past an unresponsive host",
+    "activerecord": "this needs pg 1.6, since older gems never get past an unresponsive host",
+}
+"""The clients whose older versions the model does not describe; see its card."""
+
 
 def propose_master_discovery(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose master discovery for clients that use a fixed address or a Consul name."""
@@ -52,7 +58,8 @@ def propose_master_discovery(design: DesignSpec, system: System) -> Iterator[Pro
                 and (role := find_role_option(find_driver(design, store, use.client)))
             ):
                 text = f"Give the clients of {name} a list of all hosts, with {role}"
-                yield ProposedChange(text, (f"{path}=hosts",))
+                note = _STOPS_AT_SILENT_HOST.get(use.client or "", "")
+                yield ProposedChange(text, (f"{path}=hosts",), note=note)
 
 
 def propose_client_timeout(design: DesignSpec, system: System) -> Iterator[ProposedChange]:

@@ -19,15 +19,18 @@ from sengu.models.base.instructions import (
     Renderer,
     Step,
     Values,
+    caution,
     load_renderer,
     phrase_in_words,
     read_duration,
+    require,
 )
 from sengu.models.base.spec.quantities import file_key
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.design.design import DesignSpec
+    from sengu.models.base.files.programs import ConfiguredProgram
     from sengu.models.base.spec.base import StrictModel
     from sengu.models.base.system import PlacedProgram
 
@@ -68,13 +71,24 @@ def spell_option(path: Sequence[str], value: str) -> str:
 
 
 def list_steps(
-    before: DesignSpec, after: DesignSpec, deployment: Deployment | None = None
+    before: DesignSpec,
+    after: DesignSpec,
+    deployment: Deployment | None = None,
+    *,
+    with_commands: bool = False,
 ) -> tuple[Step, ...]:
-    """Return the steps that turn one design into another; ``deployment`` has the first's files."""
+    """Return the warnings, lines and target states that turn one design into another.
+
+    ``deployment`` has the files of the first design. ``with_commands`` is for `sengu tune`.
+    """
     steps = [*_list_host_steps(before, after)]
     changes = sorted(_list_changes(before, after), key=lambda item: [*PACKAGES].index(item[0]))
     for block, change in changes:
-        restarts, options = change._replace(deployment=deployment).split("restart")
+        restarts, options = change.split("restart")
+        program = _find_program(block) if deployment else None
+        options = options._replace(
+            deployment=deployment, program=program, with_commands=with_commands
+        )
         renderer = _find_manager(after, block, change.name)
         try:
             steps += renderer.steps(options)
@@ -88,6 +102,13 @@ def list_steps(
         heading._replace(lines=tuple(line for step in same for line in step.lines))
         for heading, same in groupby(dict.fromkeys(steps), lambda step: step._replace(lines=()))
     )
+
+
+def _find_program(block: str) -> ConfiguredProgram | None:
+    """Return the reader of a block's configuration files, if it has one."""
+    from sengu.models.assembly.configs.programs import PROGRAMS
+
+    return next((program for program in PROGRAMS if program.block == block), None)
 
 
 def _find_manager(design: DesignSpec, block: str, name: str) -> Renderer:
@@ -167,12 +188,12 @@ def _list_host_steps(before: DesignSpec, after: DesignSpec) -> Iterator[Step]:
             rule = "topologyKey: topology.kubernetes.io/zone"
             yield Step("in the pods' required anti-affinity rule", (rule,), "the manifest")
         elif not host.pod and (is_new or host.site != before.hosts[name].site):
-            action = f"add a host, here called {name}," if is_new else f"replace {name} with a host"
+            subject = f"a new host, here called {name}," if is_new else f"a replacement of {name}"
             apart = ", which shares neither power nor network with the other sites"
-            yield Step(f"{action} at {host.site}{apart * (host.site not in before.sites)}")
+            yield require(f"{subject} is at {host.site}{apart * (host.site not in before.sites)}")
     for name in (name for name in after.address if name not in before.address):
         hosts = ", ".join(after.address[name].hosts)
-        yield Step(f"reserve an address, {name}, in the subnet of {hosts}; add it on the master")
+        yield require(f"the master has a virtual IP, {name}, in the subnet of {hosts}")
 
 
 def _list_supervisor_steps(
@@ -183,7 +204,7 @@ def _list_supervisor_steps(
         own = [program for program in programs if path[0] in ("restart", program.process)]
         system = own[0].system
         unit = system.stops.strip("'*") or system.unit or system.process or "UNIT"
-        text = f"in the systemd unit of {system.plural} (systemctl edit {unit})"
+        text = f"in the systemd unit of {system.plural} (systemctl edit {unit}); needs no restart"
         lines = ("[Service]", "Restart=always", *["RestartSec=100ms"] * (not is_new))
         yield Step(text, lines, f"{unit}.service")
 
@@ -208,7 +229,7 @@ def _list_front_steps(design: DesignSpec, block: str, change: BlockChange) -> It
         if program.host in change.added and not design.hosts[program.host].pod
     )
     if fronts and serves:
-        yield Step(f"add {', '.join(change.added)} to {' and to '.join(fronts)}")
+        yield require(f"{' and '.join(fronts)} must include {', '.join(change.added)}")
 
 
 def _list_risks(renderer: Renderer, change: BlockChange) -> Iterator[Step]:
@@ -217,5 +238,4 @@ def _list_risks(renderer: Renderer, change: BlockChange) -> Iterator[Step]:
     for path, value in change.values.items():
         new_ns, old_ns = read_duration(value), read_duration(previous.get(path))
         if path[-1] in renderer.risks and new_ns and (not old_ns or new_ns < old_ns):
-            harm = renderer.risks[path[-1]].format(value=value)
-            yield Step(f"not simulated: {harm}", is_risk=True)
+            yield caution(renderer.risks[path[-1]].format(value=value))

@@ -1,8 +1,11 @@
-"""The text of a change for the real program: the lines to write, and the commands to run.
+"""The text of a change for the real program: its target state, and the warnings that go with it.
+
+A setting is the line that the program's file must contain. A structural change is what must be true
+afterwards, with a link to the program's own procedure; sengu has no procedures of its own.
 
 Each system has an ``instructions.py`` with its :class:`Renderer`, which is the only place that
 knows how the program spells an option and its value. ``models/assembly/instructions.py`` registers
-them, and finds what differs between two designs. Words in capitals, such as ``ADDRESS``, stand for
+them, and finds what differs between two designs. Words in capitals, such as ``PORT``, stand for
 values that a design does not have.
 """
 
@@ -12,13 +15,17 @@ import json
 import re
 import textwrap
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from pathlib import PurePath
 from pkgutil import resolve_name
 from typing import TYPE_CHECKING, Any, ClassVar, Final, NamedTuple
 
+from sengu.models.base.files.places import Place, find_places, format_places
 from sengu.sim.clock import NS_PER_S, parse_duration
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.base.files.directives import Directive
+    from sengu.models.base.files.programs import ConfiguredProgram
 
 Path = tuple[str, ...]
 """The keys that lead from a block of a design to a value."""
@@ -26,17 +33,20 @@ Path = tuple[str, ...]
 Values = Mapping[Path, Any]
 """New values, as in a design in JSON: a duration is a string with a unit."""
 
+AFTERWARDS: Final = "afterwards, "
+"""The beginning of a step that describes a structural change."""
+
 _DURATION: Final = re.compile(r"\d+(\.\d+)?(ns|us|ms|s|min|h|d|y)")
 _UNITS_NS: Final = {"h": 3600 * NS_PER_S, "s": NS_PER_S, "ms": NS_PER_S // 1000}
 
 
 class Step(NamedTuple):
-    """One step of a change.
+    """One part of a change: some lines, a target state, or a warning.
 
     Attributes:
         text: where the lines go or, without lines, what to do or to know.
         lines: the lines to write into ``file``, or the shell commands to run.
-        file: the usual name of the file; empty for commands.
+        file: the name of the file; empty for commands.
         is_risk: whether the text states a harm that the change can do to a healthy system. It is
             printed wherever the change is recommended, even without the other steps.
     """
@@ -68,6 +78,8 @@ class BlockChange(NamedTuple):
         old, new: the block's spec before and after the change. ``old`` is None for a new block.
         design: the design after the change.
         deployment: the configuration files from which the design was drafted, if any.
+        program: the reader of this block's files, if there is a deployment.
+        with_commands: whether to include the commands of `sengu tune`.
     """
 
     name: str
@@ -80,6 +92,8 @@ class BlockChange(NamedTuple):
     new: Any = None
     design: Any = None
     deployment: Deployment | None = None
+    program: ConfiguredProgram | None = None
+    with_commands: bool = False
 
     @property
     def is_new(self) -> bool:
@@ -103,7 +117,7 @@ class MissingTextError(ValueError):
 
 
 class Renderer:
-    """The syntax of a program's options, and the steps that change them.
+    """The syntax of a program's options, and the text that changes them.
 
     Attributes:
         file: the usual name of its configuration file.
@@ -115,10 +129,13 @@ class Renderer:
         units: the options that have another unit.
         has_fractions: whether a duration may have decimals.
         activation: what makes the program use a changed file.
+        saves_commands: whether the effect of its `commands` survives a restart.
         members: the keys that list its hosts, for which ``joining`` and ``leaving`` are the text.
-        joining, leaving: the preconditions of adding or removing the programs on ``{hosts}``.
+        joining, leaving: what is true once programs are added or removed on ``{hosts}``.
+        procedure: the link to the program's own procedure for that.
         by_host: the option for each key that maps hosts to their values.
-        advice: the text for each key that is no option of the program, with its ``{value}``.
+        advice: the target state for each key that is no real option, with its ``{value}``.
+        warnings: for each option, how turning it on can stop a healthy system.
         risks: for each timeout, the harm of a shorter ``{value}`` that no simulation shows.
     """
 
@@ -130,12 +147,15 @@ class Renderer:
     unit: ClassVar[str] = "s"
     units: ClassVar[Mapping[str, str]] = {}
     has_fractions: ClassVar[bool] = False
-    activation: ClassVar[str] = "restart them one at a time"
+    activation: ClassVar[str] = "needs a restart"
+    saves_commands: ClassVar[bool] = False
     members: ClassVar[tuple[str, ...]] = ("hosts",)
-    joining: ClassVar[str] = "run it on {hosts}, with the same configuration"
-    leaving: ClassVar[str] = "then stop it on {hosts}"
+    joining: ClassVar[str] = "it runs on {hosts}, with the same configuration"
+    leaving: ClassVar[str] = "it no longer runs on {hosts}"
+    procedure: ClassVar[str] = ""
     by_host: ClassVar[Mapping[str, str]] = {}
     advice: ClassVar[Mapping[str, str]] = {}
+    warnings: ClassVar[Mapping[str, str]] = {}
     risks: ClassVar[Mapping[str, str]] = {}
 
     def name(self, path: Path, version: str = "") -> str:
@@ -180,7 +200,10 @@ class Renderer:
         return ""
 
     def steps(self, change: BlockChange) -> Iterator[Step]:
-        """Yield all steps of a change: members, options, and what is no option."""
+        """Yield all steps of a change: warnings, members, options, and what is no option."""
+        for path, value in change.values.items():
+            if value and path[-1] in self.warnings:
+                yield warn(self.warnings[path[-1]])
         yield from self.change_members(change)
         _, change = change.split(*self.members, "version")
         described, change = change.split(*self.advice)
@@ -193,30 +216,62 @@ class Renderer:
         for path, value in described.items():
             key = next(key for key in reversed(path) if key in self.advice)
             word = ("off", "on")[value] if isinstance(value, bool) else value
-            yield Step(self.advice[key].format(value=word))
+            yield require(self.advice[key].format(value=word))
 
     def change_members(self, change: BlockChange) -> Iterator[Step]:
-        """Yield the steps that add and remove programs."""
-        for text, hosts in ((self.joining, change.added), (self.leaving, change.removed)):
-            if hosts:
-                yield Step(text.format(hosts=", ".join(hosts), name=change.name))
+        """Yield what is true once programs are added and removed."""
+        states, replaced = [], {*change.added} & {*change.removed}
+        sides = (self.joining, change.added, "new"), (self.leaving, change.removed, "old")
+        for text, hosts, age in sides:
+            if names := [f"the {age} {host}" if host in replaced else host for host in hosts]:
+                states.append(text.format(hosts=", ".join(names), name=change.name))
+        if states:
+            yield require("; ".join(states), self.procedure)
 
     def apply(self, change: BlockChange) -> Iterator[Step]:
-        """Yield the steps that set some options, both at once and permanently."""
-        yield from self.commands(change)
-        yield from self.write(change)
+        """Yield the steps that set some options."""
+        if change.with_commands:
+            yield from self.commands(change)
+        if not (change.with_commands and self.saves_commands):
+            yield from self.write(change)
 
     def commands(self, change: BlockChange) -> Iterable[Step]:
-        """Return the steps that set some options in the running program, if it has any."""
+        """Return the commands with which `sengu tune` sets timeouts in the running program."""
         return ()
 
     def write(self, change: BlockChange) -> Iterator[Step]:
-        """Yield the steps that set some options in the program's file."""
-        if self.file:
-            activation = f", then {self.activation}" * bool(self.activation)
-            verb = "merge into" if self.file.endswith(".json") else "in"
-            text = f"{verb} {self.file} {change.where}{activation}"
-            yield Step(text, self.format_lines(change), self.file)
+        """Yield the lines that the program's file must contain."""
+        yield self.edit(change, self.format_lines(change))
+
+    def edit(self, change: BlockChange, lines: tuple[str, ...], section: str = "") -> Step:
+        """Return some lines below their place: the user's files, or else the usual one."""
+        places = [place for path in change.values for place in self.locate(change, path)]
+        names = {place.file for place in places}
+        where = format_places(places) or self.file
+        if change.deployment and any(map(change.deployment.is_manifest, names)):
+            where, names = f"{self.file}, which {where} generates,", set()
+        if not names or len(names) < len(change.hosts):
+            where += f" {change.where}"
+        text = f"in {section}{' of ' * bool(section)}{where}, in place of any other value"
+        file = PurePath(min(names)).name if names else self.file
+        return Step(f"{text}; {self.activation}", lines, file)
+
+    def locate(self, change: BlockChange, path: Path) -> Iterable[Place]:
+        """Return the places in the user's files that decide an option; none without files."""
+        deployment, program = change.deployment, change.program
+        if deployment is None or program is None:
+            return ()
+        if path[-1] in program.tuned:
+            full_path = (program.block, change.name, *path)
+            if edits := [*program.edits(deployment, full_path, change.values[path])]:
+                return [Place(edit.mark.source, edit.mark.line) for edit in edits]
+        return find_places(self.list_sections(change, deployment, path), self.name(path))
+
+    def list_sections(
+        self, change: BlockChange, deployment: Deployment, path: Path
+    ) -> Iterable[Directive]:
+        """Return the files, or their sections, to which an option belongs."""
+        return (config.root for config in deployment.configs if config.program is change.program)
 
     def format_lines(self, change: BlockChange) -> tuple[str, ...]:
         """Return a line of the program's file for each value."""
@@ -285,9 +340,19 @@ def load_renderer(package: str) -> Renderer:
     return renderer
 
 
+def require(state: str, procedure: str = "") -> Step:
+    """Return what must be true after a structural change, with the link to its procedure."""
+    return Step(AFTERWARDS + state + f". See {procedure}" * bool(procedure))
+
+
 def warn(text: str) -> Step:
     """Return a warning that a change can stop a healthy system."""
     return Step(f"warning: {text}", is_risk=True)
+
+
+def caution(harm: str) -> Step:
+    """Return a harm of a change that the models leave out."""
+    return Step(f"not simulated: {harm}", is_risk=True)
 
 
 def describe_risks(steps: Iterable[Step]) -> str:

@@ -24,7 +24,7 @@ def _edit_cluster(change: BlockChange, fields: Mapping[str, str]) -> Step:
 
 class _ClusterRenderer(Renderer):
     members = ("operator",)
-    joining = "set replicas: 2 in the operator's Deployment, with anti-affinity between nodes"
+    joining = "the operator's Deployment has replicas: 2, with anti-affinity between nodes"
 
     def name(self, path: Path, version: str = "") -> str:
         first, *others = path[-1].split("-")
@@ -36,6 +36,7 @@ class _ClusterRenderer(Renderer):
         fields = self.spell(change)
         if change.new.synchronous and not change.old.synchronous:
             fields = {"postgresql.synchronous.method": "any", **fields}
+            yield Step("the operator rejects this beside minSyncReplicas or maxSyncReplicas")
         yield _edit_cluster(change, fields)
 
 

@@ -14,9 +14,9 @@ from sengu.models.base.instructions import (
 
 class _EndpointRenderer(Renderer):
     advice: ClassVar = {
-        "ttl": "set the TTL of the endpoint's DNS record to {value}, if its provider allows that",
-        "leads-by": "ask the provider for an endpoint that leads to the master by {value}",
-        "readable-stand-bys": "ask the provider to turn connections to replicas {value}",
+        "ttl": "the TTL of the endpoint's DNS record is {value}, if its provider allows that",
+        "leads-by": "the provider's endpoint leads to the master by {value}",
+        "readable-stand-bys": "connections to the provider's replicas are {value}",
     }
 
     def change_members(self, change: BlockChange) -> Iterator[Step]:

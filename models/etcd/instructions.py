@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import ClassVar, Final
 
 from sengu.models.base.instructions import (
+    BlockChange,
     Renderer,
+    Step,
+    warn,
 )
 
 
@@ -14,14 +18,15 @@ class _EtcdRenderer(Renderer):
     line = "{name}: {value}"
     unit = "ms"
     members = ("members",)
-    joining = (
-        "for {hosts}, one at a time and while a majority is up: run etcdctl member add --learner "
-        "(etcd 3.4; a voter that has not started can cost the quorum), start etcd with "
-        "initial-cluster-state: existing, and run etcdctl member promote; add it to the endpoints "
-        "of its clients"
-    )
-    leaving = "then run etcdctl member remove for the old member on {hosts}"
+    joining = "etcd on {hosts} is a voting member, and in the endpoints of its clients"
+    leaving = "the member on {hosts} is removed"
+    procedure = "https://etcd.io/docs/v3.5/op-guide/runtime-configuration/"
     risks: ClassVar = {"election-timeout": "a disk or CPU that lags by {value} starts an election"}
+
+    def change_members(self, change: BlockChange) -> Iterator[Step]:
+        if change.added and change.old and len(change.old.members) < 3:
+            yield warn("etcd can lose its quorum if a new member is added but does not start")
+        yield from super().change_members(change)
 
 
 RENDERER: Final = _EtcdRenderer()

@@ -2,32 +2,30 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import ClassVar, Final
 
+from sengu.models.base.files.places import Place, find_places
 from sengu.models.base.instructions import (
     BlockChange,
     Path,
     Renderer,
     Step,
     read_duration,
+    require,
 )
-from sengu.models.galera.config import GALERA_FILES, provider_option_name
+from sengu.models.galera.config import nodes, provider_option_name
 
-
-def _locate(change: BlockChange) -> str:
-    return change.where if ("pc-weight",) in change.values else "on each node"
+_MANUAL: Final = "https://galeracluster.com/library/documentation"
 
 
 class _GaleraRenderer(Renderer):
     file = "my.cnf"
     has_fractions = True
     members = ("members", "garbd")
-    joining = (
-        "on {hosts}, start a node with the cluster's wsrep_cluster_name and wsrep_cluster_address, "
-        "and add it to that address on the others; a donor sends it the whole data set"
-    )
-    leaving = "then shut down the old node {hosts} cleanly, so that it leaves the quorum"
+    joining = "a node on {hosts} is synced, and in the wsrep_cluster_address of the others"
+    leaving = "the node on {hosts} has left the cluster cleanly"
+    procedure = f"{_MANUAL}/node-provisioning.html"
     by_host: ClassVar = {"weights": "pc-weight"}
     risks: ClassVar = {"evs-suspect-timeout": "a node that lags by {value} under load is evicted"}
 
@@ -39,33 +37,28 @@ class _GaleraRenderer(Renderer):
         return text if read_duration(value) is None else f"PT{text}S"
 
     def change_members(self, change: BlockChange) -> Iterator[Step]:
-        """Yield the steps for nodes and for arbitrators. Source: garbd(8)."""
         arbitrators = [host for host in change.added if host in change.new.garbd]
         if arbitrators:
-            nodes = ",".join(change.new.members)
-            text = (
-                f"on {', '.join(arbitrators)}, now and at each boot, with the nodes' "
-                "wsrep_cluster_name; the host receives all replication traffic"
-            )
-            command = f"garbd --daemon --group WSREP_CLUSTER_NAME --address gcomm://{nodes}"
-            yield Step(text, (command,))
+            state = f"garbd on {', '.join(arbitrators)} is a member, and starts at each boot"
+            link = f"{_MANUAL}/arbitrator.html"
+            yield require(f"{state}. The host receives all replication traffic", link)
         nodes_added = tuple(host for host in change.added if host not in arbitrators)
         yield from super().change_members(change._replace(added=nodes_added))
 
+    def locate(self, change: BlockChange, path: Path) -> Iterable[Place]:
+        if change.deployment is None or path == ("pc-weight",):
+            return ()
+        return find_places(nodes(change.deployment), "wsrep_provider_options")
+
     def commands(self, change: BlockChange) -> Iterator[Step]:
-        """Yield ``SET GLOBAL`` for timers and weights ("Weighted Quorum" in Galera's manual)."""
-        dynamic = change._replace(values=change.split(*GALERA_FILES.tuned, "pc-weight")[0])
-        for name, value in self.spell(dynamic).items():
+        for name, value in self.spell(change).items():
             sql = f"SET GLOBAL wsrep_provider_options = '{name}={value}'"
-            yield Step(_locate(change), (f'mysql -e "{sql}"',))
+            yield Step("on each node", (f'mysql -e "{sql}"',))
 
     def write(self, change: BlockChange) -> Iterator[Step]:
         entries = ";".join(f"{name}={value}" for name, value in self.spell(change).items())
-        text = (
-            f"in my.cnf {_locate(change)}, together with the entries that this line has already; "
-            f"{self.activation}"
-        )
-        yield Step(text, (f'wsrep_provider_options = "{entries}"',), self.file)
+        yield self.edit(change, (f'wsrep_provider_options = "{entries}"',))
+        yield Step("keep the other entries of that line, since only the last such line counts")
 
 
 RENDERER: Final = _GaleraRenderer()

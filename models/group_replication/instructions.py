@@ -5,34 +5,41 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import ClassVar, Final
 
-from sengu.models.base.instructions import (
-    BlockChange,
-    Step,
-)
-from sengu.models.mysql.instructions import MySqlRenderer
+from sengu.models.base.instructions import BlockChange, Step, require, warn
+from sengu.models.mysql.instructions import MANUAL, MySqlRenderer
 
 
 class _GroupRenderer(MySqlRenderer):
+    activation = "needs a restart, or SET PERSIST, whose values override this file"
+    saves_commands = True
     members = ("members",)
-    joining = (
-        "on {hosts}, copy a member's my.cnf with a new server_id and local address, and run START "
-        "GROUP_REPLICATION; the seeds and the allowlist of every member must include it"
-    )
-    leaving = "then run STOP GROUP_REPLICATION on the old member {hosts}"
+    joining = "a server on {hosts} is a member of the group, and in every member's seeds"
+    leaving = "the member on {hosts} has left it"
+    procedure = f"{MANUAL}/8.0/en/group-replication-adding-instances.html"
+    warnings: ClassVar = {}  # The group makes its primary writable.
     risks: ClassVar = {
         "group-replication-member-expel-timeout": "a large transaction can get a member expelled"
     }
 
+    def change_members(self, change: BlockChange) -> Iterator[Step]:
+        """Yield the new members. Source: ``check_cluster_status`` in MySQL Router 8.0."""
+        if not (change.added and change.name in change.design.mysql_router):
+            yield from super().change_members(change)
+            return
+        yield warn("MySQL Router ignores a member that was added without MySQL Shell")
+        yield require(
+            f"the group and the cluster's metadata have the members {', '.join(change.hosts)}",
+            "https://dev.mysql.com/doc/mysql-shell/8.0/en/add-instances-cluster.html",
+        )
+
     def commands(self, change: BlockChange) -> Iterator[Step]:
         """Yield ``SET PERSIST``, which also overrides ``my.cnf`` after a restart."""
-        options = self.spell(change.split("super-read-only")[1]).items()
-        if lines := tuple(f'mysql -e "SET PERSIST {name} = {value}"' for name, value in options):
-            yield Step("on each member", lines)
+        options = self.spell(change).items()
+        lines = (f'mysql -e "SET PERSIST {name} = {value}"' for name, value in options)
+        yield Step("on each member", tuple(lines))
 
     def write(self, change: BlockChange) -> Iterator[Step]:
-        if values := change.split("super-read-only")[0]:
-            text = f"below [mysqld] in my.cnf {change.where}; the group makes its primary writable"
-            yield Step(text, self.format_lines(change._replace(values=values)), self.file)
+        yield self.edit(change, self.format_lines(change), "[mysqld]")
 
 
 RENDERER: Final = _GroupRenderer()

@@ -2,18 +2,27 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from typing import Any, ClassVar, Final
+from collections.abc import Iterable, Iterator
+from typing import TYPE_CHECKING, Any, ClassVar, Final
 
+from sengu.models.base.files.sourced import as_name
 from sengu.models.base.instructions import (
     BlockChange,
     MissingTextError,
     Path,
     Renderer,
     Step,
+    require,
+    warn,
 )
+from sengu.models.haproxy.config import backends
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.base.files.directives import Directive
 
 _CHECK: Final = ("check", "uri", "expect")
+_CLUSTERCHECK: Final = "https://github.com/olafz/percona-clustercheck"
 _LOGIN: Final = (r"tcp-check send AUTH\ PASSWORD\r\n", "tcp-check expect string +OK")
 
 
@@ -22,8 +31,10 @@ class _HaproxyRenderer(Renderer):
 
     file = "haproxy.cfg"
     unit = ""
-    joining = "run HAProxy on {hosts} with the same file; connect each application to its local one"
-    advice: ClassVar = {"backup": "give the new server lines the keyword backup"}
+    # Open connections stay with the old process, which runs no checks (``src/check.c``).
+    activation = "needs a restart: after a reload, open connections keep the old settings"
+    joining = "HAProxy runs on {hosts} with the same file, and each application uses its local one"
+    advice: ClassVar = {"backup": "the new server lines have the keyword backup"}
     risks: ClassVar = {
         "timeout-server": "a query that takes {value}, or a connection idle for as long, is cut",
         "timeout-connect": "a server that accepts later than {value} under load is retried",
@@ -34,40 +45,48 @@ class _HaproxyRenderer(Renderer):
     def name(self, path: Path, version: str = "") -> str:
         return path[-1].replace("timeout-", "timeout ")
 
+    def list_sections(
+        self, change: BlockChange, deployment: Deployment, path: Path
+    ) -> Iterable[Directive]:
+        if path[0] != "listen":
+            return super().list_sections(change, deployment, path)
+        sections = (backend.section for backend in backends(deployment))
+        return (section for section in sections if as_name(section.words[1]) == path[1])
+
     def write(self, change: BlockChange) -> Iterator[Step]:
         listens, shared = change.split("listen")
-        then = f"of {self.file} {change.where}, then reload HAProxy"
         if shared.values:
-            text = f"in defaults, and in each section that sets it, {then}"
-            yield Step(text, self.format_lines(shared), self.file)
+            yield self.edit(shared, self.format_lines(shared), "defaults and the other sections")
         for listen in dict.fromkeys(path[1] for path in listens):
             own = {path: value for path, value in listens.items() if path[1] == listen}
             check, server = change._replace(values=own).split(*_CHECK)
             if check:
-                text = f"in place of the check's options in the section {listen} {then}"
-                yield from self._write_check(change.new.listen[listen], change.design, text)
+                yield from self._write_check(change._replace(values=check), listen)
             if server.values:
-                text = (
-                    f"above the servers, whose own values must go, in the section {listen} {then}"
-                )
-                words = " ".join(self.format_lines(server))
-                yield Step(text, (f"default-server {words}",), self.file)
+                line = f"default-server {' '.join(self.format_lines(server))}"
+                yield Step("default-server applies only to the servers below it")
+                yield self.edit(server, (line,), f"the section {listen}")
 
-    def _write_check(self, section: Any, design: Any, text: str) -> Iterator[Step]:
+    def _write_check(self, change: BlockChange, listen: str) -> Iterator[Step]:
+        section: Any = change.new.listen[listen]
+        design, place = change.design, f"the check of the section {listen}"
         if section.check == "tcp-check":
-            yield Step(text, format_role_check(section.expect), self.file)
-            yield Step(f"if Redis has a password, first: {', then '.join(_LOGIN)}")
+            yield warn("if Redis has a password and the check sends no AUTH, every server fails it")
+            yield self.edit(change, format_role_check(section.expect), place)
+            yield Step(f"with a password, the check begins with: {' and '.join(_LOGIN)}")
         elif section.check == "httpchk":
             # The usual ports of Patroni's REST API, and of clustercheck.
             number = 8008 if section.of in design.patroni else 9200
             port = [f"default-server port {number}"] * (section.of in design.stores)
+            asked = section.uri + f" on port {number}" * bool(port)
+            yield warn(f"HAProxy stops using every server that does not answer {asked}")
             if section.of in design.galera:
-                yield Step("first serve clustercheck on port 9200 of each node, or all fail")
+                yield require("each node serves clustercheck", _CLUSTERCHECK)
             elif port and section.of not in design.patroni:
-                yield Step(f"serve {section.uri} on each server's port 9200: 200 if it is writable")
-            yield Step(text, (f"option httpchk GET {section.uri}", *port), self.file)
+                yield require(f"each server answers {asked} with 200 if it is writable")
+            yield self.edit(change, (f"option httpchk GET {section.uri}", *port), place)
         elif section.check == "connect":
-            yield Step(f"use no option {text}")
+            yield require(f"{place} of {self.file} has no option line")
         else:
             raise MissingTextError(section.check)
 

@@ -3,14 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from typing import ClassVar, Final
+from typing import TYPE_CHECKING, ClassVar, Final
 
+from sengu.models.base.files.sourced import as_name
 from sengu.models.base.instructions import (
     BlockChange,
+    Path,
     Renderer,
     Step,
+    require,
+    warn,
 )
-from sengu.models.keepalived.config import KEEPALIVED_FILES
+from sengu.models.keepalived.config import KEEPALIVED_FILES, instances_of_first_address
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.base.files.directives import Directive
 
 HAPROXY_IS_ALIVE: Final = "/usr/bin/pgrep -x haproxy"
 """The check of a process. ``killall -0`` would fail on every host if the user may not signal it."""
@@ -46,8 +54,9 @@ class _KeepalivedRenderer(Renderer):
     file = "keepalived.conf"
     separator = "_"
     flags = ("nopreempt",)
+    activation = "needs a reload"
     members = ("priority",)
-    advice: ClassVar = {"state": "set state BACKUP on every host"}
+    advice: ClassVar = {"state": "every host has state BACKUP"}
     risks: ClassVar = {"timeout": "a check that takes {value} under load moves the address"}
 
     def commands(self, change: BlockChange) -> Iterable[Step]:
@@ -63,15 +72,24 @@ class _KeepalivedRenderer(Renderer):
             map(Step, _ADVERT_INT) if ("advert-int",) in change.values and not is_version_3 else ()
         )
 
+    def list_sections(
+        self, change: BlockChange, deployment: Deployment, path: Path
+    ) -> Iterable[Directive]:
+        files = super().list_sections(change, deployment, path)
+        scripts = (script for file in files for script in file.each("vrrp_script"))
+        own = [script for script in scripts if path[1:2] == (as_name(script.value),)]
+        return own or [instance.line for instance in instances_of_first_address(deployment)]
+
     def write(self, change: BlockChange) -> Iterator[Step]:
+        if ("advert-int",) in change.values and not change.with_commands:
+            yield warn("with VRRP 2, hosts whose advert_int differs all claim the address")
         scripts, instance = change.split("track-script")
-        then = f"of {self.file} {change.where}, then reload keepalived"
         nopreempt, instance = instance.split("nopreempt")
         lines = self.format_lines(instance)
         if any(nopreempt.values()):  # keepalived.conf(5): the initial state must not be MASTER.
             lines += ("state BACKUP", "nopreempt")
         elif nopreempt:
-            yield Step(f"remove nopreempt from the vrrp_instance {then}")
+            yield Step(f"remove nopreempt from the vrrp_instance of {self.file}; {self.activation}")
         for name in dict.fromkeys(path[1] for path in scripts):
             own = {path: value for path, value in scripts.items() if path[1] == name}
             command, options = change._replace(values=own).split("of", "asks")
@@ -79,9 +97,10 @@ class _KeepalivedRenderer(Renderer):
             if command:
                 script, notes = _choose_script(change, name)
                 body = (f'script "{script}"', *body)
+                yield warn("if the script fails on every host, none keeps the address")
                 yield from notes
             if name in change.old.track_script:
-                yield Step(f"in the vrrp_script {name} {then}", body, self.file)
+                yield self.edit(change._replace(values=own), body, f"the vrrp_script {name}")
             else:
                 block = (f"vrrp_script {name} {{", *(f"    {line}" for line in body), "}")
                 yield Step(
@@ -89,7 +108,7 @@ class _KeepalivedRenderer(Renderer):
                 )
                 lines += ("track_script {", f"    {name}", "}")
         if lines:
-            yield Step(f"in the vrrp_instance {then}", lines, self.file)
+            yield self.edit(change, lines, "the vrrp_instance")
 
 
 def _choose_script(change: BlockChange, name: str) -> tuple[str, list[Step]]:
@@ -98,11 +117,11 @@ def _choose_script(change: BlockChange, name: str) -> tuple[str, list[Step]]:
     if spec.asks == "alive" and spec.of in change.design.haproxy:
         return HAPROXY_IS_ALIVE, []
     if spec.asks == "answers" and spec.of in change.design.haproxy:
-        text = f"at the end of haproxy.cfg {change.where}; reload HAProxy before keepalived"
+        text = f"at the end of haproxy.cfg {change.where}; HAProxy must serve it first"
         return _HAPROXY_ANSWERS, [Step(text, _MONITOR, "haproxy.cfg"), _SCRIPT_SECURITY]
     script = f"/usr/local/bin/check-{name}"
     duty = _DUTIES[spec.asks].format(spec.of)
-    return script, [Step(f"write {script}: it must exit with 0 only if {duty}")]
+    return script, [require(f"{script} exits with 0 only if {duty}")]
 
 
 RENDERER: Final = _KeepalivedRenderer()

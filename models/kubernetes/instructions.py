@@ -14,8 +14,11 @@ class _KubernetesRenderer(Renderer):
     line = "--{name}={value}"
     unit = ""
     members = ("control-plane",)
-    joining = "join {hosts} as a control plane node, with its own etcd member"
-    leaving = "then drain the old control plane node {hosts}, and remove its etcd member"
+    joining = "the control plane and its etcd include {hosts}"
+    leaving = "they no longer include {hosts}"
+    procedure = (
+        "https://kubernetes.io/docs/setup/production-environment/tools/kubeadm/high-availability/"
+    )
 
 
 RENDERER: Final = _KubernetesRenderer()

@@ -1,33 +1,30 @@
-"""The text of a change for MySQL: ``my.cnf``, and statements for the running servers."""
+"""The text of a change for MySQL: the lines of ``my.cnf``."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
-from sengu.models.base.instructions import (
-    BlockChange,
-    Path,
-    Renderer,
-    Step,
-)
-from sengu.models.mysql.config import ENDLESS_TIMEOUT_MS
+from sengu.models.base.instructions import BlockChange, Path, Renderer, Step, caution, require, warn
+from sengu.models.mysql.config import ENDLESS_TIMEOUT_MS, mysql_servers
 from sengu.models.mysql.versions import command_for_version
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.base.files.directives import Directive
+
+MANUAL: Final = "https://dev.mysql.com/doc/refman"
+_GTID_PROCEDURE: Final = f"{MANUAL}/8.4/en/replication-mode-change-online-enable-gtids.html"
+_SKIPS_ROWS: Final = "changing gtid_mode by a restart can make a replica skip rows without an error"
+GTID_WARNING: Final = f"{_SKIPS_ROWS}, so follow {_GTID_PROCEDURE}"
 
 _CHANNEL: Final = ("master-connect-retry", "master-retry-count")
 """The options of ``CHANGE MASTER TO``, which ``my.cnf`` does not have."""
 
 _SWITCHES: Final = ("rpl-semi-sync-master-enabled", "rpl-semi-sync-slave-enabled")
 _TIMEOUT: Final = "rpl-semi-sync-master-timeout"
-_AT_START: Final = ("gtid-mode", "skip-slave-start", "read-only", "super-read-only", *_SWITCHES)
-"""The options that cannot, or must not, be set on all running servers."""
-
-
-def _quote(statements: Iterable[str]) -> tuple[str, ...]:
-    return tuple(f'mysql -e "{sql}"' for sql in statements)
+_NET_TIMEOUT: Final = ("slave-net-timeout",)
+_READ_ONLY: Final = "a master that restarts with read_only refuses writes until made writable"
 
 
 class MySqlRenderer(Renderer):
@@ -38,17 +35,17 @@ class MySqlRenderer(Renderer):
     separator = "_"
     switch = ("OFF", "ON")
     units: ClassVar = {_TIMEOUT: "ms"}
+    activation = "needs a restart, or SET GLOBAL if the variable is dynamic"
     members: ClassVar[tuple[str, ...]] = ("master", "slaves")
-    joining = (
-        "on {hosts}, restore a backup of the master, copy a replica's my.cnf with a new server_id, "
-        "and start replication; the replication account must be valid from there"
-    )
-    leaving = "stop the replica on {hosts}, and remove it from the lists of its monitor"
+    joining = "a replica on {hosts}, with a new server_id, replicates from the master"
+    leaving = "{hosts} has no replica, and its monitor does not list it"
+    procedure = f"{MANUAL}/8.4/en/replication-howto-additionalslaves.html"
     advice: ClassVar = {
-        "rpl-user": "turn the replication account {value} on every server, also on the replicas",
-        "published": "the failover's scripts must register the master's name in Consul's catalogue",
-        "typo": "turn {value} the stray brace in the name that register-master-db.sh registers",
+        "rpl-user": "on every server, also on the replicas, the replication account is {value}",
+        "published": "the failover's scripts register the master's name in Consul's catalogue",
+        "typo": "the stray brace in the name that register-master-db.sh registers is {value}",
     }
+    warnings: ClassVar = {"read-only": _READ_ONLY, "super-read-only": _READ_ONLY}
 
     def name(self, path: Path, version: str = "") -> str:
         name = super().name(path)
@@ -64,37 +61,42 @@ class MySqlRenderer(Renderer):
     def find_version(self, deployment: Deployment) -> str:
         return {True: "5.7", False: "8.0", None: ""}[deployment.older("mysql", "8.0.26")]
 
+    def list_sections(
+        self, change: BlockChange, deployment: Deployment, path: Path
+    ) -> Iterable[Directive]:
+        """Return the servers' options, unless the change is for only some of the servers."""
+        return mysql_servers(deployment) if {*change.hosts} >= {*change.new.hosts} else ()
+
     def commands(self, change: BlockChange) -> Iterator[Step]:
-        """Yield the statements for all servers, then those for the replicas.
+        """Yield the statements for the network timeout: for all servers, and for the replicas."""
+        options = self.spell(change).items()
+        lines = (f'mysql -e "SET GLOBAL {name} = {value}"' for name, value in options)
+        yield Step(change.where, tuple(lines))
+        if channel := self._format_channel(change):
+            sql = f'mysql -e "STOP SLAVE; CHANGE MASTER TO {channel}; START SLAVE"'
+            text = "on each replica; without a shorter heartbeat, an idle source would time out"
+            yield Step(text, (command_for_version(sql, change.version or "8.0"),))
+
+    def _format_channel(self, change: BlockChange) -> str:
+        """Return the options of the replication channel that a change sets or needs.
 
         MySQL does not adjust the heartbeat period when the network timeout changes. Source: "CHANGE
         REPLICATION SOURCE TO", SOURCE_HEARTBEAT_PERIOD.
         """
-        channel, others = change.split(*_AT_START)[1].split(*_CHANNEL)
-        if change.split(*_SWITCHES)[0]:  # The plugins and their variables may not exist yet.
-            _, others = others.split(_TIMEOUT)
-        if plugins := [*self._list_new_plugins(change)]:
-            loads = (f"INSTALL PLUGIN rpl_semi_sync_{p} SONAME 'semisync_{p}.so'" for p in plugins)
-            text = "before its my.cnf changes; later starts log a harmless 'already exists'"
-            yield Step(f"on {change.new.master}, {text}", _quote(loads))
-        if others.values:
-            yield Step(change.where, self._set_globals(others))
         options = [
             f"{self.name(path).upper()} = {self.value(path, value)}"
-            for path, value in channel.items()
+            for path, value in change.split(*_CHANNEL)[0].items()
         ]
-        text = "on each replica"
-        if timeout := change.values.get(path := ("slave-net-timeout",)):
-            options.append(f"MASTER_HEARTBEAT_PERIOD = {int(self.value(path, timeout)) / 2:g}")
-            text += "; without a shorter heartbeat, an idle source would time out"
-        if options:
-            sql = f"STOP SLAVE; CHANGE MASTER TO {', '.join(options)}; START SLAVE"
-            yield Step(text, (command_for_version(f'mysql -e "{sql}"', change.version or "8.0"),))
+        if timeout := change.values.get(_NET_TIMEOUT):
+            period = int(self.value(_NET_TIMEOUT, timeout)) / 2
+            options.append(f"MASTER_HEARTBEAT_PERIOD = {period:g}")
+        return ", ".join(options)
 
     def write(self, change: BlockChange) -> Iterator[Step]:
-        _, change = change.split(*_CHANNEL)
+        yield from self._describe_gtids(change)
+        yield from self._describe_semi_sync(change)
         groups: dict[tuple[str, ...], dict[Path, Any]] = {}
-        for path, value in change.values.items():
+        for path, value in change.split(*_CHANNEL, "gtid-mode")[1].values.items():
             hosts = change.hosts
             if value in ("master", "source", "replicas"):
                 hosts = tuple(change.new.slaves) if value == "replicas" else (change.new.master,)
@@ -103,69 +105,41 @@ class MySqlRenderer(Renderer):
             groups.setdefault(hosts, {})[path] = value
         for hosts in sorted(groups, key=len, reverse=True):
             part = change._replace(values=groups[hosts], hosts=hosts)
-            lines = self.format_lines(part)
-            if hosts == change.hosts:
-                lines = (*self._list_prerequisites(change), *lines)
-            text = f"below [mysqld] in my.cnf {part.where} (MySQL {change.version})"
-            yield Step(text, lines, self.file)
-        yield from self._list_activations(change)
+            plugins = self._list_plugins(change) if hosts == change.hosts else ()
+            yield self.edit(part, (*plugins, *self.format_lines(part)), "[mysqld]")
+        if not change.with_commands and (channel := self._format_channel(change)):
+            state = f"each replica's channel has {channel} (CHANGE MASTER TO)"
+            yield require(command_for_version(state, change.version))
 
-    def _list_prerequisites(self, change: BlockChange) -> Iterator[str]:
-        """Yield the lines without which a server rejects the new ones, and does not start."""
-        if change.values.get(("gtid-mode",)):
-            yield "enforce_gtid_consistency = ON"
-            yield f"{self.name(('log-slave-updates',), change.version)} = ON"
-        yield from (f"plugin_load_add = semisync_{p}.so" for p in self._list_new_plugins(change))
+    def _describe_gtids(self, change: BlockChange) -> Iterator[Step]:
+        """Yield no lines for GTIDs: a restart with them is what loses rows."""
+        if (is_on := change.values.get(("gtid-mode",))) is None:
+            return
+        yield warn(_SKIPS_ROWS)
+        updates = self.name(("log-slave-updates",), change.version)
+        state = (
+            f"gtid_mode, enforce_gtid_consistency, log_bin and {updates} are on for every server, "
+            "also in my.cnf, and the replicas use auto-positioning"
+        )
+        yield require(state if is_on else "gtid_mode is OFF on every server", _GTID_PROCEDURE)
 
-    def _list_new_plugins(self, change: BlockChange) -> Iterator[str]:
-        """Yield the sides of semi-sync that are turned on; each server may need both."""
+    def _describe_semi_sync(self, change: BlockChange) -> Iterator[Step]:
+        if any(change.split(*_SWITCHES)[0].values()):
+            limit = "for ever" if change.new.semi_sync_never_times_out else "until the timeout"
+            yield warn(f"unless the replicas get semi-sync first, commits wait {limit}")
+            link = f"{MANUAL}/8.0/en/replication-semisync-installation.html"
+            yield require("the semi-sync plugins are loaded on every server", link)
+            if len({change.design.hosts[host].site for host in change.hosts}) == 1:
+                yield caution("writes can be lost if all servers lose power together")
+        is_changed = change.split(*_SWITCHES, _TIMEOUT)[0] and change.old.semi_sync != "off"
+        if change.version >= "8" and is_changed:
+            yield Step("with the plugin semisync_master.so, the names say master and slave")
+
+    def _list_plugins(self, change: BlockChange) -> Iterator[str]:
+        """Yield the lines without which a server rejects the options of semi-sync."""
         for key, side in zip(_SWITCHES, ("master", "slave"), strict=True):
             if change.values.get((key,)) and not getattr(change.old, key.replace("-", "_")):
-                yield self.name((side,), change.version)
-
-    def _set_globals(self, change: BlockChange) -> tuple[str, ...]:
-        return _quote(f"SET GLOBAL {name} = {value}" for name, value in self.spell(change).items())
-
-    def _activate_semi_sync(self, change: BlockChange) -> Step:
-        """Return the last step of "Installing Semisynchronous Replication".
-
-        A restart of the master could cause a failover, or leave it read-only. Without a timeout,
-        it must not wait for replicas before they acknowledge. Tried with two servers of 8.0.33.
-        """
-        paths = ((key,) for key in (_TIMEOUT, *reversed(_SWITCHES)))
-        values: dict[Path, Any] = {p: change.values[p] for p in paths if p in change.values}
-        clients = self.name(("Rpl-semi-sync-master-clients",), change.version)
-        text = (
-            f"restart the replicas one at a time, but not the master. On {change.new.master}, once "
-            f"the status {clients} counts them"
-        )
-        return Step(text, self._set_globals(change._replace(values=values)))
-
-    def _list_activations(self, change: BlockChange) -> Iterator[Step]:
-        """Yield how the options that are only in the file take effect."""
-        keys = {path[-1] for path, value in change.values.items() if value}
-        if change.values.get(("gtid-mode",)) is False:
-            yield Step("first set the replicas to binary log positions; then restart all at once")
-        elif "gtid-mode" in keys:
-            sql = 'mysql -e "STOP SLAVE; CHANGE MASTER TO MASTER_AUTO_POSITION=1; START SLAVE"'
-            text = (
-                "GTIDs need log_bin. Let the replicas catch up, stop all servers, start them with "
-                "these lines, and run on each replica"
-            )
-            yield Step(text, (command_for_version(sql, change.version),))
-        elif keys & {*_SWITCHES}:
-            yield self._activate_semi_sync(change)
-        if keys & {"read-only", "super-read-only"}:
-            yield Step(
-                "a server is then read-only after each start. On the running replicas, use SET "
-                "GLOBAL; leave the running master writable"
-            )
-        if (
-            change.version >= "8"
-            and any("semi-sync" in key for key in keys)
-            and change.old.semi_sync != "off"
-        ):
-            yield Step("with the plugin semisync_master.so, the names say master and slave")
+                yield f"plugin_load_add = semisync_{self.name((side,), change.version)}.so"
 
 
 RENDERER: Final = MySqlRenderer()

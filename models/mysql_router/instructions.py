@@ -18,11 +18,10 @@ class _RouterRenderer(Renderer):
     separator = "_"
     switch = ("0", "1")
     has_fractions = True
-    joining = "bootstrap MySQL Router on {hosts}, and connect each application to its local one"
+    joining = "MySQL Router runs on {hosts}, and each application uses its local one"
 
     def write(self, change: BlockChange) -> Iterator[Step]:
-        for step in super().write(change):
-            yield step._replace(text=f"below [metadata_cache:...] {step.text}")
+        yield self.edit(change, self.format_lines(change), "[metadata_cache:...]")
 
 
 RENDERER: Final = _RouterRenderer()

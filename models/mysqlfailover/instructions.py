@@ -10,9 +10,8 @@ from collections.abc import Iterator, Mapping
 from typing import ClassVar, Final
 
 from sengu.models.base.fencing.instructions import (
-    SCRIPTS,
     describe_power_control,
-    describe_script,
+    describe_scripts,
     list_new_actions,
 )
 from sengu.models.base.fencing.names import POWER_OFF
@@ -21,9 +20,13 @@ from sengu.models.base.instructions import (
     Path,
     Renderer,
     Step,
-    Values,
+    require,
+    warn,
 )
 
+_MANUAL: Final = (
+    "https://github.com/mysql/mysql-utilities/blob/release-1.6.5/scripts/mysqlfailover.py"
+)
 _HOOKS: Final = ("exec-before", "exec-after", "exec-post-failover")
 _SYSCTLS: Final = ("tcp-retries2", "tcp-syn-retries")
 _WITH_VALUE: Final[Mapping[str, object]] = {
@@ -35,14 +38,14 @@ _WITH_VALUE: Final[Mapping[str, object]] = {
 
 class _MysqlFailoverRenderer(Renderer):
     file = "the command of mysqlfailover"
-    activation = "restart it with the current master as --master"
+    activation = "needs a restart, with the current master as --master"
     flags = ("force", "pedantic", *_WITH_VALUE)
     members = ("host",)
-    joining = "run mysqlfailover on {hosts}; its accounts must be valid from there"
-    leaving = "before that, stop it on {hosts}: a second instance starts in fail mode"
+    joining = "mysqlfailover runs on {hosts}, and its accounts are valid from there"
+    leaving = "it no longer runs on {hosts}, or the new instance starts in fail mode"
     advice: ClassVar = {
-        "slaves": "list all replicas in --slaves, and restart mysqlfailover",
-        "ping-answered": "turn ICMP echo {value} between mysqlfailover and the servers",
+        "slaves": "mysqlfailover runs with all replicas in --slaves",
+        "ping-answered": "ICMP echo is {value} between mysqlfailover and the servers",
     }
 
     def name(self, path: Path, version: str = "") -> str:
@@ -52,30 +55,24 @@ class _MysqlFailoverRenderer(Renderer):
         sysctls, others = change.split(*_SYSCTLS)
         if sysctls:
             lines = (f"net.ipv4.{key.replace('-', '_')} = {n}" for (key,), n in sysctls.items())
-            text = f"in /etc/sysctl.conf {change.where}, then run sysctl -p"
+            text = f"in /etc/sysctl.conf {change.where}; needs sysctl -p"
             yield Step(text, tuple(lines), "sysctl.conf")
-        _, options = others.split("fencing", *_HOOKS)
-        scripts: Values = {
-            (hook,): f"{SCRIPTS}/{hook}" for hook in _HOOKS if list_new_actions(change, hook)
-        }
-        values = {**options.values, **scripts}
-        if check := values.get(("exec-fail-check",)):
-            values["exec-fail-check",] = f"{SCRIPTS}/{check}"
+        values = {**others.split("fencing", "exec-fail-check", *_HOOKS)[1].values}
         on_failure = change.values.get(("fencing", "on-failure"))
         if on_failure and not change.new.survives_scripts:
             values["script-threshold",] = 1 if on_failure == "abort" else None
         yield from super().steps(change._replace(values=values))
         yield from _describe_scripts(change)
-        yield from describe_power_control(change)
+        yield from describe_power_control(change, aborts=change.new.aborts_unfenced)
 
     def write(self, change: BlockChange) -> Iterator[Step]:
         dropped = [path for path, value in change.values.items() if value is None or value is False]
         kept = {path: value for path, value in change.values.items() if path not in dropped}
         if dropped:
             names = " and ".join(map(self.name, dropped))
-            yield Step(
-                f"remove {names} from {self.file}" + f", then {self.activation}" * (not kept)
-            )
+            yield Step(f"remove {names} from {self.file}; {self.activation}")
+        if ("daemon",) in kept:
+            yield Step("without --log, the daemon does not start")
         if kept:
             yield from super().write(change._replace(values=kept))
 
@@ -92,17 +89,16 @@ def _describe_scripts(change: BlockChange) -> Iterator[Step]:
     """Yield what the new scripts must do."""
     spec = change.new
     for hook in _HOOKS:
-        if actions := list_new_actions(change, hook):
-            yield Step(
-                f"{hook} gets the host and port of the old master, then of the new. It must run "
-                f"{' and '.join(actions)} before what the hook does today"
-            )
-            yield from (describe_script(change, action) for action in actions)
+        yield from describe_scripts(change, hook, f"--{hook}", _MANUAL)
     if change.values.get(("exec-fail-check",)):
-        yield Step(
-            "write query-master: it must send one query to the master, and exit with 1 without a "
-            f"reply in {spec.fencing.timeout / 1e9:g} s. It must find the master itself: 1.6.5 "
-            "passes UNKNOWN until the first failover, and a script that trusts that fails over"
+        yield warn(
+            "until the first failover, 1.6.5 passes UNKNOWN as the master, and a check that "
+            "trusts that fails a healthy master over"
+        )
+        yield require(
+            "--exec-fail-check names a script that finds the master, sends it one query, and exits "
+            f"with 1 without a reply in {spec.fencing.timeout / 1e9:g} s",
+            _MANUAL,
         )
     is_fencing = POWER_OFF in list_new_actions(change, "exec-before")
     if is_fencing or any(path[0] == "fencing" for path in change.values):

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.mysql.config import GTID_OPTIONS, is_mariadb, is_on, mysql_servers
+from sengu.models.mysql.instructions import GTID_WARNING
 from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
 
 if TYPE_CHECKING:
@@ -60,13 +61,8 @@ def _unmet_requirements(server: Directive) -> Iterator[Breach]:
         if not server.last("log-bin") and not server.last("server-id"):
             instead += ", server_id = 1 (unique for each server)"
         if first is GTID_OPTIONS[0]:
-            instead += f"; {_GTID_ROLLOUT_NOTE}"
+            instead += f"; {GTID_WARNING}"
         yield Breach((line or server).mark, values, instead)
-
-
-_GTID_ROLLOUT_NOTE: Final = (
-    "on all servers, while all are stopped: servers with and without GTIDs cannot replicate"
-)
 
 
 @rule(

@@ -17,9 +17,9 @@ class _NamesRenderer(ResolverRenderer):
     units: ClassVar = {"min": "", "max": ""}
     advice: ClassVar = {
         **ResolverRenderer.advice,
-        "order": "make the template list the instances of a service {value}",
-        "init": "on every host, let consul-template write the passing instances into the hosts "
-        "file, and then restart dnsmasq with {value}",
+        "order": "the template lists the instances of a service {value}",
+        "init": "on every host, consul-template writes the passing instances into the hosts file, "
+        "and restarts dnsmasq with {value}",
     }
 
     def write(self, change: BlockChange) -> Iterator[Step]:
@@ -28,7 +28,7 @@ class _NamesRenderer(ResolverRenderer):
             wait = change.new.consul_template.wait
             limits = (format_with_suffix(limit_ns) for limit_ns in (wait.min, wait.max_ns))
             line = 'wait = "{}:{}"'.format(*limits)
-            text = "in the file of consul-template on every host, then restart it"
+            text = "in the file of consul-template on every host; needs a restart"
             yield Step(text, (line,), "consul-template.hcl")
         yield from super().write(others)
 

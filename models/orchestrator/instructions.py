@@ -7,45 +7,47 @@ from collections.abc import Iterator
 from typing import ClassVar, Final
 
 from sengu.models.base.fencing.instructions import (
-    SCRIPTS,
     describe_power_control,
-    describe_script,
+    describe_scripts,
     list_new_actions,
 )
-from sengu.models.base.fencing.names import FENCING_ACTIONS, list_actions
+from sengu.models.base.fencing.names import FENCING_ACTIONS
 from sengu.models.base.instructions import (
     BlockChange,
     Path,
     Renderer,
     Step,
     format_json,
+    require,
+    warn,
 )
 
+_MANUAL: Final = "https://github.com/openark/orchestrator/blob/master/docs"
+_HOOKS_MANUAL: Final = f"{_MANUAL}/configuration-recovery.md#hooks"
 _HOOKS: Final = {
-    "pre-failover-processes": ("PreFailoverProcesses", "{failedHost}"),
-    "post-failover-processes": ("PostMasterFailoverProcesses", "{failedHost} {successorHost}"),
+    "pre-failover-processes": "PreFailoverProcesses",
+    "post-failover-processes": "PostMasterFailoverProcesses",
 }
-"""The option of each hook, and the arguments of its scripts."""
-
-_UNLESS_PLANNED: Final = "[ x$ORC_COMMAND = xgraceful-master-takeover ] || "
-"""The test that skips a command in a planned takeover (``docs/topology-recovery.md``)."""
-
+_GUARDS: Final = ("fences-takeovers", "fences-non-writeable-master")
 _FILTERS: Final = ("recover-master-cluster-filters",)
+
+# GracefulMasterTakeover and checkAndRecoverNonWriteableMaster in topology_recovery.go.
+_HEALTHY_MASTER: Final = (
+    "Orchestrator runs this hook on a healthy master too, so it must not fence if ORC_COMMAND is "
+    "graceful-master-takeover or ORC_FAILURE_TYPE is NoWriteableMasterStructureWarning"
+)
 
 
 class _OrchestratorRenderer(Renderer):
     file = "orchestrator.conf.json"
-    activation = "restart Orchestrator"
-    joining = (
-        "run Orchestrator on {hosts} with a backend database of its own; set RaftEnabled, "
-        "RaftDataDir, RaftBind and the new RaftNodes on every node, and restart them"
-    )
-    leaving = "then stop the old Orchestrator on {hosts}"
+    joining = "Orchestrator runs on {hosts}, with the same configuration and its own backend"
+    leaving = "it no longer runs on {hosts}"
+    procedure = f"{_MANUAL}/deployment-raft.md"
     advice: ClassVar = {
-        "promotion-rules": "take the server out of PromotionIgnoreHostnameFilters, and run "
-        "register-candidate for it with --promotion-rule {value}, in its cron job too",
-        "raft-enabled": "turn RaftEnabled {value}; Raft needs RaftDataDir, RaftBind and RaftNodes",
-        "replication-lag-query": "turn ReplicationLagQuery {value}: a query that returns the lag "
+        "promotion-rules": "the server is not in PromotionIgnoreHostnameFilters, and "
+        "register-candidate, in its cron job too, uses --promotion-rule {value}",
+        "raft-enabled": "RaftEnabled is {value}; Raft needs RaftDataDir, RaftBind and RaftNodes",
+        "replication-lag-query": "ReplicationLagQuery is {value}: a query that returns the lag "
         "in seconds from a heartbeat table, which the master must update",
     }
 
@@ -59,49 +61,41 @@ class _OrchestratorRenderer(Renderer):
     def steps(self, change: BlockChange) -> Iterator[Step]:
         if change.is_new:  # The filters are empty by default, and nothing fails over.
             change = change._replace(values={_FILTERS: True, **change.values})
-        hooks, options = change.split(*_HOOKS, "fencing", "fences-takeovers")
+        added = (action for key in _HOOKS for action in list_new_actions(change, key))
+        if change.split(*_GUARDS)[0] or any(action in FENCING_ACTIONS for action in added):
+            yield warn(_HEALTHY_MASTER)
+        elif change.values.get(("recover-non-writeable-master",)) and not change.is_new:
+            yield warn(
+                "RecoverNonWriteableMaster runs PreFailoverProcesses on the healthy master, so a "
+                "fencing script there must skip NoWriteableMasterStructureWarning"
+            )
+        _, options = change.split(*_HOOKS, *_GUARDS, "fencing")
         yield from super().steps(options)
         if options.values.get(_FILTERS):
             yield Step("* matches every cluster that Orchestrator knows; list names to limit it")
-        for hook in _HOOKS if hooks else ():
-            yield from self._list_hook_steps(change, hook)
-        yield from describe_power_control(change)
+        for key, hook in _HOOKS.items():
+            yield from describe_scripts(change, key, hook, _HOOKS_MANUAL)
+        if change.split(*_GUARDS)[0]:
+            yield require("the fencing script succeeds without acting in both cases", _HOOKS_MANUAL)
+        if on_failure := change.values.get(("fencing", "on-failure")):
+            code = "0" if on_failure == "continue" else "an error, which aborts the failover,"
+            yield require(f"the fencing script exits with {code} if it fails", _HOOKS_MANUAL)
+        yield from describe_power_control(
+            change, aborts=change.new.fencing.on_failure != "continue"
+        )
 
     def change_members(self, change: BlockChange) -> Iterator[Step]:
-        if not change.is_new:
-            alone = len(change.hosts) == 1 and change.added
-            if alone:
-                yield Step(f"run Orchestrator {change.where}, with the same configuration")
-            yield from super().change_members(change._replace(added=()) if alone else change)
-            return
-        yield Step(
-            f"install Orchestrator {change.where}, and let it discover the master. Its account "
-            "(MySQLTopologyUser) needs SUPER, PROCESS, REPLICATION SLAVE, REPLICATION CLIENT and "
-            "RELOAD on every server. It does not move clients: they must find the new master"
-        )
+        if change.is_new:
+            yield require(
+                f"Orchestrator runs {change.where}, and has discovered the master. It does not "
+                "move clients: they must find the new master",
+                f"{_MANUAL}/install.md",
+            )
+        else:
+            yield from super().change_members(change)
 
     def format_lines(self, change: BlockChange) -> tuple[str, ...]:
         return format_json({name: json.loads(text) for name, text in self.spell(change).items()})
-
-    def _list_hook_steps(self, change: BlockChange, hook: str) -> Iterator[Step]:
-        """Yield the entries of a hook that are new, or whose conditions change."""
-        spec, (option, arguments) = change.new, _HOOKS[hook]
-        added = list_new_actions(change, hook)
-        has_new_conditions = change.split("on-failure", "fences-takeovers")[0]
-        commands = []
-        for action in list_actions(getattr(spec, hook.replace("-", "_"))):
-            is_fence = action in FENCING_ACTIONS
-            if action in added or (is_fence and has_new_conditions):
-                test = _UNLESS_PLANNED * (is_fence and not spec.fences_takeovers)
-                ignore = " || true" * (is_fence and spec.fencing.on_failure == "continue")
-                commands.append(f"{test}{SCRIPTS}/{action} {arguments}{ignore}")
-        if commands:
-            place = "before its other entries" if added else "in place of the fencing entry"
-            text = f"in {self.file} {change.where}, {place}; then {self.activation}"
-            yield Step(text, format_json({option: commands}), self.file)
-        if any(_UNLESS_PLANNED in command for command in commands):
-            yield Step("keep the test: a planned takeover runs this hook too, on a healthy master")
-        yield from (describe_script(change, action) for action in added)
 
 
 RENDERER: Final = _OrchestratorRenderer()

@@ -23,7 +23,7 @@ from sengu.models.mysql.drafting import (
     read_only_lines,
     simulated_version,
 )
-from sengu.models.mysql.instructions import RENDERER
+from sengu.models.mysql.instructions import GTID_WARNING, RENDERER
 from sengu.models.mysql.versions import command_for_version, default_net_timeout_s
 from sengu.models.orchestrator.config import (
     FILTERS,
@@ -103,9 +103,8 @@ def failover_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
         line = server.last(gtids.name)
         if not (gtids.is_set(line) or is_mariadb(deployment, server)):
             values = f"gtid_mode {line.value if line else 'OFF (default)'}"
-            yield Breach(
-                (line or server).mark, values, "gtid_mode = ON, enforce_gtid_consistency = ON"
-            )
+            instead = f"gtid_mode = ON, enforce_gtid_consistency = ON; {GTID_WARNING}"
+            yield Breach((line or server).mark, values, instead)
 
 
 @rule(

@@ -145,7 +145,7 @@ def no_watchdog(deployment: Deployment) -> Iterator[Breach]:
 
 _OR_WATCHDOG: Final = (
     "or watchdog: {mode: required, device: /dev/watchdog} where the postgres user can open that "
-    "device; otherwise the host cannot become the leader"
+    "device; otherwise the healthy primary demotes itself, and none is promoted"
 )
 
 

@@ -17,7 +17,7 @@ from sengu.models.base.system import HALTED, Fields, ProposedChange, System, lab
 from sengu.models.consul.system import CONSUL
 from sengu.models.etcd.system import ETCD
 from sengu.models.patroni.log_lines import PATRONI_LOG
-from sengu.models.patroni.versions import HAS_QUORUM_COMMIT, RELEASES
+from sengu.models.patroni.versions import HAS_QUORUM_COMMIT, KNOWS_LAST_TIMELINE, RELEASES
 from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:
@@ -89,6 +89,14 @@ def propose_watchdog(design: DesignSpec, system: System) -> Iterator[ProposedCha
             yield ProposedChange(text, (device,), "split_brain_s", hosts)
 
 
+def propose_upgrade(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose a current release for 3.0, whose old primary can take the leader key back."""
+    for name, group in design.patroni.items():
+        if not KNOWS_LAST_TIMELINE.applies_to(group.version):
+            settings, hosts = (f"patroni.{name}.version=4.1",), design.postgresql[name].hosts
+            yield ProposedChange("Upgrade Patroni to 4.1", settings, "writes_lost", hosts)
+
+
 def propose_failsafe_mode(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose failsafe mode: without the DCS, a primary stays up while it reaches all members.
 
@@ -153,6 +161,7 @@ PATRONI: Final = System(
         propose_default_lease,
         propose_synchronous_mode,
         propose_quorum_commit,
+        propose_upgrade,
         propose_watchdog,
         propose_failsafe_mode,
         propose_supervisor,

@@ -17,13 +17,11 @@ class PostgresqlRenderer(Renderer):
     separator = "_"
     switch = ("off", "on")
     unit = ""
-    activation = "reload PostgreSQL"
+    activation = "needs a reload"
     members = ("primary", "replicas")
-    joining = (
-        "on {hosts}, copy the primary with pg_basebackup -R and start PostgreSQL; the primary's "
-        "pg_hba.conf must allow replication from there"
-    )
-    leaving = "stop the replica on {hosts}, and drop its replication slot"
+    joining = "a standby on {hosts} streams from the primary"
+    leaving = "{hosts} has no standby, and the primary no replication slot for it"
+    procedure = "https://www.postgresql.org/docs/current/warm-standby.html"
 
 
 RENDERER: Final = PostgresqlRenderer()

@@ -1,8 +1,8 @@
-"""The text of a change for ProxySQL: statements for its admin interface."""
+"""The text of a change for ProxySQL."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import ClassVar, Final
 
 from sengu.models.base.instructions import (
@@ -15,10 +15,18 @@ from sengu.models.base.instructions import (
 class _ProxySqlRenderer(Renderer):
     separator = "_"
     unit = "ms"
-    joining = "run ProxySQL on {hosts} with the same tables; connect each application to its own"
+    file = "proxysql.cnf"
+    line = "{name}={value}"
+    # Source: FAQ.md.
+    activation = (
+        "ProxySQL reads this file only at its first start, so its admin interface needs the "
+        "value too, at run time and on disk"
+    )
+    saves_commands = True
+    joining = "ProxySQL runs on {hosts} with the same tables, and each application uses its own"
     advice: ClassVar = {
-        "max-writers": "set max_writers to {value} in the table of the cluster's hostgroups, then "
-        "run LOAD MYSQL SERVERS TO RUNTIME and SAVE MYSQL SERVERS TO DISK"
+        "max-writers": "max_writers is {value} in the table of the cluster's hostgroups, at run "
+        "time and on disk"
     }
 
     def commands(self, change: BlockChange) -> Iterable[Step]:
@@ -30,6 +38,9 @@ class _ProxySqlRenderer(Renderer):
             for name, value in self.spell(change).items()
         )
         return [Step("on each ProxySQL, which reads its file only at the first start", lines)]
+
+    def write(self, change: BlockChange) -> Iterator[Step]:
+        yield self.edit(change, self.format_lines(change), "mysql_variables")
 
 
 RENDERER: Final = _ProxySqlRenderer()

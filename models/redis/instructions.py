@@ -1,18 +1,42 @@
-"""The text of a change for Redis: ``CONFIG SET``, and the line of ``redis.conf``."""
+"""The text of a change for Redis: the line of ``redis.conf``, and ``CONFIG SET``."""
 
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterable
-from typing import ClassVar, Final
+from collections.abc import Iterable, Iterator
+from typing import TYPE_CHECKING, ClassVar, Final
 
-from sengu.models.base.instructions import (
-    BlockChange,
-    Path,
-    Renderer,
-    Step,
-)
+from sengu.models.base.files.hosts import host_aliases
+from sengu.models.base.files.placeholders import is_placeholder
+from sengu.models.base.files.places import Place, find_places
+from sengu.models.base.instructions import BlockChange, Path, Renderer, Step
 from sengu.models.redis.versions import USES_REPLICA_TERM
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.base.files.directives import Directive
+
+MANUAL: Final = "https://github.com/redis/redis-doc/blob/master/docs/management"
+
+
+def format_login(file: Directive, default_port: int, port: str = "") -> str:
+    """Return the options of ``redis-cli`` for the port, password and TLS of a server's file.
+
+    ``port`` replaces the file's own, for another server that is assumed to be set up alike.
+    """
+    plain, tls = file.text("port") or str(default_port), file.text("tls-port")
+    port = port or (tls if plain == "0" and tls else plain)
+    default_user = file.last("user", "default")
+    has_acl = "nopass" not in default_user.words if default_user else file.last("aclfile")
+    password = " --askpass" * bool(file.text("requirepass") or has_acl)
+    return f"-p {shlex.quote(port)}{password}" + " --tls" * (tls not in ("", "0") and port != plain)
+
+
+def list_server_files(change: BlockChange) -> dict[str, Directive]:
+    """Return the file of each server of a change that has one, by host."""
+    groups = change.deployment.inventory.groups if change.deployment else {}
+    members = group.members if (group := groups.get(("redis", change.name))) else ()
+    return {host: file for host, _, file in members if file and host in change.hosts}
 
 
 class RedisRenderer(Renderer):
@@ -20,14 +44,17 @@ class RedisRenderer(Renderer):
 
     file = "redis.conf"
     switch = ("no", "yes")
-    activation = ""
+    activation = "needs no restart if the running server gets it too, with CONFIG SET"
     members: ClassVar[tuple[str, ...]] = ("master", "replicas")
-    joining = (
-        "on {hosts}, start Redis with a copy of a replica's redis.conf, and make it a replica of "
-        "the current master; its first sync forks the master"
-    )
-    leaving = "stop the replica on {hosts}; then run SENTINEL RESET on any Sentinels"
+    joining = "Redis on {hosts} is a replica of the master, with the options of the others"
+    leaving = "{hosts} has no replica, and no Sentinel remembers it"
+    procedure = f"{MANUAL}/replication.md"
     by_host: ClassVar = {"replica-priorities": "replica-priority"}
+    warnings: ClassVar = {
+        # "How I can switch to AOF" in persistence.md.
+        "appendonly": "a server that restarts with appendonly, before it has written an AOF, "
+        "starts empty"
+    }
     risks: ClassVar = {
         "repl-timeout": "a full sync that stalls for {value}, as a large one may, starts over",
         "min-replicas-max-lag": "a replica that is busy for {value} no longer counts for writes",
@@ -37,16 +64,31 @@ class RedisRenderer(Renderer):
         is_old = version and not USES_REPLICA_TERM.applies_to(version)
         return path[-1].replace("replica", "slave") if is_old else path[-1]
 
-    def commands(self, change: BlockChange) -> Iterable[Step]:
-        # "Redis persistence": a server that starts with appendonly, but no such file, is empty.
-        warning = (
-            ", before any restart: a server that starts with appendonly, but no AOF yet, is empty"
-        )
-        text = change.where + warning * (change.values.get(("appendonly",)) is True)
-        options = self.spell(change).items()
-        return [
-            Step(text, tuple(f"redis-cli {shlex.join(('CONFIG', 'SET', *o))}" for o in options))
-        ]
+    def list_sections(
+        self, change: BlockChange, deployment: Deployment, path: Path
+    ) -> Iterable[Directive]:
+        return list_server_files(change).values()
+
+    def locate(self, change: BlockChange, path: Path) -> Iterable[Place]:
+        if change.deployment is None:
+            return ()
+        return find_places(self.list_sections(change, change.deployment, path), path[-1])
+
+    def write(self, change: BlockChange) -> Iterator[Step]:
+        if count := change.values.get(("min-replicas-to-write",)):
+            yield Step(
+                f"the master refuses writes while its connected replicas are fewer than {count}"
+            )
+        yield from super().write(change)
+        for host, file in list_server_files(change).items():
+            login = format_login(file, 6379)
+            if is_placeholder(file.text("port")) or file.last("rename-command"):
+                continue
+            address = host_aliases(file.values("bind")).addresses[:1]
+            client = " ".join(("redis-cli", *(f"-h {shlex.quote(a)}" for a in address), login))
+            options = self.spell(change).items()
+            lines = (f"{client} {shlex.join(('CONFIG', 'SET', *option))}" for option in options)
+            yield Step("for the running servers" if address else f"on {host}", tuple(lines))
 
 
 RENDERER: Final = RedisRenderer()

@@ -1,51 +1,53 @@
-"""The text of a change for Redis Cluster: one command for all nodes, and their files."""
+"""The text of a change for Redis Cluster."""
 
 from __future__ import annotations
 
-from collections import Counter
+import shlex
 from collections.abc import Iterable, Iterator
-from typing import ClassVar, Final
+from typing import TYPE_CHECKING, ClassVar, Final
 
-from sengu.models.base.instructions import (
-    BlockChange,
-    Step,
-)
-from sengu.models.redis.instructions import RedisRenderer
+from sengu.models.base.instructions import BlockChange, Path, Step, require
+from sengu.models.redis.config import REDIS_FILES
+from sengu.models.redis.instructions import MANUAL, RedisRenderer
 from sengu.models.redis_cluster.config import any_node_address
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.base.files.directives import Directive
 
 
 class _RedisClusterRenderer(RedisRenderer):
     units: ClassVar = {"cluster-node-timeout": "ms"}
     members = ("shards",)
-    joining = "on {hosts}, start an empty node, and join it as a replica of its shard's master"
-    leaving = "then remove the old node of {hosts} with redis-cli --cluster del-node"
+    joining = "a node on {hosts} is a member of its shard"
+    leaving = "the cluster has forgotten the node on {hosts}"
+    procedure = f"{MANUAL}/scaling.md"
     risks: ClassVar = {
         **RedisRenderer.risks,
         "cluster-node-timeout": "a command that blocks a master for {value} starts a failover",
     }
 
     def change_members(self, change: BlockChange) -> Iterator[Step]:
-        """Yield the steps of each shard. Source: redis.io/commands/cluster-failover."""
         if not change.old or change.old.shards == change.new.shards:
             yield from super().change_members(change)
             return
-        for number, (old, new) in enumerate(
-            zip(change.old.shards, change.new.shards, strict=True), 1
-        ):
-            shard = f"shard {number} (master on {old[0]})"
-            if added := ", ".join(Counter(new) - Counter(old)):
-                yield Step(f"for {shard}: {self.joining.format(hosts=added)}")
-            if new[0] != old[0]:
-                text = f"for {shard}, once its replica on {new[0]} is in sync"
-                yield Step(text, (f"redis-cli -h {new[0]} -p PORT CLUSTER FAILOVER",))
-            if removed := ", ".join(Counter(old) - Counter(new)):
-                yield Step(f"for shard {number}: {self.leaving.format(hosts=removed)}")
+        shards = (
+            f"shard {number} has its master on {master} and replicas on {', '.join(replicas)}"
+            for number, (master, *replicas) in enumerate(change.new.shards, 1)
+        )
+        yield require("; ".join(shards), self.procedure)
+
+    def list_sections(
+        self, change: BlockChange, deployment: Deployment, path: Path
+    ) -> Iterable[Directive]:
+        files = (config.root for config in deployment.of(REDIS_FILES))
+        return (file for file in files if file.last("cluster-enabled"))
 
     def commands(self, change: BlockChange) -> Iterable[Step]:
-        call = f"redis-cli --cluster call {any_node_address(change.deployment)} "
-        (step,) = super().commands(change)
-        lines = tuple(line.replace("redis-cli ", call) for line in step.lines)
-        return [Step(step.text.replace(change.where, "on any host"), lines)]
+        call = ("redis-cli", "--cluster", "call", any_node_address(change.deployment))
+        options = self.spell(change).items()
+        lines = (shlex.join((*call, "CONFIG", "SET", *option)) for option in options)
+        return [Step("on any host", tuple(lines))]
 
 
 RENDERER: Final = _RedisClusterRenderer()

@@ -10,6 +10,7 @@ from sengu.models.base.instructions import (
     MissingTextError,
     Renderer,
     Step,
+    require,
 )
 
 _LINES: Final = {
@@ -26,16 +27,18 @@ class ResolverRenderer(Renderer):
     """The resolver, whose options are spread over four files."""
 
     switch = ("off", "on")
+    # Measured with glibc 2.36.
+    activation = "needs a restart of the applications, and of any nscd with an empty hosts cache"
     members = ()
     advice: ClassVar = {
-        "nscd": "on every host, turn nscd {value}",
-        "call": "make the programs look names up with {value}",
-        "entries": "then remove the hand-written lines of the generated name from /etc/hosts",
+        "nscd": "on every host, nscd is {value}",
+        "call": "the programs look names up with {value}",
+        "entries": "/etc/hosts has no hand-written lines for the generated name",
     }
 
     def steps(self, change: BlockChange) -> Iterator[Step]:
         if change.new is None:
-            return iter([Step(self.advice["entries"])])
+            return iter([require(self.advice["entries"])])
         return super().steps(change._replace(added=(), removed=()))
 
     def write(self, change: BlockChange) -> Iterator[Step]:
@@ -43,7 +46,7 @@ class ResolverRenderer(Renderer):
             if path[-1] not in _LINES:
                 raise MissingTextError(path[-1])
             file, line = _LINES[path[-1]]
-            text = f"in {file} on every host, then restart the applications"
+            text = f"in {file} on every host; {self.activation}"
             yield Step(text, (line.format(self.value(path, value)),), file)
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, ClassVar, Final, NamedTuple
 
 from sengu.models.base.files.edits import (
@@ -14,8 +14,10 @@ from sengu.models.base.files.edits import (
 )
 from sengu.models.base.files.hosts import own_aliases
 from sengu.models.base.files.placeholders import is_placeholder
+from sengu.models.base.files.places import Place
 from sengu.models.base.files.sourced import as_name
-from sengu.models.base.instructions import BlockChange, Renderer, Step
+from sengu.models.base.instructions import BlockChange, Path, Renderer, Step, require, warn
+from sengu.models.redis.instructions import MANUAL, format_login, list_server_files
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -59,18 +61,17 @@ def format_set(master: str, name: str, value: object) -> str:
 class _SentinelRenderer(Renderer):
     """Sentinel, which ignores a suffix: it reads ``5s`` as 5 ms (``atoi`` in ``sentinel.c``)."""
 
+    file = "sentinel.conf"
     unit = "ms"
+    activation = (
+        "a running Sentinel overwrites this file, so it needs SENTINEL SET instead, but no restart"
+    )
+    saves_commands = True
     members = ("processes",)
-    joining = (
-        "start a Sentinel on {hosts} with the monitor line and the options of the others, but "
-        "without their myid and known-* lines; add it to the clients' list of Sentinels"
-    )
-    # sentinelGetLeader counts every Sentinel that was ever seen. See "Adding or removing Sentinels"
-    # in the manual.
-    leaving = (
-        "then stop the old Sentinel on {hosts}, and run SENTINEL RESET on each of the others, 30 s "
-        "apart, so that they forget it"
-    )
+    joining = "a Sentinel on {hosts} monitors the master as the others do, and clients know it"
+    # sentinelGetLeader counts every Sentinel that was ever seen.
+    leaving = "the others have forgotten the Sentinel on {hosts}"
+    procedure = f"{MANUAL}/sentinel.md#adding-or-removing-sentinels"
     risks: ClassVar = {
         "down-after-milliseconds": "a command that blocks the master for {value} starts a failover"
     }
@@ -79,27 +80,69 @@ class _SentinelRenderer(Renderer):
         if not change.is_new:
             yield from super().steps(change)
             return
-        options = self.spell(change.split(*self.members, "quorum", "version")[1]).items()
-        lines = (
-            f"sentinel monitor {change.name} MASTER_ADDRESS 6379 {change.new.quorum}",
-            *(f"sentinel {name} {change.name} {value}" for name, value in options),
+        servers = change.design.redis[change.name].hosts
+        files = list_server_files(change._replace(hosts=servers)).values()
+        if not files or any("--askpass" in format_login(file, 6379) for file in files):
+            yield warn(
+                "if Redis has a password, Sentinels without auth-pass mark the healthy master "
+                "down, and their clients find none"
+            )
+        options = self.spell(change.split(*self.members, "version")[1]).items()
+        yield require(
+            f"Sentinels {change.where} monitor the master under the name {change.name}, with "
+            f"{', '.join(map(' '.join, options))}. With a password, every server has masterauth, "
+            "the master too",
+            f"{MANUAL}/sentinel.md#configuring-sentinel",
         )
-        text = f"in sentinel.conf {change.where}, which Sentinel must be able to write"
-        yield Step(text, lines, "sentinel.conf")
+
+    def locate(self, change: BlockChange, path: Path) -> Iterable[Place]:
+        edits = self._list_edits(change._replace(values={path: change.values[path]}))
+        return [Place(edit.mark.source, edit.mark.line) for edit in edits]
+
+    def _list_edits(self, change: BlockChange) -> Iterator[Edit]:
+        for option in self.spell(change).items() if change.deployment else ():
+            assert change.deployment is not None
+            yield from iter_edits(change.deployment, ("sentinel", change.name), *option)
+
+    def format_lines(self, change: BlockChange) -> tuple[str, ...]:
+        if wanted := dict.fromkeys(edit.wanted for edit in self._list_edits(change)):
+            return tuple(wanted)
+        return tuple(
+            f"sentinel monitor {change.name} MASTER_ADDRESS PORT {value}"
+            if name == "quorum"
+            else f"sentinel {name} {change.name} {value}"
+            for name, value in self.spell(change).items()
+        )
+
+    def write(self, change: BlockChange) -> Iterator[Step]:
+        yield from super().write(change)
+        sentinels = _sentinels(_files(change.deployment), change.name)
+        known = [sentinel for sentinel in sentinels if not is_placeholder(sentinel.options)]
+        yield from self._list_commands(change, known, "for the running Sentinels")
+        if 0 < len(known) < len(change.hosts):
+            yield Step("each other Sentinel needs it too, since they do not share their settings")
 
     def commands(self, change: BlockChange) -> Iterator[Step]:
+        sentinels = _sentinels(_files(change.deployment), change.name)
+        if len(sentinels) < 2:
+            first = sentinels[0] if sentinels else _Sentinel("-p 26379", change.name)
+            sentinels = [first._replace(location="each Sentinel")]
+        return self._list_commands(change, sentinels)
+
+    def _list_commands(
+        self, change: BlockChange, sentinels: Iterable[_Sentinel], text: str = ""
+    ) -> Iterator[Step]:
         """Yield ``SENTINEL SET`` for each Sentinel; Sentinels do not share their settings.
 
         Each Sentinel then rewrites its file (``sentinelSetCommand`` and ``sentinelFlushConfig`` in
         ``src/sentinel.c``; "Reconfiguring Sentinel at Runtime").
         """
-        options = self.spell(change).items()
-        for sentinel in _sentinels(_files(change.deployment), change.name):
+        for options, master, location in sentinels:
             lines = (
-                f"redis-cli {sentinel.options} {format_set(sentinel.master, name, value)}"
-                for name, value in options
+                f"redis-cli {options} {format_set(master, name, value)}"
+                for name, value in self.spell(change).items()
             )
-            yield Step(sentinel.location and f"on the host of {sentinel.location}", tuple(lines))
+            yield Step(f"on the host of {location}" if location else text, tuple(lines))
 
 
 RENDERER: Final = _SentinelRenderer()
@@ -124,40 +167,24 @@ def _sentinels(files: list[Config], name: str) -> list[_Sentinel]:
         for master in monitors:
             if as_name(master) != name and len(monitors) > 1:
                 continue
-            auth_flags = _auth_flags(config)
             for line in config.root.each("sentinel", "known-sentinel", master):
                 host, port, peer_id = [*line.words[3:], "", "", ""][:3]
-                by_id[peer_id or f"{host}:{port}"] = _Sentinel(
-                    f"-h {host} -p {port}{auth_flags}", master
-                )
+                options = f"-h {shlex.quote(host)} {format_login(config.root, 26379, port)}"
+                by_id[peer_id or f"{host}:{port}"] = _Sentinel(options, master)
             myid = config.root.last("sentinel", "myid")
-            owner = _file_owner(config, master, auth_flags)
+            owner = _file_owner(config, master)
             if owner.location:  # a peer may know its address
                 by_id.setdefault(myid.value if myid else config.name, owner)
             else:
                 by_id[myid.value if myid else config.name] = owner
-    if len(by_id) > 1:
-        return [*by_id.values()]
-    options, master = next(
-        ((sentinel.options, sentinel.master) for sentinel in by_id.values()), ("", name)
-    )
-    return [_Sentinel(options or "-p 26379", master, "each Sentinel")]
+    return [*by_id.values()]
 
 
-def _file_owner(config: Config, master: str, auth_flags: str) -> _Sentinel:
+def _file_owner(config: Config, master: str) -> _Sentinel:
     """Return the Sentinel that a file belongs to."""
-    port = config.root.last("port")
-    if port is None or port.value == "0":
-        port = config.root.last("tls-port")
-    options = f"-p {port.value if port else 26379}{auth_flags}"
+    options = format_login(config.root, 26379)
     addresses = [word for aliases in own_aliases(config) for word in aliases.addresses]
     host = next((word for word in addresses if not is_placeholder(word)), "")
     if host:
-        return _Sentinel(f"-h {host} {options}", master)
+        return _Sentinel(f"-h {shlex.quote(host)} {options}", master)
     return _Sentinel(options, master, config.name)
-
-
-def _auth_flags(config: Config) -> str:
-    """Return the flags of ``redis-cli`` for a password and TLS."""
-    password = " --askpass" if config.root.last("requirepass") else ""
-    return f"{password} --tls" if config.root.last("tls-port") else password

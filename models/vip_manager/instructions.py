@@ -14,9 +14,8 @@ class _VipManagerRenderer(Renderer):
     line = "{name}: {value}"
     unit = "ms"
     advice: ClassVar = {
-        "dcs-type": "set dcs-type to {value}, with the dcs-endpoints of that store",
-        "dcs-endpoints": "in vip-manager.yml on each host, list the URL of every etcd member "
-        "under dcs-endpoints, then restart vip-manager",
+        "dcs-type": "dcs-type is {value}, with the dcs-endpoints of that store",
+        "dcs-endpoints": "each vip-manager runs with the URL of every etcd member in dcs-endpoints",
     }
 
 

@@ -342,7 +342,8 @@ class Tuning(Rows):
 
     def _list_design_steps(self) -> tuple[Step, ...]:
         """Return the lines and commands for the best values, without reference to any file."""
-        return list_steps(self.design.spec, Design.of(self.design, self.settings).spec)
+        tuned = Design.of(self.design, self.settings).spec
+        return list_steps(self.design.spec, tuned, with_commands=True)
 
     def next_steps(self, written: Mapping[str, Path]) -> Iterator[str]:
         others = {option: path for option, path in written.items() if option != "patch"}

@@ -126,6 +126,14 @@ class Deployment:
             for key, configs in grouped.items()
         }
 
+    def is_manifest(self, file: str) -> bool:
+        """Return whether a file declares containers or pods, whose own files derive from it."""
+        return any(
+            (config.pod_set and config.name == file)
+            or (config.instance and config.instance.mark.source == file)
+            for config in self.configs
+        )
+
     def unit_of(self, program: str) -> Directive | None:
         """Return the systemd unit that starts a program, such as ``redis-server``."""
         units = (config.root for config in self.of(SYSTEMD))

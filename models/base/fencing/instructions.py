@@ -12,17 +12,13 @@ from sengu.models.base.fencing.names import (
     SET_READ_ONLY,
     list_actions,
 )
-from sengu.models.base.instructions import BlockChange, Step
-
-SCRIPTS: Final = "/usr/local/bin"
-"""The directory in which the printed hooks expect the user's scripts."""
+from sengu.models.base.instructions import BlockChange, Step, caution, require
 
 _DUTIES: Final = {
-    POWER_OFF: "power the old master's host off, wait until it is off, and fail otherwise",
+    POWER_OFF: "power the old master's host off, and succeed only once it is off",
     SET_READ_ONLY: "set read_only on the old master, and close its clients' connections",
-    MAKE_WRITABLE: "run SET GLOBAL read_only = 0 on the new master",
-    MOVE_ADDRESS: "run ip address del on the old master if that answers, then ip address add and "
-    "arping on the new one",
+    MAKE_WRITABLE: "turn read_only off on the new master",
+    MOVE_ADDRESS: "leave the virtual IP on the new master only, and announce it there",
     "register-master-db.sh": "register the new master's address under the master's name in Consul",
     "deregister-master-db.sh": "remove the master's name from Consul",
 }
@@ -37,13 +33,17 @@ def list_new_actions(change: BlockChange, hook: str) -> list[str]:
     return [action for action in new if action not in old]
 
 
-def describe_script(change: BlockChange, action: str) -> Step:
-    """Return what the user's script for an action must do."""
+def describe_scripts(change: BlockChange, key: str, hook: str, link: str = "") -> Iterator[Step]:
+    """Yield what the user's new scripts in a hook must do; ``hook`` is its real name."""
     timeout_s = change.new.fencing.timeout / 1e9
-    return Step(f"write {action}: it must {_DUTIES[action]}; give up after {timeout_s:g} s")
+    for action in list_new_actions(change, key):
+        state = f"{hook} begins with a script that must {_DUTIES[action]}"
+        yield require(f"{state}; it gives up after {timeout_s:g} s", link)
 
 
-def describe_power_control(change: BlockChange) -> Iterator[Step]:
-    """Yield the precondition of a change of ``power-control``."""
+def describe_power_control(change: BlockChange, *, aborts: bool) -> Iterator[Step]:
+    """Yield what fencing relies on; ``aborts`` is whether its failure prevents the failover."""
+    if aborts and change.split("power-control", "on-failure")[0]:
+        yield caution("a host that loses power with its controller blocks the failover")
     if change.values.get(("fencing", "power-control")) == "out-of-band":
-        yield Step(f"{POWER_OFF} must reach the power controller without the hosts' network")
+        yield require("the fencing script reaches the power controller without the hosts' network")

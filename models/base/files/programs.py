@@ -133,7 +133,7 @@ class ConfiguredProgram:
         """The syntax of its options."""
         return load_renderer(self.block.replace("-", "_"))
 
-    def edits(self, deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+    def edits(self, deployment: Deployment, path: Sequence[str], value: object) -> Iterator[Edit]:
         """Yield the file edits that set a path of the design to a value."""
         if self.edit_option:
             renderer, option = self.renderer, (path[-1],)

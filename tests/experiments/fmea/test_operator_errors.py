@@ -66,10 +66,22 @@ def find_fixes(design: Design, words: str) -> list[ProposedChange]:
     ("design", "words", "line"),
     [
         (WEIGHTED, "pc.weight to 1 on a", 'wsrep_provider_options = "pc.weight=1"'),
-        (CROWDED, "[a, b], [c, a], [b, c]", "redis-cli -h c -p PORT CLUSTER FAILOVER"),
-        (cluster("[[a, a], [b, b], [c, c]]"), "[a, b], [b, c], [c, a]", "on b, start an empty"),
-        (cluster("[[a], [b], [c]]"), "[a, b], [b, c], [c, a]", "on b, start an empty"),
-        (Design.of(VIP, ["vip-manager.vip.dcs-endpoints=[a]"]), "all etcd", "under dcs-endpoints"),
+        (CROWDED, "[a, b], [c, a], [b, c]", "shard 2 has its master on c"),
+        (
+            cluster("[[a, a], [b, b], [c, c]]"),
+            "[a, b], [b, c], [c, a]",
+            "shard 1 has its master on a and replicas on b",
+        ),
+        (
+            cluster("[[a], [b], [c]]"),
+            "[a, b], [b, c], [c, a]",
+            "shard 1 has its master on a and replicas on b",
+        ),
+        (
+            Design.of(VIP, ["vip-manager.vip.dcs-endpoints=[a]"]),
+            "all etcd",
+            "every etcd member in dcs-endpoints",
+        ),
         (
             Design.of(ORCHESTRATOR, ["orchestrator.db.promotion-rules={b: must_not, c: must_not}"]),
             "neutral on b and c",
@@ -226,15 +238,15 @@ def test_a_normal_failover_is_not_called_the_worst_flaw() -> None:
 
 
 @pytest.mark.parametrize("enabled", ["yes", "no"])
-def test_semi_sync_needs_no_restart_of_the_master(enabled: str) -> None:
-    """If this fails, applying a fix causes a failover, or blocks writes until a replica is back."""
+def test_semi_sync_warns_that_the_replicas_need_it_first(enabled: str) -> None:
+    """If this fails, applying a fix could block all writes, or keep a server from starting."""
     keys = ("rpl-semi-sync-master-enabled", "rpl-semi-sync-slave-enabled")
     settings = (f"mysql.db.{key}={enabled}" for key in keys)
     before = Design.of(ORCHESTRATOR, [*settings, "mysql.db.rpl-semi-sync-master-timeout=10s"])
-    steps = [step for step in list_steps(before.spec, ORCHESTRATOR.spec) if step.lines]
-    assert ("INSTALL PLUGIN" in steps[0].lines[0]) == (enabled == "no")
-    assert "but not the master" in steps[-1].text
-    assert steps[-1].lines[-1] == 'mysql -e "SET GLOBAL rpl_semi_sync_source_enabled = ON"'
+    text = "\n".join(format_steps(list_steps(before.spec, ORCHESTRATOR.spec)))
+    assert ("plugin_load_add = semisync_source.so" in text) == (enabled == "no")
+    assert "# warning: unless the replicas get semi-sync first, commits wait for ever" in text
+    assert "mysql -e" not in text
 
 
 def test_a_hang_that_ends_by_itself_needs_no_watchdog() -> None:

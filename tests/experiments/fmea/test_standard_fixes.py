@@ -52,7 +52,7 @@ def find_fixes(text: str, words: str, sets: tuple[str, ...] = ()) -> list[Propos
         (SITES, "cut east-west", "readiness check", 9, "check inter 2s fall 3 rise 2"),
         (PROXIES, "hang haproxy@lb1", "needs an answer", 9, "monitor-uri /alive"),
         (BACKENDS, "hang api1@x", "needs an answer", 9, "only if api answers"),
-        (PATRONI, "down pg2", "to quorum", 0, "-s synchronous_mode=quorum"),
+        (PATRONI, "down pg2", "to quorum", 0, "synchronous_mode: quorum"),
     ],
     ids=["readiness", "haproxy", "backend", "quorum"],
 )

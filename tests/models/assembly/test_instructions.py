@@ -4,21 +4,23 @@ from __future__ import annotations
 
 import ast
 import inspect
-import json
+import pickle
 import re
-import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 
 from sengu import Design
+from sengu.experiments.api.designs import draft_document
 from sengu.experiments.fmea.options import list_option_blocks
+from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.instructions import NO_TEXT, list_steps, spell_option
 from sengu.models.assembly.systems import SYSTEMS
-from sengu.models.base.instructions import Step, format_steps
+from sengu.models.base.instructions import Step, describe_risks, format_steps
 from sengu.models.base.system import ProposedChange
 from tests.support.paths import ROOT
+from tests.validation.advice.trial import parse_files
 from tests.validation.fixes.kinds import (
     RESULTS,
     Fix,
@@ -31,6 +33,10 @@ from tests.validation.fixes.real import PROGRAMS, REFUSED
 from tests.validation.fixes.table import find_missing, list_lines, read_table, run_real
 
 REGENERATE = "see tests/validation/fixes/README.md"
+FENCED = [
+    "orchestrator.db.pre-failover-processes=power-off-old-master",
+    "orchestrator.db.fencing.power-control=out-of-band",
+]
 NEVER_PROPOSED = {
     "galera: evs-keepalive-period",  # Every valid value is near its usual one.
     "vip-manager: dcs-type",  # Each other value needs another design.
@@ -142,17 +148,121 @@ def test_an_option_is_spelled_for_its_program(path: str, value: str, spelled: st
     assert spell_option(path.split("."), value) == spelled
 
 
-@pytest.mark.parametrize(("command", "fences"), [("", True), ("graceful-master-takeover", False)])
-def test_the_printed_hook_spares_a_healthy_master(
-    command: str, fences: bool, tmp_path: Path
+def test_no_fix_has_a_procedure() -> None:
+    """If this fails, an operator would run steps on a live cluster that nobody has tried."""
+    tested = re.compile(r"redis-cli (-h \S+ )?-p \d+ (CONFIG SET|sentinel set) ")
+    programs = re.compile(r"(redis-cli|mysql|patronictl|etcdctl|consul|garbd|systemctl) ")
+    for kind, row in read_table().items():
+        assert all(tested.match(line) for line in list_lines(row) if programs.match(line)), kind
+        assert not re.search(r"\b(then|one at a time|stop all)\b", row["text"]), kind
+
+
+@pytest.mark.parametrize(
+    ("kind", "words"),
+    [
+        ("mysql: gtid-mode", "skip rows"),
+        ("patroni: watchdog (watchdog)", "the healthy primary demotes itself"),
+        ("redis: append_only", "starts empty"),
+        ("orchestrator: hooks (pre-failover-processes", "graceful-master-takeover"),
+        ("orchestrator: hooks (pre-failover-processes", "NoWriteableMasterStructureWarning"),
+        ("group_replication: voter_move", "MySQL Router ignores"),
+    ],
+)
+def test_a_dangerous_fix_has_its_warning(kind: str, words: str) -> None:
+    """If this fails, following a fix could stop a healthy cluster without any notice."""
+    texts = [row["text"] for name, row in read_table().items() if name.startswith(kind)]
+    assert texts
+    assert all(re.search(f"^# warning: .*{words}", text, re.MULTILINE) for text in texts)
+
+
+def format_for_files(files: dict[str, str], setting: str) -> list[str]:
+    deployment = Deployment(parse_files(files))
+    before = Design(draft_document(deployment, "files", "files"))
+    return format_steps(list_steps(before.spec, Design.of(before, [setting]).spec, deployment))
+
+
+def test_a_sentinel_command_has_the_port_password_and_name_of_its_file() -> None:
+    """If this fails, the command would be refused, or a host's name would be run by the shell."""
+    text = (
+        "port 26380\nbind 192.0.2.1\nrequirepass secret\n"
+        "sentinel monitor prod:cache 192.0.2.1 6380 2\n"
+        "sentinel known-sentinel prod:cache s3;x 26381 abc\n"
+    )
+    lines = format_for_files(
+        {"sentinel.conf": text}, "sentinel.prod-cache.down-after-milliseconds=5s"
+    )
+    command = "--askpass sentinel set prod:cache down-after-milliseconds 5000"
+    assert [line for line in lines if not line.startswith("#")] == [
+        "sentinel down-after-milliseconds prod:cache 5000",
+        f"redis-cli -h 's3;x' -p 26381 {command}",
+        f"redis-cli -h 192.0.2.1 -p 26380 {command}",
+    ]
+    assert "secret" not in "".join(lines)
+
+
+def test_a_redis_command_needs_the_servers_file() -> None:
+    """If this fails, the command would get NOAUTH, or change another Redis on port 6379."""
+    common = "port 6380\nrequirepass secret\n"
+    files = {
+        "r1/redis.conf": f"bind 127.0.0.1 192.0.2.1\n{common}min-slaves-to-write 0\n",
+        "r2/redis.conf": f"bind 192.0.2.2\n{common}replicaof 192.0.2.1 6380\n",
+    }
+    lines = format_for_files(files, "redis.redis.min-replicas-to-write=1")
+    assert "in r1/redis.conf:4 and r2/redis.conf," in lines[1]
+    assert "redis-cli -h 192.0.2.1 -p 6380 --askpass CONFIG SET min-replicas-to-write 1" in lines
+    steps = steps_of("deck-redis", "redis.foo.min-replicas-to-write=1")
+    assert [line for step in steps for line in step.lines] == ["min-slaves-to-write 1"]
+
+
+def test_a_value_in_patronis_own_file_is_changed_there() -> None:
+    """If this fails, the fix would go to the DCS, which the file overrides."""
+    local = 'postgresql:\n  parameters:\n    synchronous_commit: "off"\n'
+    common = f"scope: shop\nbootstrap: {{dcs: {{ttl: 30}}}}\n{local}"
+    files = {f"{name}/patroni.yml": f"name: {name}\n{common}" for name in ("db1", "db2")}
+    heading, *lines = format_for_files(files, "postgresql.shop.synchronous-commit=on")
+    assert heading.startswith("# in db1/patroni.yml:6 and db2/patroni.yml:6,")
+    assert lines == ["postgresql:", "  parameters:", '    synchronous_commit: "on"']
+    assert "dynamic configuration" in format_for_files(files, "patroni.shop.ttl=40s")[0]
+
+
+def test_consul_is_edited_in_the_file_and_format_that_decide() -> None:
+    """If this fails, the line would not parse, or a later file would override it."""
+    files = {
+        "consul.hcl": 'server = true\nbootstrap_expect = 3\ndata_dir = "/data"\n',
+        "dns.hcl": "dns_config {\n  allow_stale = false\n}\n",
+    }
+    heading, *lines = format_for_files(files, "consul.dns-config.allow-stale=yes")
+    assert heading.startswith("# in dns.hcl:2 ")
+    assert lines == ["dns_config {", "  allow_stale = true", "}"]
+
+
+@pytest.mark.parametrize(
+    ("design", "settings", "words"),
+    [
+        ("deck-full", ["consul.dns-config.allow-stale=yes"], "before 1.2.3"),
+        ("mysql-orchestrator", FENCED, "with its controller"),
+        ("patroni-3-sites", ["etcd.election-timeout=500ms"], "starts an election"),
+    ],
+)
+def test_a_fix_names_the_omission_that_its_result_rests_on(
+    design: str, settings: list[str], words: str
 ) -> None:
-    """If this fails, a planned takeover would power off the master, or a failover would not."""
-    rows = [row for kind, row in read_table().items() if "(pre-failover-processes" in kind]
-    (hook_line,) = {line for row in rows for line in list_lines(row)}
-    (hook,) = json.loads(hook_line)["PreFailoverProcesses"]
-    script = hook.replace("/usr/local/bin/power-off-old-master", f"touch {tmp_path}/fenced #")
-    subprocess.run(["sh", "-c", script], env={"ORC_COMMAND": command}, check=True)
-    assert (tmp_path / "fenced").exists() == fences
+    """If this fails, a fix would promise what the model cannot know."""
+    assert words in describe_risks(steps_of(design, *settings))
+
+
+def test_haproxy_needs_a_restart() -> None:
+    """If this fails, pooled connections would stay with an old process, which runs no checks."""
+    (step,) = steps_of("patroni-haproxy", "haproxy.local.retries=5")
+    assert "needs a restart" in step.text
+
+
+def test_a_drafted_design_keeps_its_files_but_not_in_a_pickle(tmp_path: Path) -> None:
+    """If this fails, fixes would ignore the files, or the design could not go to a worker."""
+    (tmp_path / "sentinel.conf").write_text("sentinel monitor shop 192.0.2.1 6379 2\n")
+    design = Design.of(tmp_path).set("sentinel.shop.quorum", 3)
+    assert design.deployment is not None
+    assert pickle.loads(pickle.dumps(design)).deployment is None
 
 
 def test_a_shorter_timeout_states_the_harm_that_is_not_simulated() -> None:

@@ -210,6 +210,7 @@ DESIGNS: Final[Mapping[str, tuple[object, tuple[str, ...]]]] = {
     "one-proxy": ("galera-haproxy", ("haproxy.proxy.hosts=[a]",)),
     "new-consul": ("deck-redis", ("consul.version=1.19.2",)),
     "ready": ("aurora", ("applications.shop.readiness-check={}",)),
+    "old-patroni": ("patroni-3-sites", ("patroni.pg.version=3.0.2",)),
     "synchronous": ("patroni-3-sites", ("patroni.pg.synchronous-mode=yes",)),
     "one-endpoint": (_ONE_ENDPOINT, ()),
     "nscd": ("deck-names", ("names.resolver.nscd=yes",)),

@@ -19,7 +19,7 @@ from sengu.experiments.spec.configs.drafts.build import draft_yaml
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.instructions import PACKAGES, list_steps
 from sengu.models.assembly.systems import SYSTEMS
-from sengu.models.base.instructions import Step
+from sengu.models.base.instructions import AFTERWARDS, Step
 from sengu.models.base.spec.quantities import file_key
 from sengu.models.base.spec.shapes import get_shape
 from sengu.models.base.system import ProposedChange
@@ -28,12 +28,14 @@ from tests.validation.fixes.deployments import DEPLOYMENTS, DESIGNS, Files
 from tests.validation.fixes.editing import apply_steps
 
 SAME: Final = "the simulated design"
-SAME_OPTIONS: Final = "the simulated options; hosts are added by hand"
 NO_SETTING: Final = "no setting"
 NOT_READ: Final = "not read by sengu"
-PARTLY_READ: Final = "the simulated design, but for a script that sengu does not read"
+PARTLY_READ: Final = "the simulated design, but for its structural changes"
 NO_FILES: Final = "no files"
-RESULTS: Final = (SAME, SAME_OPTIONS, PARTLY_READ, NO_SETTING, NOT_READ, NO_FILES)
+RESULTS: Final = (SAME, PARTLY_READ, NO_SETTING, NOT_READ, NO_FILES)
+
+STRUCTURAL: Final = ("exec-fail-check", "gtid-mode", "master-connect-retry", "master-retry-count")
+"""The keys for which a fix that has lines states a target, because no line of a file sets them."""
 
 _SLOW: Final = ("2min", "10min", "60s", "40s", "20s", "12s", "10s", "2s", "200ms", "4h")
 """Durations that the generator may want to change, one of which a design accepts."""
@@ -59,7 +61,13 @@ class Fix(NamedTuple):
     @property
     def steps(self) -> tuple[Step, ...]:
         """The steps that are printed."""
-        return list_steps(self.before.spec, self.after.spec)
+        return _list_steps(self.files, self.before, self.after)
+
+    @property
+    def form(self) -> str:
+        """Whether the fix is only lines of files, or also states what must be true afterwards."""
+        is_structural = any(step.text.startswith(AFTERWARDS) for step in self.steps)
+        return "structural change" if is_structural else "setting"
 
     @property
     def lines(self) -> list[str]:
@@ -80,13 +88,20 @@ class _Unbuilt(Design):
         pass
 
 
+def _parse(files: Files) -> Deployment:
+    return Deployment(parse_files(files.texts), {}, files.versions)
+
+
 def _read(files: Files) -> Design:
-    deployment = Deployment(parse_files(files.texts), {}, files.versions)
-    return _Unbuilt.of(YAML(typ="safe").load(draft_yaml(deployment)))
+    return _Unbuilt.of(YAML(typ="safe").load(draft_yaml(_parse(files))))
+
+
+def _list_steps(files: Files | None, before: Design, after: Design) -> tuple[Step, ...]:
+    return list_steps(before.spec, after.spec, _parse(files) if files else None)
 
 
 def _edit(files: Files, before: Design, after: Design) -> Files:
-    return files._replace(texts=apply_steps(files.texts, list_steps(before.spec, after.spec)))
+    return files._replace(texts=apply_steps(files.texts, _list_steps(files, before, after)))
 
 
 def _change(design: Design, *settings: str) -> Design | None:
@@ -248,7 +263,7 @@ def run_round_trip(fix: Fix) -> str:
     if is_new:  # The files of a new program do not say where it runs, or how clients find it.
         placement = ("processes", "restart", "applications")
         wrong = {path for path in wrong if not {*path.split(".")} & {*placement}}
-    if wrong and all(path.endswith("exec-fail-check") for path in wrong):
+    if wrong and all(path.endswith(STRUCTURAL) for path in wrong):
         return PARTLY_READ
     differences = (f"{path}: {read.get(path)}, not {simulated.get(path)}" for path in sorted(wrong))
-    return "; ".join(differences) or (SAME_OPTIONS if is_new else SAME)
+    return "; ".join(differences) or SAME

@@ -23,7 +23,7 @@ from ruamel.yaml import YAML
 from sengu.models.base.instructions import read_duration
 from sengu.models.base.spec.blocks import iter_blocks
 from sengu.models.base.spec.shapes import unit_of
-from sengu.models.patroni.system import CONFIG_FILE
+from sengu.models.patroni.instructions import DYNAMIC_FILE
 from sengu.sim.clock import NS_PER_S
 from tests.validation.advice.running import (
     RefusedError,
@@ -33,9 +33,9 @@ from tests.validation.advice.running import (
     wait_until,
 )
 from tests.validation.advice.trial import A
-from tests.validation.fixes.editing import SCRIPT, apply_steps
+from tests.validation.fixes.editing import apply_steps
 from tests.validation.fixes.haproxy_options import Backend, HaproxyOptions
-from tests.validation.fixes.kinds import Fix, list_fixes
+from tests.validation.fixes.kinds import STRUCTURAL, Fix, list_fixes
 
 
 class Options(Protocol):
@@ -58,7 +58,7 @@ def _pairs(output: str) -> dict[str, str]:
 @contextmanager
 def _redis(directory: Path) -> Iterator[Snapshot]:
     file = next(directory.glob("r1/redis.conf"), directory / "redis.conf")
-    command = ("redis-server", str(file), "--bind", "127.0.0.1", "--set-proc-title", "no")
+    command = ("redis-server", str(file), "--bind", "127.0.0.1", A, "--set-proc-title", "no")
     with run_server(*command, directory=directory, ready="Ready to accept"):
         yield lambda: _pairs(run("redis-cli", "config", "get", "*"))
 
@@ -111,23 +111,18 @@ def _consul(directory: Path) -> Iterator[Snapshot]:
 
 @contextmanager
 def _mysql(directory: Path) -> Iterator[Snapshot]:
-    """Run the master's file. The server also has a channel, for the statements of a replica."""
+    """Run the master's file."""
     file = next(directory.glob("db1/my.cnf"), directory / "my.cnf")
     plugins = Path(shutil.which("mysqld") or "").resolve().parents[1] / "lib" / "plugin"
     data, empty = directory / "data", directory.parent / "empty-mysql"
     small = ("--user=root", "--innodb-redo-log-capacity=8M", "--innodb-buffer-pool-size=16M")
     if not empty.exists():
         run("mysqld", "--no-defaults", f"--datadir={empty}", *small, "--initialize-insecure")
-    is_new = not data.exists()
-    if is_new:
+    if not data.exists():
         shutil.copytree(empty, data)
 
     def snapshot() -> dict[str, str]:
-        channel = "FROM performance_schema.replication_connection_configuration"
-        sql = (
-            f"SHOW GLOBAL VARIABLES; SELECT 'master_connect_retry', CONNECTION_RETRY_INTERVAL "
-            f"{channel}; SELECT 'master_retry_count', CONNECTION_RETRY_COUNT {channel}"
-        )
+        sql = "SHOW GLOBAL VARIABLES"
         rows = (line.partition("\t") for line in run("mysql", "-NBe", sql).splitlines())
         return {_to_design_key(name): value for name, _, value in rows}
 
@@ -135,12 +130,6 @@ def _mysql(directory: Path) -> Iterator[Snapshot]:
     command = ("mysqld", f"--defaults-file={file}", *options, *small, "--mysqlx=OFF")
     os.environ["MYSQL_UNIX_PORT"] = f"{directory}/socket"
     with run_server(*command, directory=directory, ready="ready for connections"):
-        if is_new and "group_replication" not in file.read_text():
-            run(
-                "mysql",
-                "-e",
-                f"CHANGE REPLICATION SOURCE TO SOURCE_HOST='{A}', SOURCE_PORT=1, SOURCE_USER='r'",
-            )
         yield snapshot
 
 
@@ -261,29 +250,22 @@ def try_fix(program: Program, fix: Fix, directory: Path) -> str:
     """Return the effective values before and after a fix. Raises RefusedError if they are wrong."""
     assert fix.files is not None
     values = {
-        path: value for path, value in fix.values.items() if path.split(".")[0] in program.blocks
+        path: value
+        for path, value in fix.values.items()
+        if path.split(".")[0] in program.blocks and not path.endswith(STRUCTURAL)
     }
     keys = {path.rpartition(".")[2]: path for path in values}
-    commands = [line for step in fix.steps if not step.file for line in step.lines]
     _write(directory, fix.files.texts)
     with program.start(directory) as snapshot:
-        for command in fix.files.texts.get(SCRIPT, "").splitlines():  # They set the bad value.
-            _run_printed(command, directory)
         before = {key: snapshot().get(key) for key in keys}
-        is_offline = any("stop all servers" in step.text for step in fix.steps)
-        for command in commands[: len(commands) - is_offline]:
-            _run_printed(command, directory)
-        running = {key: snapshot().get(key) for key in keys} if commands else {}
-    edited = apply_steps(
-        fix.files.texts, (step for step in fix.steps if step.file or not step.lines)
-    )
+        is_live = _apply_to_running(fix, directory)
+        running = {key: snapshot().get(key) for key in keys} if is_live else {}
+    edited = apply_steps(fix.files.texts, fix.steps)
     _write(
         directory,
         {name: text for name, text in edited.items() if text != fix.files.texts.get(name)},
     )
     with program.start(directory) as snapshot:
-        if is_offline:
-            _run_printed(commands[-1], directory)
         after = {key: value for key in keys if (value := snapshot().get(key)) is not None}
     for key, effective in after.items():
         at_once = running.get(key) if running.get(key) != before[key] else None
@@ -299,14 +281,19 @@ def try_fix(program: Program, fix: Fix, directory: Path) -> str:
     return ", ".join(results) or "accepted; no value was read back"
 
 
-def _run_printed(command: str, directory: Path) -> None:
-    """Run a command as it is printed, with this trial's address and file for the placeholders."""
-    own = command.replace("NODE:", "127.0.0.1:").replace(
-        CONFIG_FILE, f"{directory}/db1/patroni.yml"
-    )
-    output = run("sh", "-c", own, stdin="y\n")
-    if re.search(r"\bERR\b", output):
-        raise RefusedError(output)
+def _apply_to_running(fix: Fix, directory: Path) -> bool:
+    """Run the commands for the one running server, and edit Patroni's DCS; return if it did."""
+    outputs = []
+    for step in fix.steps:
+        if step.file == DYNAMIC_FILE:
+            edit = ("-c", f"{directory}/db1/patroni.yml", "edit-config", "--force", "--apply", "-")
+            outputs.append(run("patronictl", *edit, stdin="\n".join(step.lines)))
+        elif not step.file:
+            own = (line for line in step.lines if " -h " not in line or f" -h {A} " in line)
+            outputs += (run("sh", "-c", line) for line in own)
+    if errors := [output for output in outputs if re.search(r"\bERR\b", output)]:
+        raise RefusedError(errors[0])
+    return bool(outputs)
 
 
 def try_program(name: str, root: Path) -> dict[str, str]:
@@ -330,12 +317,10 @@ REFUSED: Final = "REFUSED:"
 
 _OUT_OF_REACH: Final = {
     "init-state": "needs HAProxy 3.1",
-    "pause": "needs a running member; see `sengu validate advice`",
     "watchdog": "needs a running member and a watchdog device",
     "/usr/local/bin/": "needs the user's script",
-    "readiness": "has placeholders; measured in tests/fidelity/data/readiness",
+    "readiness": "needs the application's check; measured in tests/fidelity/data/readiness",
     "[Service]": "needs systemd",
-    "MASTER_ADDRESS": "has a placeholder",
 }
 
 

@@ -55,7 +55,7 @@ def run_real(program: str) -> dict[str, str]:
 
 def _explain_omission(fix: Fix) -> str:
     if not fix.lines:
-        return "no line to apply; the text states the preconditions"
+        return "no line to apply; the text states the target"
     return is_out_of_reach(fix) or "no trial loads this example in its program"
 
 
@@ -70,6 +70,7 @@ def write_table(real: Mapping[str, str]) -> None:
         rows.append(
             {
                 "kind": fix.kind,
+                "form": fix.form,
                 "example": fix.source,
                 "sentence": fix.change.text,
                 "text": "\n".join(format_steps(fix.steps)),

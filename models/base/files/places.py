@@ -1,0 +1,46 @@
+"""Find the places in configuration files that decide the value of an option."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import TYPE_CHECKING, NamedTuple
+
+if TYPE_CHECKING:
+    from sengu.models.base.files.directives import Directive
+
+
+class Place(NamedTuple):
+    """A file, and the line at which an option is or belongs; 0 for the whole file."""
+
+    file: str
+    line: int = 0
+
+
+def find_places(sections: Iterable[Directive], name: str) -> Iterator[Place]:
+    """Yield each line of some sections that sets an option, or else the section's file."""
+    for section in sections:
+        lines = [line for line in section.everywhere() if sets_option(line, name)]
+        yield from (Place(line.mark.source, line.mark.line) for line in lines)
+        if not lines:
+            yield Place(section.mark.source)
+
+
+def sets_option(line: Directive, name: str) -> bool:
+    """Return whether a line sets an option, under its new or its old name."""
+    return _normalise(" ".join(line.words[: len(name.split())])) == _normalise(name)
+
+
+def format_places(places: Iterable[Place]) -> str:
+    """Format places such as ``a/my.cnf:3,7 and b/my.cnf``; empty if there are none."""
+    lines: dict[str, set[int]] = {}
+    for place in places:
+        lines.setdefault(place.file, set()).add(place.line)
+    return " and ".join(
+        f"{file}:{','.join(map(str, sorted(numbers - {0})))}".removesuffix(":")
+        for file, numbers in lines.items()
+    )
+
+
+def _normalise(name: str) -> str:
+    plain = name.lower().lstrip("-").replace("_", "-")
+    return plain.replace("slave", "replica").replace("master", "source")
