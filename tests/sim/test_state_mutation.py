@@ -85,6 +85,10 @@ PROXYSQL = (
     "proxysql={db: [web1, web2]}",
     "applications.web.stores.db={resolver: proxysql, write-rate: 50/s}",
 )
+POOLED = (
+    "applications.app.stores.pg.client=sqlalchemy",
+    "haproxy.local.listen.primary.on-marked-down=null",
+)
 WORLDS: tuple[tuple[str, int, tuple[str, ...]], ...] = (
     ("deck-redis", 0, ()),
     ("deck-redis", 1, ALL_OPTIONS),
@@ -103,6 +107,7 @@ WORLDS: tuple[tuple[str, int, tuple[str, ...]], ...] = (
     ("patroni-3-hosts", 0, IN_CONSUL),
     ("patroni-3-hosts", 0, BY_HAND),
     ("patroni-haproxy", 1, ("patroni.pg.pause=yes",)),
+    ("patroni-haproxy", 0, POOLED),
     ("patroni-3-hosts", 1, ("patroni.pg.synchronous-mode=quorum",)),
     ("keepalived-pair", 0, ()),
     ("redis-cluster-3-hosts", 0, CLUSTER),
