@@ -107,7 +107,6 @@ WORLDS: tuple[tuple[str, int, tuple[str, ...]], ...] = (
     ("patroni-3-hosts", 0, IN_CONSUL),
     ("patroni-3-hosts", 0, BY_HAND),
     ("patroni-haproxy", 1, ("patroni.pg.pause=yes",)),
-    ("patroni-haproxy", 0, POOLED),
     ("patroni-3-hosts", 1, ("patroni.pg.synchronous-mode=quorum",)),
     ("keepalived-pair", 0, ()),
     ("redis-cluster-3-hosts", 0, CLUSTER),
@@ -165,6 +164,10 @@ def run_worlds() -> None:
     # HAProxy routes to two masters for a while, and connections expire.
     lifetime = ("applications.app.stores.shop.max-lifetime=2s",)
     run_faults(PROXIED_REDIS, "down redis@a at 10s for 40s", until_s=100, sets=lifetime)
+    # HAProxy has dropped a silent primary, on which a pool's connections still wait.
+    pooled = design_of("patroni-haproxy", POOLED)
+    script = parse_script(pooled, (f"isolate {pooled.postgresql['pg'].primary} at 10s",))
+    run_trial(TrialConfig(pooled, script, from_seconds(60)))
     # Redis and a Sentinel wait for a disk.
     synced = ("redis.shop.appendonly=yes", "applications.app.stores.shop.resolver=sentinel")
     run_faults(PROXIED_REDIS, "disk-stall a at 10s for 40s", until_s=100, sets=synced)
