@@ -1,4 +1,4 @@
-"""Refuse a design whose annual estimate would take many hours."""
+"""Refuse a design whose annual estimate would need many hours, or several GB of memory."""
 
 from __future__ import annotations
 
@@ -8,21 +8,24 @@ from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.plan import StudyPoint
 from sengu.models.assembly.design.design import DesignSpec
 
-MAX_SIZE: Final = 10_000
-"""Heuristic: the most hosts and client connections. The time grows at least in proportion to them,
-and 100 hosts with ten stores, which have about 900, take twenty minutes.
-"""
+MAX_HOSTS: Final = 500
+"""Heuristic: the memory for pairs of faults grows with the square of the number of hosts."""
+
+MAX_CONNECTIONS: Final = 10_000
+"""Heuristic: the time grows at least in proportion to them, and 800 take twenty minutes."""
 
 
 def refuse_large_design(point: StudyPoint) -> None:
     """Raise StudyRefused if a design is too large for an annual estimate."""
-    hosts, connections = len(point.design.hosts), _count_connections(point.design)
-    if hosts + connections > MAX_SIZE:
-        raise StudyRefused(
-            f"{point.design_name} has {hosts:,} hosts and {connections:,} client connections, and "
-            f"an annual estimate allows {MAX_SIZE:,} together. Leave out some application "
-            "instances, or set --years to simulate whole years"
-        )
+    for what, count, limit in (
+        ("hosts", len(point.design.hosts), MAX_HOSTS),
+        ("client connections", _count_connections(point.design), MAX_CONNECTIONS),
+    ):
+        if count > limit:
+            raise StudyRefused(
+                f"{point.design_name} has {count:,} {what}, and an annual estimate allows "
+                f"{limit:,}. Simulate a part of it, or set --years to simulate whole years"
+            )
 
 
 def _count_connections(design: DesignSpec) -> int:

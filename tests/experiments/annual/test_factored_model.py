@@ -133,7 +133,7 @@ def test_many_small_stores_are_estimated() -> None:
 
 def test_a_design_past_the_limit_is_refused_before_any_work(tmp_path, monkeypatch) -> None:
     """It would simulate a hundred years first, and leave a study that cannot be resumed."""
-    monkeypatch.setattr(size_limit, "MAX_SIZE", 6)
-    with pytest.raises(sengu.SenguError, match="has 5 hosts and 2 client connections"):
+    monkeypatch.setattr(size_limit, "MAX_CONNECTIONS", 1)
+    with pytest.raises(sengu.SenguError, match="has 2 client connections"):
         sengu.run(stores(2), profile(crash=crashes(2)), out=tmp_path / "study", workers=1)
     assert not (tmp_path / "study").exists()
