@@ -74,10 +74,6 @@ def parse(name: str, datacenter: str) -> Question:
     return Question("")
 
 
-# Before Consul 0.7, a UDP answer has at most 3 addresses (``maxServiceResponses``).
-_UDP_ANSWER_LIMIT: Final = 3
-
-
 class Dns:
     """The DNS interface of all agents of one cluster. ``uncached_hosts`` ignore TTLs."""
 
@@ -122,27 +118,14 @@ class Dns:
         for entry in self._caches[host].values():
             entry.flush()
 
-    def answer(self, name: str, from_host: str, query: int | None = None) -> DnsAnswer:
-        """Return the answer for ``name`` on ``from_host``. Guards may call this.
-
-        Without ``query``, the answer has all addresses, sorted. With a query number it is a single
-        UDP answer: shuffled by host and number, and before 0.7 limited to 3 addresses.
-        """
+    def answer(self, name: str, from_host: str) -> DnsAnswer:
+        """Return the answer for ``name`` on ``from_host``. Guards may call this."""
         lookup = self._lookups.get((from_host, name))
         if lookup is None:
             entry = self._caches[from_host].get(parse(name, self.datacenter))
             lookup = entry or Lookup(self, self.agents[from_host], name)
             self._lookups[from_host, name] = lookup
-        answer = lookup.answer
-        if query is None or answer.status != "noerror":
-            return answer
-        # Each address has its own weight, so adding one does not reorder the others.
-        shuffled = sorted(answer.addresses, key=lambda host: self._weight(from_host, host, query))
-        limit = _UDP_ANSWER_LIMIT if self.era == "2015" else len(shuffled)
-        return answer._replace(addresses=tuple(shuffled[:limit]))
-
-    def _weight(self, from_host: str, address: str, query: int) -> float:
-        return self.kernel.stream("consul/dns", from_host, address).uniform_at(query)
+        return lookup.answer
 
     def _on_contact_change(self, too_stale: Alarm, cut_off: bool) -> None:
         if cut_off:
