@@ -177,7 +177,7 @@ class DesignParts:
         """Return a smaller design in which the faults of a part alone have the same effect.
 
         The other data stores are left out, unless a host of the part also runs something else,
-        such as an application, that may depend on them.
+        such as an application, that may depend on them, or a program of the part would go too.
         """
         design = self._design
         if self._needs_whole_design(part):
@@ -197,7 +197,9 @@ class DesignParts:
         with suppress(FieldError):
             smaller = _drop_idle_hosts(_drop_stores(design, dropped, unused))
             check_design(smaller)
-            return smaller
+            own = {name for name in self._processes if self._touched[name] == {part}}
+            if own <= {f"{program.process}@{program.host}" for program in smaller.programs()}:
+                return smaller
         return design
 
     def _needs_whole_design(self, part: str) -> bool:

@@ -427,7 +427,7 @@ def generate_document(
             ]
         uses[name] = _STORES[random.choices(allowed, weights)[0]](builder, name)
     builder.add_applications(uses)
-    if entangled and "hosts-file" in builder.design:
+    if entangled and "hosts-file" in builder.design and "names" not in builder.design:
         builder.add_subnets()
     return builder.design
 
