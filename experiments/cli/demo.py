@@ -104,10 +104,11 @@ def demo(
 
 
 def _find_worst(design: Design, workers: int) -> Finding:
-    """Return the first finding of a design, with its fix."""
+    """Return the worst weakness of a design, with its fix."""
     from sengu.experiments.commands.faults.answer import analyse_design
+    from sengu.experiments.fmea.analysis import find_weaknesses
     from sengu.experiments.fmea.evaluator import FixEvaluator
-    from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
+    from sengu.experiments.fmea.remedies import complete_findings
     from sengu.experiments.spec.catalogue import load_profile
     from sengu.experiments.study.worker_map import worker_map
 

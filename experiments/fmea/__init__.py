@@ -1,12 +1,15 @@
 """Failure mode and effects analysis (FMEA): inject each fault, to find single points of failure.
 
+fault.py             a fault as a value; rates.py: the rate that a profile gives it
 failure_modes.py     the faults that a design can have
 symmetry.py          symmetry reduction: skips the faults of interchangeable hosts
 survey.py            injects each fault with several seeds
 consequences.py      the effects of a fault in one trial
 table.py             the FMEA table; wording.py: its cells
-findings.py          the ranked findings; exposure.py: the rate of each fault
-verdict.py           what the design survives, and its worst fault
+analysis.py          chooses and ranks the findings; findings.py: one finding
+harm_groups.py       the annual incidents by source and harm; examples.py: a trial for each group
+weaknesses.py        the findings of the table, whatever their rates
+verdict.py           what the design survives, and its worst fault; violations.py: its rules
 safeguards.py        what the verdict owes to assumed safeguards
 clauses.py           describes a fault and its effect
 placements.py        where the master runs after a failover

@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.api.annual_table import HEADLINE, format_mean, formatter_for
-from sengu.experiments.fmea.changes import MANY_WRITES
-from sengu.experiments.fmea.consequences import LONG_S
-from sengu.experiments.results.formatting import format_percent
+from sengu.experiments.results.formatting import format_percent, format_seconds
+from sengu.experiments.results.metrics import WORST_YEAR
 from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.study.analysis.materiality import WEIGHTS_S
 from sengu.experiments.study.analysis.recommendation import recommend_by_year
 
 if TYPE_CHECKING:
@@ -35,21 +35,26 @@ OBJECTIONS: Final[dict[Objection, str]] = {
 }
 """Each objection as a predicate."""
 
-_WEIGHTS_S: Final = {"down_s": 1.0, "split_brain_s": 1.0, "writes_lost": LONG_S / MANY_WRITES}
-"""Heuristic: the seconds of downtime that one unit of each harm is worth."""
+BAD_YEAR: Final = "bad_year_s"
+_HARMS: Final = HARM_OF | {WORST_YEAR: BAD_YEAR}
+"""The name of each headline metric among the gains and losses of a change."""
+
+
+def measure_year(year: YearlyTotal, harm: str) -> float:
+    """Return the mean of a harm, or the downtime that one year in twenty exceeds."""
+    if harm != BAD_YEAR:
+        return year.mean_of(harm)
+    return year.distribution.quantile(0.95).estimate if year.distribution else 0.0
 
 
 def is_negligible(harm: str, weighted_s: float) -> bool:
     """Return whether an annual amount of a harm, in seconds of downtime, is too small to matter."""
-    return weighted_s < _WEIGHTS_S[harm] * NEGLIGIBLE[harm]
+    return weighted_s < WEIGHTS_S[harm] * NEGLIGIBLE[harm]
 
 
-def describe_gain(harm: str, weighted_s: float) -> str:
-    """Describe an annual gain that single faults have shown, in seconds of downtime.
-
-    It assumes that no failover ever moves the master from where the finding has it.
-    """
-    amount = formatter_for(harm)(weighted_s / _WEIGHTS_S[harm])
+def describe_gain(harm: str, gain: float) -> str:
+    """Describe the part of a finding's annual harm that a change removes."""
+    amount = formatter_for(harm)(gain)
     noun = "of " * harm.endswith("_s") + HEADLINE[harm]
     return f"It saves up to {amount} {noun} a year on these faults."
 
@@ -73,7 +78,7 @@ class AnnualEffect(NamedTuple):
         if not (self.gains or known_gain_s):
             return "negligible"
         gain_s = max(known_gain_s, self.net_gain_s if self.gains else 0.0)
-        total_s = sum(weight * self.before.mean_of(harm) for harm, weight in _WEIGHTS_S.items())
+        total_s = sum(weight * self.before.mean_of(harm) for harm, weight in WEIGHTS_S.items())
         needed_s = added_hosts * min(HOST_GAIN_S, HOST_GAIN_SHARE * total_s)
         return "costly" if added_hosts > 0 and gain_s < needed_s else ""
 
@@ -91,7 +96,7 @@ class AnnualEffect(NamedTuple):
     @property
     def net_gain_s(self) -> float:
         """The weighted sum of the reductions of all harms, in seconds a year."""
-        return sum(weight * self._reduction(harm) for harm, weight in _WEIGHTS_S.items())
+        return sum(weight * self._reduction(harm) for harm, weight in WEIGHTS_S.items())
 
     @property
     def gains(self) -> list[str]:
@@ -102,14 +107,14 @@ class AnnualEffect(NamedTuple):
     def losses(self) -> list[str]:
         """The harms that rise significantly, and by enough to matter."""
         recommendation = recommend_by_year({"after": self.after, "before": self.before})
-        return [HARM_OF[metric] for metric in recommendation.decisive["before", "after"]]
+        return [_HARMS[metric] for metric in recommendation.decisive["before", "after"]]
 
     @property
     def is_harmful(self) -> bool:
         """Whether a harm rises without any gain, or rises far without a matching gain."""
-        if not (losses := self.losses) or self.net_gain_s >= 0:
+        if not self.losses or self.net_gain_s >= 0:
             return False
-        return not self.gains or any(map(self._is_far_worse, losses))
+        return not self.gains or any(map(self._is_far_worse, self.losses))
 
     @property
     def balance(self) -> str:
@@ -118,6 +123,12 @@ class AnnualEffect(NamedTuple):
         if "long_split_brains" in self.losses:
             risks = (format_percent(year.risk().estimate) for year in (self.before, self.after))
             losses = losses or "the split-brain risk rises from {} to {}".format(*risks)
+        if BAD_YEAR in self.losses and "down_s" not in self.losses:
+            years = (
+                format_seconds(measure_year(year, BAD_YEAR)) for year in (self.before, self.after)
+            )
+            bad_year = "downtime in a bad year rises from {} to {}".format(*years)
+            losses = join_words([*filter(None, (losses, bad_year))])
         return ", but ".join(filter(None, (gains, losses)))
 
     @property
@@ -142,8 +153,8 @@ class AnnualEffect(NamedTuple):
         return self.after.reduction(harm, self.before).estimate
 
     def _is_far_worse(self, harm: str) -> bool:
-        limit = (FAR_WORSE - 1) * self.before.mean_of(harm)
-        return -self._reduction(harm) > max(limit, NEGLIGIBLE.get(harm, 0.0))
+        before, after = measure_year(self.before, harm), measure_year(self.after, harm)
+        return after - before > max((FAR_WORSE - 1) * before, NEGLIGIBLE.get(harm, 0.0))
 
     def _describe(self, harms: list[str], verb: str) -> str:
         return join_words(

@@ -14,6 +14,7 @@ from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.changes import unused_site_name
 
 if TYPE_CHECKING:
+    from sengu.experiments.fmea.fault import Fault
     from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.base.system import Harm, ProposedChange
 
@@ -93,13 +94,9 @@ def are_disjoint(first: ProposedChange, second: ProposedChange) -> bool:
     return all(key.startswith("hosts.new-") for key in shared)
 
 
-def affects(targets: str, names: Sequence[str]) -> bool:
-    """Return whether a fault's targets include one of these names, its processes or its links."""
-    return any(
-        target == name or target.endswith((f"@{name}", f"-{name}")) or target.startswith(f"{name}-")
-        for target in targets.split(", ")
-        for name in names
-    )
+def may_mitigate(change: ProposedChange, fault: Fault) -> bool:
+    """Return whether a change is meant for all faults, or for the target of this one."""
+    return not change.struck or not {fault.target, *fault.names}.isdisjoint(change.struck)
 
 
 def measure_change(change: ProposedChange) -> tuple[int, bool, int]:

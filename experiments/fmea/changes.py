@@ -7,27 +7,40 @@ the change does not affect has exactly the same consequences.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from statistics import fmean
 from typing import Final, NamedTuple
 
 from sengu.experiments.fmea.consequences import LONG_S, Consequences
 from sengu.experiments.fmea.counterparts import SurveyedDesign, match_faults
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.fmea.wording import (
+    LONG,
+    PERSON,
     SOME_TIME,
     OutageDuration,
     fault_row,
     recovery_rank,
 )
+from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.spec.phrases import pluralise
+from sengu.experiments.study.analysis.materiality import (
+    LARGE_S,
+    LARGE_WRITES,
+    MANY_WRITES,
+    NOTABLE_S,
+    NOTABLE_WRITES,
+    SERIOUS_WRITES,
+    Margin,
+    judge_trials,
+)
 
-NOTABLE: Final = 0.1
-"""Heuristic: the relative difference above which a duration or a write count has changed."""
+FEW_WRITES: Final = 10
+"""Heuristic: up to this many writes may be in flight during a normal failover."""
 
-LEAST_S: Final = 2.0
-"""Heuristic: smaller differences are ignored."""
+ENOUGH, ENOUGH_FOR_DELAY = 0.5, 0.7
+"""Heuristic: a change helps if at most this share of a harm, or of a sum of waits, remains."""
 
-MANY_WRITES: Final = 1000
-"""Heuristic: the number of lost writes that is as serious as a long outage."""
+_SIGNS: Final = {"worse": 1, "better": -1}
 
 OUTAGE: Final = "service is down for more than {limit}"
 TWO_MASTERS: Final = "two masters accept writes for more than {limit}"
@@ -57,7 +70,7 @@ class Change(NamedTuple):
             *self._compare_durations(
                 lambda trial: trial.split_brain_s, (old.two_masters, new.two_masters)
             ),
-            _compare_amounts(old.writes_lost, new.writes_lost, 1.0),
+            _compare_amounts(old.writes_lost, new.writes_lost, NOTABLE_WRITES),
             _sign(recovery_rank(new.returns) - recovery_rank(old.returns)),
             _sign(new.requires_operator - old.requires_operator),
         )
@@ -141,22 +154,76 @@ def change_headline(changed: Sequence[Change], now: str, before: str) -> str:
     return f"{names}: {pluralise(first, 'fault')} {first_text}{more}"
 
 
+def worsened_harm(before: FaultOutcome | None, after: FaultOutcome) -> HarmKind | None:
+    """Return the most serious harm of a fault that has grown by a large margin."""
+    old, new = fault_row(before), fault_row(after)
+    if new.two_masters > old.two_masters and new.two_masters >= LONG:
+        is_longer = _compare_amounts(old.two_masters.seconds, new.two_masters.seconds, LARGE_S) > 0
+        if is_longer or new.two_masters.ends > old.two_masters.ends:
+            return "split brain"
+    if new.worst.is_brief:
+        # The median, since one split vote more or less among a few trials is chance.
+        is_longer = _compare_amounts(old.down.seconds, new.down.seconds, LARGE_S) > 0
+        is_worse = old.worst.is_brief and is_longer
+    else:
+        is_wider = before is not None and after.unserved.share > before.unserved.share + 0.1
+        is_worse = (new.worst.ends, is_wider) > (old.worst.ends, False)
+    if is_worse:
+        return "outage"
+    is_lossier = _compare_amounts(old.writes_lost, new.writes_lost, LARGE_WRITES) > 0
+    return "lost writes" if is_lossier else None
+
+
+def is_serious(before: FaultOutcome | None, after: FaultOutcome) -> bool:
+    """Return whether a change makes a fault's harm lasting or total, or loses much more data."""
+    old, new = fault_row(before), fault_row(after)
+    was_total, is_total = (not (row.worst.is_brief or row.share) for row in (old, new))
+    is_split = old.two_masters.is_brief and not new.two_masters.is_brief
+    is_lasting = new.is_lasting and not old.is_lasting
+    is_lossier = _compare_amounts(old.writes_lost, new.writes_lost, SERIOUS_WRITES) > 0
+    return is_lasting or (is_total and not was_total) or is_split or is_lossier
+
+
+def is_reduced(before: FaultOutcome, after: FaultOutcome, harm: HarmKind) -> bool:
+    """Return whether a harm is much smaller on average, and never greater, without loss of data."""
+    old, new = fault_row(before), fault_row(after)
+    is_lossier = _compare_amounts(old.writes_lost, new.writes_lost, SERIOUS_WRITES) > 0
+    if is_lossier or worsened_harm(before, after) == "split brain":
+        return False
+    if harm == "outage" and new.worst.ends < old.worst.ends == PERSON:
+        return True
+    if harm == "split brain":
+        if set() < {*new.two_masters_of} < {*old.two_masters_of}:
+            return True  # Each data store needs its own change.
+        if old.writes_lost > FEW_WRITES and new.writes_lost > ENOUGH * old.writes_lost:
+            return False
+    earlier, now = measure_trials(harm, before), measure_trials(harm, after)
+    share = ENOUGH_FOR_DELAY if harm == "outage" and old.worst.is_brief else ENOUGH
+    return fmean(now) <= share * fmean(earlier) and max(now) <= max(earlier)
+
+
+def measure_trials(harm: HarmKind, outcome: FaultOutcome) -> list[float]:
+    """Return a harm in each trial; an outage is weighted by the share of users affected."""
+    return [
+        trial.amount_of(harm) * (trial.unserved.share if harm == "outage" else 1.0)
+        for trial in outcome.trials
+    ]
+
+
 def _compare_durations(old: OutageDuration, new: OutageDuration) -> int:
     if old.text == new.text:
         return 0
     if old.ends != new.ends and max(old.ends, new.ends) > SOME_TIME:
         return 1 if new > old else -1
-    return _compare_amounts(old.seconds, new.seconds, LEAST_S)
+    return _compare_amounts(old.seconds, new.seconds, NOTABLE_S)
 
 
 def _is_close(old: OutageDuration, new: OutageDuration) -> bool:
     return max(old.ends, new.ends) <= SOME_TIME and abs(new.seconds - old.seconds) < LONG_S
 
 
-def _compare_amounts(old: float, new: float, minimum: float) -> int:
-    if abs(new - old) <= max(minimum, NOTABLE * max(new, old)):
-        return 0
-    return 1 if new > old else -1
+def _compare_amounts(old: float, new: float, margin: Margin) -> int:
+    return _SIGNS.get(judge_trials(old, new, margin), 0)
 
 
 def _sign(difference: float) -> int:

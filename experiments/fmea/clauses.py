@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
-from itertools import permutations
+from collections.abc import Set
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.consequences import LASTING_RETURNS
 from sengu.experiments.fmea.failure_modes import QUICK_RESTART, UPGRADE
+from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.wording import PERSON, OutageDuration, fault_row
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.spec.phrases import join_words
+from sengu.models.assembly.faults.kinds import POD_KINDS
 
 if TYPE_CHECKING:
+    from sengu.experiments.fmea.fault import Fault
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.models.assembly.design.design import DesignSpec
@@ -29,6 +32,11 @@ _CLAUSES: Final = {
     "cut": "the link {} is cut",
     "flap": "the link {} flaps",
     "loss": "{} loses packets",
+    "delay": "{} delays packets",
+    "detour": "{} delays and loses packets",
+    "starve": "{} is starved of CPU and I/O",
+    "latent": "{} gets a hidden defect",
+    "resolv-conf": "{} gets a wrong resolv.conf",
     "slow": "the disk of {} is slow",
     "disk-stall": "the disk of {} stalls",
     "disk-full": "the disk of {} is full",
@@ -59,36 +67,43 @@ class FaultClause(NamedTuple):
         return self.template.format(self.target)
 
 
-def build_clause(fault: str, design: DesignSpec) -> FaultClause:
+def build_clause(fault: Fault, design: DesignSpec) -> FaultClause:
     """Describe a single fault, such as ``kill redis@a``."""
-    kind, _, target = fault.partition(" ")
+    kind, sort, names = fault
+    template = _CLAUSES.get(kind, f"{kind} affects {{}}")
     if kind == UPGRADE:
-        name = next(
-            program.system.away for program in design.programs() if program.system.name == target
-        )
+        systems = (program.system for program in design.programs())
+        name = next(system.away for system in systems if system.name == fault.target)
         return FaultClause("{} is unavailable, as in an upgrade", name)
-    if kind == "down" and target in design.sites and target not in design.hosts:
-        only = "the only site ({})" if len(design.sites) == 1 else "the site {}"
-        return FaultClause(f"{only} is lost", target)
-    for first, second in permutations([*design.sites, *design.hosts], 2) if kind == "cut" else ():
-        if target == f"{first}-{second}":
-            return FaultClause("{} are partitioned", f"{first} and {second}")
-    if kind == "partition" and "," in target:
-        return FaultClause("{} are partitioned from the rest", join_words(target.split(",")))
-    if kind == "partition" and target in design.sites and target not in design.hosts:
-        return FaultClause(f"the site {_CLAUSES[kind]}", target)
-    process, _, host = target.partition("@")
-    if process == host:
-        target = f"the process on {host}"
-    return FaultClause(_CLAUSES.get(kind, f"{kind} affects {{}}"), target.replace("@", " on "))
+    if fault.is_loss and sort == "site":
+        site = "the only site ({})" if len(design.sites) == 1 else "the site {}"
+        return FaultClause(f"{site} is lost", fault.target)
+    if kind == "cut":
+        return FaultClause("{} are partitioned", join_words(names))
+    if kind == "partition" and len(names) > 1:
+        return FaultClause("{} are partitioned from the rest", join_words(names))
+    if kind == "partition" and fault.target not in design.hosts:
+        return FaultClause(f"the site {template}", fault.target)
+    if sort == "group" and kind != "partition":
+        return FaultClause(template, f"each of {join_words(names)}".replace("@", " on "))
+    if sort == "pair" and kind != "flap":
+        return FaultClause(template, f"the link {fault.target}")
+    if sort == "site":
+        return FaultClause(template, f"each host at {fault.target}")
+    if sort == "process":
+        process = "the process" if names[0] == fault.host else names[0]
+        return FaultClause(template, f"{process} on {fault.host}")
+    return FaultClause(template, fault.target)
 
 
-def describe_fault(outcome: FaultOutcome, design: DesignSpec) -> str:
+def describe_fault(
+    outcome: FaultOutcome, design: DesignSpec, placement: Placement = INITIAL
+) -> str:
     """Describe a fault or a chain as a clause: ``the master's host (a) dies``."""
-    masters, texts = hosts_of_masters(design), []
-    for number, part in enumerate(outcome.parts):
+    masters, texts = hosts_of_masters(design, placement), []
+    for number, part in enumerate(outcome.mode.faults):
         template, target = build_clause(part, design)
-        if target in design.hosts and "pod" not in template and "node" not in template:
+        if target in design.hosts and part.kind not in POD_KINDS:
             noun = "pod" if design.hosts[target].pod else "host"
             # After a first fault, the master may be elsewhere.
             leader = masters.get(target) if number == 0 else None
@@ -146,19 +161,16 @@ def _duration(duration: OutageDuration) -> str:
     )
 
 
-def hosts_of_masters(design: DesignSpec) -> dict[str, str]:
+def hosts_of_masters(design: DesignSpec, placement: Placement = INITIAL) -> dict[str, str]:
     """Return the host of each data store's master, with that system's term for a master."""
     return {
-        program.copies: program.system.leader
+        placement.moves.get(program.group, program.copies): program.system.leader
         for program in design.programs()
         if program.copies and program.system.stores_data
     }
 
 
-def affected_hosts(outcome: FaultOutcome, design: DesignSpec) -> set[str]:
-    """Return the hosts that a fault affects, or else the name of the affected link or system."""
-    targets = {part.rpartition(" ")[2].rpartition("@")[2] for part in outcome.parts}
-    groups = {program.host for program in design.programs() if program.group in targets}
-    sites = {name for name, host in design.hosts.items() if host.site in targets}
-    hosts = targets & design.hosts.keys()
-    return hosts or sites or groups or targets
+def affects_only(outcome: FaultOutcome, hosts: Set[str], design: DesignSpec) -> bool:
+    """Return whether a fault affects some of these hosts, and nothing else."""
+    affected = {host for fault in outcome.mode.faults for host in fault.list_hosts(design)}
+    return bool(affected) and affected <= hosts

@@ -11,16 +11,18 @@ from itertools import combinations
 from statistics import median
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.changes import LEAST_S, MANY_WRITES, Change
+from sengu.experiments.fmea.changes import Change
 from sengu.experiments.fmea.clauses import FaultClause, build_clause
 from sengu.experiments.fmea.consequences import LASTING_RETURNS, LONG_S, Consequences
 from sengu.experiments.fmea.counterparts import MatchedFault, match_faults
 from sengu.experiments.fmea.findings import build_finding
 from sengu.experiments.fmea.wording import PERSON, SOME_TIME, FaultRow, fault_row
 from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.study.analysis.materiality import NOTABLE_S, SERIOUS_WRITES
 from sengu.models.base.spec.host_ranges import compress_names
 
 if TYPE_CHECKING:
+    from sengu.experiments.fmea.fault import Fault
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.models.assembly.design.design import DesignSpec
 
@@ -105,10 +107,7 @@ def contrast_designs(
 def _affects_only_own_users(outcome: FaultOutcome) -> bool:
     """Return whether a fault affects only the users of one of many application servers."""
     users = outcome.unserved
-    is_minor = (
-        users.hosts == (outcome.fault.rpartition(" ")[2].rpartition("@")[2],)
-        and users.share <= SMALL_SHARE
-    )
+    is_minor = users.hosts == (outcome.mode.fault.host,) and users.share <= SMALL_SHARE
     return outcome.harmless or (is_minor and not outcome.split_brain_s and outcome.writes_lost < 1)
 
 
@@ -141,12 +140,11 @@ def _describe_shared_weakness(
     losses = [
         [*zip(filter(None, row.found), designs.values(), strict=True)]
         for row in rows
-        if row.name.startswith("down ")
-        and all(side and fault_row(side).is_lasting for side in row.found)
+        if row.faults[0].is_loss and all(side and fault_row(side).is_lasting for side in row.found)
     ]
 
     def rank(side: tuple[FaultOutcome, DesignSpec]) -> int:
-        return _rank(side[0].fault, side[1])
+        return _rank(side[0].mode.fault, side[1])
 
     sides = min(losses, key=lambda sides: min(map(rank, sides)), default=[])
     findings = [*filter(None, (build_finding(*side) for side in sorted(sides, key=rank)))]
@@ -157,18 +155,17 @@ def _describe_shared_weakness(
     return [ContrastSummary(f"In all designs: w{findings[0].when[1:]}, {effect}.")]
 
 
-def _rank(fault: str, design: DesignSpec) -> int:
+def _rank(fault: Fault, design: DesignSpec) -> int:
     """Rank a fault by its scope: a site, a link, a data store, then anything else.
 
     The loss of the only site is obvious, and ranks last.
     """
-    kind, _, target = fault.partition(" ")
-    if kind in ("cut", "partition"):
+    if fault.is_partition:
         return 1
-    if target in design.sites and target not in design.hosts:
+    if fault.sort == "site":
         return 0 if len(design.sites) > 1 else 4
     hosts = {program.host for program in design.programs() if program.system.stores_data}
-    return 2 if target.rpartition("@")[2] in hosts else 3
+    return 2 if fault.host in hosts else 3
 
 
 def _join_differences(differences: Sequence[Difference]) -> ContrastSummary:
@@ -209,7 +206,7 @@ def _find_difference(row: MatchedFault, designs: Mapping[str, DesignSpec]) -> Di
     names = {QUOTED.format(name): design for name, design in designs.items()}
     sides = {name: side for name, side in zip(names, row.found, strict=True) if side is not None}
     absent = [name for name in names if name not in sides]
-    kind, _, target = row.name.partition(" ")
+    kind, sort, _ = row.faults[0]
     until = "it is back" if kind == "down" else "it is repaired"
     contrasts = ((harm, compare(sides, until, absent)) for harm, compare in enumerate(_HARMS))
     harm, contrast = next((pair for pair in contrasts if pair[1] is not None), (0, None))
@@ -219,25 +216,34 @@ def _find_difference(row: MatchedFault, designs: Mapping[str, DesignSpec]) -> Di
     if rivals is not None and not contrast.best & rivals.best:
         # A design that stays up only through a split brain is not the best.
         contrast = FaultContrast(f"{contrast.text}; but {rivals.text}", frozenset())
-    ranks = {name: _rank(outcome.fault, names[name]) for name, outcome in sides.items()}
-    clauses = {name: build_clause(outcome.fault, names[name]) for name, outcome in sides.items()}
+    faults = {name: outcome.mode.fault for name, outcome in sides.items()}
+    ranks = {name: _rank(fault, names[name]) for name, fault in faults.items()}
+    clauses = {name: build_clause(fault, names[name]) for name, fault in faults.items()}
     # A smaller design may stand in with an equivalent fault, which is another fault in the others.
-    alike = [name for name in sides if sides[name].fault.startswith(f"{kind} ")]
-    of_sites = [name for name in alike if sides[name].fault.split()[1] in names[name].sites]
+    alike = [name for name in sides if faults[name].kind == kind]
+    of_sites = [name for name in alike if faults[name].target in names[name].sites]
     main = min(of_sites or alike or sides, key=ranks.__getitem__)
     aliases = tuple(
-        f"{outcome.fault.partition(' ')[2]} in {name}"
-        for name, outcome in sides.items()
-        if clauses[name].template == clauses[main].template and outcome.fault != sides[main].fault
+        f"{fault.target} in {name}"
+        for name, fault in faults.items()
+        if clauses[name].template == clauses[main].template and fault != faults[main]
     )
     if absent:
-        noun = "link" if kind == "cut" else "program" if "@" in target else "host or site"
+        noun = {"pair": "link", "process": "program"}.get(sort, "host or site")
         has = "has" if len(absent) == 1 else "have"
         contrast = FaultContrast(
             f"{contrast.text}; {join_words(absent)} {has} no such {noun}", contrast.best | {*absent}
         )
-    order = (bool(absent), harm, ranks[main], "@" in target, kind != "down", kind == "partition")
-    return Difference(clauses[main], aliases, contrast, target.rpartition("@")[2], order, sides)
+    order = (
+        bool(absent),
+        harm,
+        ranks[main],
+        sort == "process",
+        kind != "down",
+        kind == "partition",
+    )
+    on = row.faults[0].host or row.faults[0].target
+    return Difference(clauses[main], aliases, contrast, on, order, sides)
 
 
 def _contrast_outages(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
@@ -298,7 +304,7 @@ def _contrast_lost_writes(sides: Sides, until: str, absent: Sequence[str]) -> Fa
         for name, outcome in sides.items()
     }
     least, most = 0 if absent else min(lost.values()), max(lost.values())
-    if most - least < max(MANY_WRITES, most / 2):
+    if not SERIOUS_WRITES.is_exceeded(most - least, most):
         return None
     amounts = [f"{f'about {lost[name]:,}' if lost[name] else 'none'} with {name}" for name in lost]
     best = frozenset(name for name in lost if lost[name] == least)
@@ -310,7 +316,7 @@ def _contrast_durations(sides: Sides, until: str, absent: Sequence[str]) -> Faul
     waits = {name: fault_row(outcome).down for name, outcome in sides.items()}
     best, worst = min(waits, key=waits.__getitem__), max(waits, key=waits.__getitem__)
     pairs = [*zip(sides[best].trials, sides[worst].trials, strict=False)]
-    often = sum(high.down_s - low.down_s > LEAST_S for low, high in pairs) > len(pairs) / 2
+    often = sum(high.down_s - low.down_s > NOTABLE_S.amount for low, high in pairs) > len(pairs) / 2
     longer = often and Change("", sides[best], sides[worst]).columns[0] > 0
     if not longer and not (absent and waits[worst].seconds >= LONG_S):
         return None

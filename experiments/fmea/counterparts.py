@@ -8,10 +8,10 @@ other.
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from itertools import combinations, product
+from itertools import product
 from typing import NamedTuple
 
-from sengu.experiments.fmea.failure_modes import THEN
+from sengu.experiments.fmea.fault import Fault, lose_host, lose_site, name_faults
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.fmea.wording import fault_row
 from sengu.models.assembly.design.design import DesignSpec
@@ -19,15 +19,23 @@ from sengu.models.assembly.design.design import DesignSpec
 SurveyedDesign = tuple[DesignSpec, Iterable[FaultOutcome]]
 """A design and the outcomes of its faults."""
 
+Faults = tuple[Fault, ...]
+"""A single fault, or a pair."""
+
 
 class MatchedFault(NamedTuple):
     """The outcomes of a fault in several designs; None where a design lacks the target.
 
-    ``name`` is the fault's name in the first design that has it.
+    ``faults`` has the names of the first design that has the target.
     """
 
-    name: str
+    faults: Faults
     found: tuple[FaultOutcome | None, ...]
+
+    @property
+    def name(self) -> str:
+        """The name of the fault."""
+        return name_faults(self.faults)
 
 
 def match_faults(designs: Sequence[SurveyedDesign]) -> list[MatchedFault]:
@@ -52,7 +60,7 @@ def match_faults(designs: Sequence[SurveyedDesign]) -> list[MatchedFault]:
             fault_row(rows[twin].found[number]) == fault_row(outcome)
             for number, outcome in enumerate(row.found)
             if outcome is not None
-            for twin in parts[number].equivalent_faults(outcome.fault)
+            for twin in parts[number].equivalent_faults(outcome.mode.faults)
             if twin in rows and None not in rows[twin].found
         )
 
@@ -81,59 +89,58 @@ class Counterparts:
         stores, others = _stores(design), _stores(first)
         self._names = _match(stores, others, lambda store, other: stores[store] == others[other])
         self._names |= self._sites | hosts
-        for host, other in hosts.items():
-            same = _match_programs(self._processes[host], processes[other])
-            self._names |= {f"{own}@{host}": f"{theirs}@{other}" for own, theirs in same.items()}
+        self._process_names = {
+            host: _match_programs(self._processes[host], processes[other])
+            for host, other in hosts.items()
+        }
 
     def index_by_common_name(
         self, outcomes: Iterable[FaultOutcome]
-    ) -> tuple[dict[str, FaultOutcome], dict[str, FaultOutcome]]:
+    ) -> tuple[dict[Faults, FaultOutcome], dict[Faults, FaultOutcome]]:
         """Return the simulated outcomes and the implied ones, by the first design's fault names.
 
         An implied fault is equivalent to a simulated one: the loss of a site with one host, or the
         partition of one of two sites.
         """
-        own = {outcome.fault: outcome for outcome in outcomes}
-        site_hosts = {site: [name for name, host in self._design.hosts.items() if host.site == site]
-              for site in self._design.sites}  # fmt: skip
-        same_as: dict[str, str] = {}
-        for site, (host, *others) in site_hosts.items():
+        own, design = {outcome.mode.faults: outcome for outcome in outcomes}, self._design
+        same_as: dict[Fault, Fault] = {}
+        for site in design.sites:
+            host, *others = lose_site(site).list_hosts(design)
+            partition = Fault("partition", "group", (site,))
             if not others:
-                same_as |= {f"down {site}": f"down {host}", f"partition {site}": f"isolate {host}"}
-            if len(site_hosts) == 2:
-                same_as[f"partition {site}"] = f"cut {'-'.join(self._design.sites)}"
+                same_as[lose_site(site)] = lose_host(host)
+                same_as[partition] = Fault("isolate", "host", (host,))
+            if len(design.sites) == 2:
+                same_as[partition] = Fault("cut", "pair", design.sites)
         implied = {
-            self.of(name): own[simulated] for name, simulated in same_as.items() if simulated in own
+            self.of([fault]): own[same,] for fault, same in same_as.items() if (same,) in own
         }
-        return {self.of(name): outcome for name, outcome in own.items()}, implied
+        return {self.of(faults): outcome for faults, outcome in own.items()}, implied
 
-    def of(self, fault: str) -> str:
-        """Translate the name of a fault or a pair; return it unchanged if it has no match."""
-        return THEN.join(map(self._translate_single, fault.split(THEN)))
+    def of(self, faults: Iterable[Fault]) -> Faults:
+        """Translate a fault or a pair; a target without a match stays as it is."""
+        return tuple(map(self._translate_single, faults))
 
-    def _translate_single(self, fault: str) -> str:
-        kind, _, target = fault.partition(" ")
-        if target in self._names:
-            return f"{kind} {self._names[target]}"
-        for pair in combinations(self._design.sites, 2):
-            if target == "-".join(pair):
-                return f"{kind} {'-'.join(sorted(self._sites.get(end, end) for end in pair))}"
-        return fault
+    def _translate_single(self, fault: Fault) -> Fault:
+        names = [self._names.get(name, name) for name in fault.names]
+        if fault.sort != "process":
+            return fault._replace(names=tuple(sorted(names)))
+        process = self._process_names.get(fault.host, {}).get(fault.names[0])
+        return fault._replace(names=(process, names[1])) if process else fault
 
-    def equivalent_faults(self, fault: str) -> Iterator[str]:
-        """Yield the same fault on other hosts of the same role, by the first design's names."""
-        kind, _, target = fault.partition(" ")
-        program, at, name = target.rpartition("@")
+    def equivalent_faults(self, faults: Faults) -> Iterator[Faults]:
+        """Yield a single fault on the other hosts of its role, by the first design's names."""
+        fault, *later = faults
         for host in self._design.hosts:
-            if host == name or self._roles.get(name) != self._roles[host]:
+            if later or host == fault.host or self._roles.get(fault.host) != self._roles[host]:
                 continue
-            if not at:
-                yield self.of(f"{kind} {host}")
+            if fault.sort == "host":
+                yield self.of([fault._replace(names=(host,))])
                 continue
-            block = self._processes[name].get(program)
+            block = self._processes[fault.host].get(fault.names[0])
             for process, source in self._processes[host].items():
                 if source == block:
-                    yield self.of(f"{kind} {process}@{host}")
+                    yield self.of([fault._replace(names=(process, host))])
 
 
 def _programs(design: DesignSpec) -> dict[str, dict[str, str]]:

@@ -10,7 +10,7 @@ depends on the phases of timers. A change with erratic effects is screened with 
 from __future__ import annotations
 
 import warnings
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property, partial
 from itertools import islice
@@ -19,22 +19,25 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design
 from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.candidates import adds_second_site, affects, proposed_changes
-from sengu.experiments.fmea.changes import MANY_WRITES
+from sengu.experiments.fmea.candidates import adds_second_site, may_mitigate, proposed_changes
+from sengu.experiments.fmea.changes import is_serious, worsened_harm
 from sengu.experiments.fmea.clauses import describe_effect, describe_fault
 from sengu.experiments.fmea.counterparts import match_faults
-from sengu.experiments.fmea.exposure import FaultRates
 from sengu.experiments.fmea.failure_modes import (
+    OPERATIONS,
     QUICK_RESTART,
     REPAIRED_NS,
     FailureMode,
     possible_faults,
     quick_restarts,
 )
-from sengu.experiments.fmea.placements import INITIAL, PLACEMENT_FAULTS, Placement
+from sengu.experiments.fmea.fault import Fault
+from sengu.experiments.fmea.placements import INITIAL, Placement
+from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with
-from sengu.experiments.fmea.wording import LONG, fault_row
+from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import short_number
+from sengu.experiments.simulation.trials.trial import parse_script
 from sengu.experiments.spec.parts import SHARED, DesignParts
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.assembly.instructions import list_steps
@@ -57,31 +60,29 @@ TRIALS = 8
 MAX_RESTORERS: Final = 3
 """Heuristic: the changes that are tried to restore the redundancy that another change gives up."""
 
-MARGIN_S: Final = 10.0
-MARGIN_WRITES: Final = 50
-MARGIN_FACTOR: Final = 1.5
-"""Heuristic: a harm that ends by itself is worse if it exceeds this multiple plus the margin."""
-
 
 class Regression(NamedTuple):
     """A fault that a change makes worse.
 
     Attributes:
-        fault: its name in the changed design.
+        mode: the fault in the changed design.
         when, effect: the fault and its effect after the change, as clauses.
         is_serious: its harm has become lasting or total, or it loses much more data.
         harm: the harm that has grown; None if only redundancy is lost.
         is_rare: the fault is rare under the evaluator's profile.
-        annual_s: the harm that it adds to a year; see `FaultRates.annual_harm_s`.
     """
 
-    fault: str
+    mode: FailureMode
     when: str
     effect: str
     is_serious: bool
     harm: HarmKind | None = None
     is_rare: bool = False
-    annual_s: float = 0.0
+
+    @property
+    def fault(self) -> str:
+        """The name of the fault."""
+        return self.mode.name
 
     @property
     def priority(self) -> tuple[bool, bool]:
@@ -150,13 +151,18 @@ class FixEvaluator:
         self.design, self.map_over, self._lasts_ns = design, map_over, lasts_ns
         self.seeds = outcomes[0].seeds if outcomes else range(seed, seed + TRIALS)
         self._designs: dict[Scenario, DesignSpec | None] = {BASELINE: design.spec}
-        self._modes: dict[Scenario, dict[str, FailureMode]] = {}
-        self._outcomes = {(BASELINE, outcome.fault, self.seeds): outcome for outcome in outcomes}
+        self._modes: dict[Scenario, dict[Fault, FailureMode]] = {}
+        self._outcomes = {(BASELINE, outcome.mode, self.seeds): outcome for outcome in outcomes}
 
     @cached_property
     def profile(self) -> ProfileSpec:
         """The failure rates of the annual estimates."""
         return self._profile or choose_profile(self.design, None).spec
+
+    @cached_property
+    def rates(self) -> FaultRates:
+        """The rates of the unchanged design's faults."""
+        return FaultRates(self.design.spec, self.profile)
 
     def estimate_years(self, *changes: Settings, rough: bool = False) -> list[YearlyTotal]:
         """Return the annual estimate of the design with each of some valid overrides."""
@@ -217,46 +223,54 @@ class FixEvaluator:
         except SpecError:
             return None
 
-    def faults(self, scenario: Scenario) -> dict[str, FailureMode]:
-        """Return a scenario's single faults and quick restarts by name; none if it is invalid."""
+    def faults(self, scenario: Scenario) -> dict[Fault, FailureMode]:
+        """Return a scenario's single faults and quick restarts; none if it is invalid."""
         if scenario not in self._modes:
             design = self.build(scenario)
-            modes = possible_faults(design, self._lasts_ns) if design else ()
+            modes = possible_faults(design, self._lasts_ns, self.profile) if design else ()
             modes += tuple(quick_restarts(design, modes) if design else ())
-            self._modes[scenario] = {mode.name: mode for mode in modes}
+            self._modes[scenario] = {mode.fault: mode for mode in modes}
         return self._modes[scenario]
 
-    def _site_faults(self, scenario: Scenario) -> dict[str, FailureMode]:
-        """Return the baseline's site faults, which a scenario omits for a site with one host."""
-        design = self.build(scenario)
-        return {
-            name: mode
-            for name, mode in self.faults(BASELINE).items()
-            if design and name.partition(" ")[2] in {*design.sites} - design.hosts.keys()
-        }
+    def _adapt(self, scenario: Scenario, mode: FailureMode) -> FailureMode | None:
+        """Return a fault as a scenario has it; None if the scenario lacks its target."""
+        if mode.fault.kind in OPERATIONS:
+            return self.faults(scenario).get(mode.fault)
+        if (design := self.build(scenario)) is None:
+            return None
+        try:
+            return mode if parse_script(design, mode.orders) == mode.script else None
+        except ValueError:
+            return None
 
     def replay(
-        self, scenario: Scenario, faults: Iterable[str], seeds: range | None = None
-    ) -> dict[str, FaultOutcome]:
-        """Simulate the faults that a scenario has, by default with all seeds."""
+        self, scenario: Scenario, modes: Iterable[FailureMode], seeds: range | None = None
+    ) -> dict[FailureMode, FaultOutcome]:
+        """Simulate those of some faults that a scenario can have, by default with all seeds."""
         seeds, cache = seeds or self.seeds, self._outcomes
-        modes = self._site_faults(scenario) | self.faults(scenario)
-        names = [name for name in faults if name in modes]
-        for name in names:
-            if complete := cache.get((scenario, name, self.seeds)):
+        own = {mode: adapted for mode in modes if (adapted := self._adapt(scenario, mode))}
+        for mode in own.values():
+            if complete := cache.get((scenario, mode, self.seeds)):
                 trials = complete.trials[seeds.start - self.seeds.start :][: len(seeds)]
-                cache[scenario, name, seeds] = replace(
+                cache[scenario, mode, seeds] = replace(
                     complete, first_seed=seeds.start, trials=trials
                 )
-        missing = [name for name in names if (scenario, name, seeds) not in cache]
+        missing = [mode for mode in own.values() if (scenario, mode, seeds) not in cache]
         if missing and (design := self.build(scenario)):
             origin = Scenario((), scenario.placement) if scenario.settings else BASELINE
-            same = self._list_untouched(scenario, origin).intersection(missing)
-            known = self.replay(origin, sorted(same), seeds) if same else {}
-            others = [modes[name] for name in missing if name not in known]
+            untouched = self._list_untouched(scenario, origin)
+            same = [mode for mode in missing if untouched.issuperset(mode.faults)]
+            known = self.replay(origin, same, seeds)
+            others = [mode for mode in missing if mode not in known]
             for outcome in (*known.values(), *survey_with(self.map_over, design, others, seeds)):
-                cache[scenario, outcome.fault, seeds] = outcome
-        return {name: cache[scenario, name, seeds] for name in names}
+                cache[scenario, outcome.mode, seeds] = outcome
+        return {mode: cache[scenario, adapted, seeds] for mode, adapted in own.items()}
+
+    def replay_one(
+        self, scenario: Scenario, mode: FailureMode, seeds: range | None = None
+    ) -> FaultOutcome | None:
+        """Simulate one fault; return None if the scenario cannot have it."""
+        return self.replay(scenario, [mode], seeds).get(mode)
 
     def list_steps(self, change: ProposedChange) -> tuple[Step, ...]:
         """Return the lines and commands that apply a valid change to the real programs."""
@@ -265,7 +279,7 @@ class FixEvaluator:
         assert after is not None
         return list_steps(before, after, self.design.deployment)
 
-    def _list_untouched(self, scenario: Scenario, origin: Scenario) -> set[str]:
+    def _list_untouched(self, scenario: Scenario, origin: Scenario) -> set[Fault]:
         """Return the faults that touch only data stores in which two scenarios do not differ."""
         design, before = self.build(scenario), self.build(origin)
         if scenario == origin or design is None or before is None or len(design.stores) < 2:
@@ -297,32 +311,30 @@ class FixEvaluator:
         changed, unchanged = map(self.build, scenarios)
         if changed is None or unchanged is None:
             return [], False
-        kinds = ("",) if placement == INITIAL else PLACEMENT_FAULTS
         untouched = self._list_untouched(*scenarios)
         screens = []
         for scenario in scenarios:
-            faults = [name for name in self.faults(scenario) if name.startswith(kinds)]
-            touched = (name for name in faults if name not in untouched)
+            touched = (
+                mode
+                for fault, mode in self.faults(scenario).items()
+                if fault not in untouched and (placement == INITIAL or fault.depends_on_placement)
+            )
             screens.append(self.replay(scenario, touched, seeds).values())
-        suspects = [
-            (after.fault, before.fault if before else "")
+        suspects = {
+            after.mode: before.mode if before else None
             for _, (after, before) in match_faults([(changed, screens[0]), (unchanged, screens[1])])
             if after is not None and (_may_be_worse(before, after) or self._is_race(before))
-        ]
-        now, earlier = (
-            self.replay(scenario, [names[side] for names in suspects])
-            for side, scenario in enumerate(scenarios)
-        )
-        suspects.sort(key=lambda names: now[names[0]].severity, reverse=True)
+        }
+        now = self.replay(scenarios[0], suspects)
+        earlier = self.replay(scenarios[1], filter(None, suspects.values()))
+        pairs = [(old and earlier[old], now[new]) for new, old in suspects.items()]
+        pairs.sort(key=lambda pair: pair[1].severity, reverse=True)
         rates = FaultRates(changed, self.profile)
-        regressions = (
-            _find_regression(earlier.get(before), now[after], changed, rates)
-            for after, before in dict(suspects).items()
-        )
+        regressions = (_find_regression(*pair, changed, rates) for pair in pairs)
         is_erratic = any(
-            len({trial.serving == "by a person" for trial in now[after].trials}) > 1
-            and earlier[before].service != "by a person"
-            for after, before in suspects
+            len({trial.serving == "by a person" for trial in after.trials}) > 1
+            and before.service != "by a person"
+            for before, after in pairs
             if before
         )
         found = sorted(filter(None, regressions), key=lambda regression: regression.priority)
@@ -330,9 +342,9 @@ class FixEvaluator:
 
     def _is_race(self, outcome: FaultOutcome | None) -> bool:
         """Return whether a fault is a quick restart, or its known trials end in different ways."""
-        if outcome is None or outcome.fault.startswith(QUICK_RESTART):
+        if outcome is None or outcome.mode.fault.kind == QUICK_RESTART:
             return outcome is not None
-        trials = self._outcomes.get((BASELINE, outcome.fault, self.seeds), outcome).trials
+        trials = self._outcomes.get((BASELINE, outcome.mode, self.seeds), outcome).trials
         return len({(trial.service, trial.failover_s is None) for trial in trials}) > 1
 
     def preserve_redundancy(
@@ -348,7 +360,7 @@ class FixEvaluator:
             return None
         spec = self.design.spec
         hosts = {program.host for program in spec.programs() if program.place[0] != "applications"}
-        if not (fatal := self._find_new_fatal_losses(change, sorted(hosts))):
+        if not (fatal := self._find_new_fatal_losses(change, hosts)):
             return change
         restored: dict[ProposedChange, int] = {}
         for restorer in islice(_propose_restorers(changed, fatal), MAX_RESTORERS):
@@ -356,21 +368,24 @@ class FixEvaluator:
             if (
                 helps(both)
                 and self.build(Scenario(both.settings))
-                and not self._find_new_fatal_losses(both, fatal)
+                and not self._find_new_fatal_losses(both, [each.target for each in fatal])
             ):
                 restored[both] = len(self._find_new_fatal_losses(both, spec.sites))
                 if not restored[both]:
                     break
         return min(restored, key=restored.__getitem__, default=None)
 
-    def _find_new_fatal_losses(self, change: ProposedChange, targets: Iterable[str]) -> list[str]:
-        """Return the hosts or sites that a change turns into single points of failure."""
-        faults = [f"down {target}" for target in targets]
-        screened = self.replay(Scenario(change.settings), faults, self.seeds[:1])
-        fatal = [fault for fault, after in screened.items() if not fault_row(after).worst.is_brief]
+    def _find_new_fatal_losses(
+        self, change: ProposedChange, targets: Container[str]
+    ) -> list[Fault]:
+        """Return the losses of some targets that only the changed design does not survive."""
+        table = self.faults(BASELINE).items()
+        losses = [mode for fault, mode in table if fault.is_loss and fault.target in targets]
+        screened = self.replay(Scenario(change.settings), losses, self.seeds[:1])
+        fatal = [mode for mode, after in screened.items() if not fault_row(after).worst.is_brief]
         return [
-            fault.removeprefix("down ")
-            for fault, before in self.replay(BASELINE, fatal).items()
+            mode.fault
+            for mode, before in self.replay(BASELINE, fatal).items()
             if fault_row(before).down.is_brief
         ]
 
@@ -387,11 +402,12 @@ def _estimate(
     return key, estimate_year(design, profile, seed, rough=rough, map_over=map_over)
 
 
-def _propose_restorers(design: DesignSpec, hosts: Sequence[str]) -> Iterator[ProposedChange]:
-    """Yield the changes that may mitigate the loss of ``hosts``, the most specific first."""
+def _propose_restorers(design: DesignSpec, losses: Sequence[Fault]) -> Iterator[ProposedChange]:
+    """Yield the changes that may mitigate all ``losses``, the most specific first."""
     changes = [change for change in proposed_changes(design) if change.against == "down_s"]
     changes.sort(key=partial(adds_second_site, design))
-    yield from (change for change in changes if all(affects(host, change.struck) for host in hosts))
+    specific = (change for change in changes if change.struck)
+    yield from (each for each in specific if all(may_mitigate(each, loss) for loss in losses))
     yield from (change for change in changes if not change.struck)
 
 
@@ -400,20 +416,6 @@ def _may_be_worse(before: FaultOutcome | None, after: FaultOutcome) -> bool:
     old, new = fault_row(before), fault_row(after)
     ends_differently = (old.returns, old.unprotected) != (new.returns, new.unprotected)
     return (ends_differently and not after.harmless) or worsened_harm(before, after) is not None
-
-
-def is_serious(before: FaultOutcome | None, after: FaultOutcome) -> bool:
-    """Return whether a change makes a fault's harm lasting or total, or loses much more data."""
-    old, new = fault_row(before), fault_row(after)
-    was_total, is_total = (not (row.worst.is_brief or row.share) for row in (old, new))
-    is_split = old.two_masters.is_brief and not new.two_masters.is_brief
-    is_lasting = new.is_lasting and not old.is_lasting
-    return is_lasting or (is_total and not was_total) or is_split or loses_far_more(before, after)
-
-
-def loses_far_more(before: FaultOutcome | None, after: FaultOutcome) -> bool:
-    """Return whether a fault loses far more writes after a change."""
-    return fault_row(after).writes_lost > 2 * fault_row(before).writes_lost + MANY_WRITES
 
 
 def _find_regression(
@@ -427,34 +429,5 @@ def _find_regression(
         effect = "redundancy stays lost until an operator acts"
     else:
         return None
-    when, is_rare = describe_fault(after, design), rates.is_rare(after.fault)
-    annual_s = 0.0
-    if harm:
-        annual_s = rates.annual_harm_s(after, harm)
-        annual_s -= rates.annual_harm_s(replace(before, fault=after.fault), harm) if before else 0.0
-    return Regression(after.fault, when, effect, is_serious(before, after), harm, is_rare, annual_s)
-
-
-def worsened_harm(before: FaultOutcome | None, after: FaultOutcome) -> HarmKind | None:
-    """Return the most serious harm of a fault that has grown by more than the margins."""
-    old, new = fault_row(before), fault_row(after)
-    if new.two_masters > old.two_masters and new.two_masters >= LONG:
-        is_lasting = new.two_masters.ends > old.two_masters.ends
-        if is_lasting or _has_grown(old.two_masters.seconds, new.two_masters.seconds):
-            return "split brain"
-    if new.worst.is_brief:
-        # The median, since one split vote more or less among a few trials is chance.
-        is_worse = old.worst.is_brief and _has_grown(old.down.seconds, new.down.seconds)
-    else:
-        is_wider = before is not None and after.unserved.share > before.unserved.share + 0.1
-        is_worse = new.worst.ends > old.worst.ends or (
-            new.worst.ends == old.worst.ends and is_wider
-        )
-    if is_worse:
-        return "outage"
-    is_lossier = new.writes_lost > MARGIN_FACTOR * old.writes_lost + MARGIN_WRITES
-    return "lost writes" if is_lossier else None
-
-
-def _has_grown(before_s: float, after_s: float) -> bool:
-    return after_s > MARGIN_FACTOR * before_s + MARGIN_S
+    when, is_rare = describe_fault(after, design), rates.is_rare(after.mode.fault)
+    return Regression(after.mode, when, effect, is_serious(before, after), harm, is_rare)

@@ -7,12 +7,20 @@ sites and processes come from the design, so this module names no system.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from itertools import combinations
 from typing import Final, NamedTuple
 
-from sengu.experiments.simulation.trials.fault_script import FaultCommand, parse_fault
+from sengu.experiments.fmea.fault import Fault, name_faults
+from sengu.experiments.simulation.trials.fault_script import (
+    FaultCommand,
+    format_options,
+    parse_fault,
+)
 from sengu.experiments.simulation.trials.trial import list_targets, settle_time_ns
+from sengu.experiments.simulation.world.faults import resolve_targets
+from sengu.experiments.spec.profile import FaultSpec, PlannedSpec, ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.kinds import FAULT_KINDS, POD_KINDS
 from sengu.models.assembly.faults.targets import TargetNames, TargetType
@@ -58,6 +66,7 @@ FAILURE_MODES: Final[tuple[tuple[TargetType, str, str], ...]] = (
     ("host", "hang", LASTING),
     ("host", "isolate", LASTING),
     ("host", "slow", SLOW_DISK),
+    ("host", "disk-stall", LASTING),
     ("process", "kill", ""),
     ("process", "restart", RESTART),
     ("process", "hang", LASTING),
@@ -68,31 +77,51 @@ FAILURE_MODES: Final[tuple[tuple[TargetType, str, str], ...]] = (
 _DELIBERATE: Final = ("reload", "fence")
 """Program-specific fault kinds that are deliberate actions, not failures."""
 
+PROFILE_ONLY: Final = (
+    *("disk-stall", "loss", "delay", "detour", "starve", "flap", "latent", "resolv-conf"),
+    *("reboot", "shutdown", "switchover", *_DELIBERATE),
+)
+"""The fault kinds that fail a CI gate only if the user names a profile that has them."""
+
 FIRST_OF_PAIR: Final = ("down", "cut")
 """The kinds of a pair's first fault. Other faults of a host have much the same effect."""
 
 
 UPGRADE: Final = "upgrade"
 """The fault name for an outage of all programs of a system."""
-
-THEN: Final = ", then "
-"""The separator between the names of two faults."""
+OPERATIONS: Final = (STOP_ALL, ROLLING_UPDATE, UPGRADE)
+"""The faults whose commands depend on the servers that a design has."""
 
 
 class FailureMode(NamedTuple):
-    """A failure mode or a pair of them: its name (``down a01``) and its fault commands.
+    """A failure mode or a pair of them: its faults, in order, and their commands.
 
     ``passes`` is true if the fault ends without a repair. ``runs_on_ns`` is how long it may
     continue after its last command has ended. The script is tried with each of ``delays_ns``, and
     the worst counts.
     """
 
-    name: str
+    faults: tuple[Fault, ...]
     orders: tuple[str, ...]
     script: tuple[FaultCommand, ...]
     passes: bool
     runs_on_ns: int = 0
     delays_ns: tuple[int, ...] = (0,)
+
+    @property
+    def fault(self) -> Fault:
+        """The first fault, which is the only one unless this is a pair or a chain."""
+        return self.faults[0]
+
+    @property
+    def name(self) -> str:
+        """Its name, such as ``down a01``."""
+        return name_faults(self.faults)
+
+    @property
+    def lasts_ns(self) -> int:
+        """The duration of the first fault; 0 if it is over at once, or lasts for one boot."""
+        return self.script[0].lasts_ns or 0
 
     @property
     def end_ns(self) -> int:
@@ -101,14 +130,76 @@ class FailureMode(NamedTuple):
         return max(ends_ns) + self.runs_on_ns
 
 
-def possible_faults(design: DesignSpec, lasts_ns: int) -> tuple[FailureMode, ...]:
-    """Return the single faults of a design. ``lasts_ns`` is the time to repair each."""
+def possible_faults(
+    design: DesignSpec, lasts_ns: int, profile: ProfileSpec | None = None
+) -> tuple[FailureMode, ...]:
+    """Return the single faults of a design, and those of any other kind that ``profile`` has.
+
+    ``lasts_ns`` is the time to repair each.
+    """
     names = list_targets(design)
     single = (
         _build_mode(kind, target, words, names, BEGINS_NS, lasts_ns)
         for kind, target, words in _single_faults(design, names)
     )
-    return (*single, *_upgrades(design, names, lasts_ns), *_operations(design, names))
+    modes = [*single, *_upgrades(design, names, lasts_ns), *_operations(design, names)]
+    usual, others = {mode.fault.kind for mode in modes}, dict[Fault, FailureMode]()
+    for spec in profile.faults.values() if profile else ():
+        for fault in resolve_faults(spec, design) if spec.fault not in usual else ():
+            is_boot = FAULT_KINDS[fault.kind].duration == "a boot"
+            mode = build_failure_mode(design, [fault], None if is_boot else lasts_ns, spec)
+            others.setdefault(fault, mode)
+    return *modes, *others.values()
+
+
+def resolve_faults(spec: FaultSpec | PlannedSpec, design: DesignSpec) -> Iterator[Fault]:
+    """Yield a fault of a profile on each of its targets that the design has.
+
+    Planned work reboots its hosts, and restarts its processes.
+    """
+    for target in resolve_targets(spec, design):
+        step = "restart" if "@" in target else "reboot"
+        with suppress(ValueError):
+            kind = spec.fault if isinstance(spec, FaultSpec) else step
+            yield Fault.resolve(kind, target, list_targets(design))
+
+
+def build_failure_mode(
+    design: DesignSpec,
+    faults: Sequence[Fault],
+    lasts_ns: int | None,
+    spec: FaultSpec | None = None,
+    at_ns: int = BEGINS_NS,
+) -> FailureMode:
+    """Return simultaneous faults of one kind, with the options of their entry in a profile."""
+    kind, names = faults[0].kind, list_targets(design)
+    words = {"restart": "after {lasts}"}.get(kind, LASTING)
+    if lasts_ns is None or FAULT_KINDS[kind].duration == "at once":
+        words = ""
+    spelling: dict[Fault, str] = {}
+    if spec is not None:
+        words += f" {format_options(replace(spec.options, share=None, noticed=None))}"
+        if spec.options.one_way:  # A fault's value has no direction, but the profile's text has.
+            texts = resolve_targets(spec, design)
+            spelling = {Fault.resolve(kind, text, names): text for text in texts}
+    parts = [
+        _build_mode(
+            kind, spelling.get(each, each.target), words.strip(), names, at_ns, lasts_ns or 0
+        )
+        for each in faults
+    ]
+    group = Fault(kind, "group", tuple(fault.target for fault in faults))
+    return _combine([group], parts) if faults[1:] else parts[0]
+
+
+def follow_with(
+    design: DesignSpec, mode: FailureMode, fault: Fault, spec: FaultSpec
+) -> FailureMode:
+    """Return the loss of a host, followed by a fault that the host has once it has booted."""
+    boot = design.hosts[fault.host].boot
+    at_ns = mode.end_ns + round(boot.mean_s) * NS_PER_S
+    later = build_failure_mode(design, [fault], REPAIRED_NS, spec, at_ns)
+    return _combine((mode.fault, fault), (mode, later))
 
 
 def quick_restarts(design: DesignSpec, faults: Iterable[FailureMode]) -> Iterator[FailureMode]:
@@ -123,8 +214,8 @@ def quick_restarts(design: DesignSpec, faults: Iterable[FailureMode]) -> Iterato
         if command.kind == "restart" and command.target in masters:
             order = fault.orders[0].replace(RESTART, "after 1s")
             script = (replace(command, lasts_ns=NS_PER_S),)
-            name = f"{QUICK_RESTART} {command.target}"
-            yield FailureMode(name, (order,), script, passes=True, delays_ns=RACE_DELAYS_NS)
+            quick = fault.fault._replace(kind=QUICK_RESTART)
+            yield FailureMode((quick,), (order,), script, passes=True, delays_ns=RACE_DELAYS_NS)
 
 
 def lasting_stops(design: DesignSpec, processes: Sequence[str]) -> list[FailureMode]:
@@ -147,7 +238,7 @@ def _operations(design: DesignSpec, names: TargetNames) -> Iterator[FailureMode]
         hosts = names.members[first]
         if others or len(hosts) > 1:
             stops = [_build_mode(STOP_ALL, shard, ALL_OFF, names, BEGINS_NS, 0) for shard in shards]
-            yield _combine(f"{STOP_ALL} {store}", stops)
+            yield _combine([Fault(STOP_ALL, "store", (store,))], stops)
         if names.runs_in_pods(first):
             update = _build_mode(ROLLING_UPDATE, first, "", names, BEGINS_NS, 0)
             yield update._replace(runs_on_ns=settle_time_ns(design, update.script[0]))
@@ -161,7 +252,7 @@ def _upgrades(design: DesignSpec, names: TargetNames, lasts_ns: int) -> Iterator
                 _build_mode("hang", process, LASTING, names, BEGINS_NS, lasts_ns)
                 for process in design.processes_of(system)
             ]
-            yield _combine(f"{UPGRADE} {system.name}", hangs)
+            yield _combine([Fault(UPGRADE, "store", (system.name,))], hangs)
 
 
 def possible_pairs(design: DesignSpec, lasts_ns: int) -> tuple[FailureMode, ...]:
@@ -173,7 +264,11 @@ def possible_pairs(design: DesignSpec, lasts_ns: int) -> tuple[FailureMode, ...]
     names = list_targets(design)
     half_ns = lasts_ns // 2
     # After the loss of the only site, nothing else can fail.
-    singles = tuple(fault for fault in _single_faults(design, names) if (fault[1],) != design.sites)
+    singles = [
+        (kind, target, words)
+        for kind, target, words in _single_faults(design, names)
+        if (target,) != design.sites and kind not in PROFILE_ONLY
+    ]
     pairs = []
     for kind, target, words in singles:
         if kind not in FIRST_OF_PAIR:
@@ -184,15 +279,15 @@ def possible_pairs(design: DesignSpec, lasts_ns: int) -> tuple[FailureMode, ...]
                 second = _build_mode(
                     second_kind, second_target, clause, names, BEGINS_NS + half_ns, half_ns
                 )
-                pairs.append(_combine(first.name + THEN + second.name, (first, second)))
+                pairs.append(_combine((first.fault, second.fault), (first, second)))
     return tuple(pairs)
 
 
-def _combine(name: str, parts: Sequence[FailureMode]) -> FailureMode:
+def _combine(faults: Sequence[Fault], parts: Sequence[FailureMode]) -> FailureMode:
     """Combine the commands of several failure modes into one."""
     orders = tuple(order for part in parts for order in part.orders)
     script = tuple(command for part in parts for command in part.script)
-    return FailureMode(name, orders, script, all(part.passes for part in parts))
+    return FailureMode(tuple(faults), orders, script, all(part.passes for part in parts))
 
 
 def _single_faults(design: DesignSpec, names: TargetNames) -> Iterator[tuple[str, str, str]]:
@@ -231,4 +326,6 @@ def _build_mode(
     clause = words.format(lasts=format_duration(lasts_ns))
     text = f"{kind} {target} at {format_duration(at_ns)} {clause}".rstrip()
     passes = "{lasts}" not in words
-    return FailureMode(f"{kind} {target}", (text,), (parse_fault(text, names),), passes)
+    return FailureMode(
+        (Fault.resolve(kind, target, names),), (text,), (parse_fault(text, names),), passes
+    )

@@ -6,47 +6,42 @@ than its file says. A placement is simulated as the design with that host as its
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from collections.abc import Collection, Iterable, Mapping
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.models.assembly.design.design import DesignSpec
 
-PLACEMENT_FAULTS: Final = ("down ", "cut ", "partition ")
-"""The fault kinds whose effect depends on the site and the host of the master."""
-
 
 class Placement(NamedTuple):
-    """A store whose master has moved to another host; both are empty for the design as written."""
+    """A store whose master has moved to another host; both are empty for the design as written.
+
+    ``others`` has the same pair for each further store whose master has moved.
+    """
 
     store: str = ""
     host: str = ""
+    others: tuple[tuple[str, str], ...] = ()
+
+    @property
+    def moves(self) -> dict[str, str]:
+        """The host of each master that has moved, by store."""
+        return dict([(self.store, self.host), *self.others]) if self.store else {}
 
     def settings(self, design: DesignSpec) -> tuple[str, ...]:
         """Return the overrides that give a design this placement; empty if there are none."""
-        for path, block in _replicated_blocks(design, self.store):
-            master_key, replicas_key = block.short_form[:2]
-            master, replicas = getattr(block, master_key), getattr(block, replicas_key)
-            if self.host not in replicas:
-                return ()
-            others = f"[{', '.join(master if host == self.host else host for host in replicas)}]"
-            settings = [f"{path}.{master_key}={self.host}", f"{path}.{replicas_key}={others}"]
-            for name, monitor in design.mysqlfailover.items():
-                if monitor.of == self.store:
-                    settings += [f"mysqlfailover.{name}.master={self.host}"]
-                    settings += [f"mysqlfailover.{name}.slaves={others}"] * bool(monitor.slaves)
-            return tuple(settings)
-        return ()
+        moves = [_move_master(design, *move) for move in self.moves.items()]
+        return tuple(setting for move in moves for setting in move) if all(moves) else ()
 
     def share_in(self, design: DesignSpec, shares: Mapping[tuple[str, ...], float]) -> float:
         """Return this placement's share of the time, from that of each set of master addresses."""
         addresses = {
             f"{program.process}@{program.host}"
             for program in design.programs()
-            if program.system.stores_data and (program.group, program.host) == self
+            if program.system.stores_data and self.moves.get(program.group) == program.host
         }
-        return sum(share for masters, share in shares.items() if addresses.intersection(masters))
+        return sum(share for masters, share in shares.items() if addresses.issubset(masters))
 
 
 INITIAL: Final = Placement()
@@ -66,6 +61,26 @@ def reached_placements(outcomes: Iterable[FaultOutcome]) -> list[Placement]:
     )
 
 
+def locate_masters(
+    design: DesignSpec, masters: Collection[str]
+) -> tuple[Placement, dict[str, str]]:
+    """Return the placement with the masters at some addresses, and stand-ins for fault targets.
+
+    No override can move the master of a cluster. Its initial master then stands in for the present
+    one, as a host and as a process.
+    """
+    servers = [program for program in design.programs() if program.system.stores_data]
+    addresses = {(each.group, each.host): f"{each.process}@{each.host}" for each in servers}
+    moves, stand_ins = [], dict[str, str]()
+    for server in servers:
+        if server.copies and (address := addresses[server.group, server.host]) in masters:
+            if _move_master(design, server.group, server.host):
+                moves.append((server.group, server.host))
+            elif (first := addresses.get((server.group, server.copies))) and first not in masters:
+                stand_ins |= {server.host: server.copies, address: first}
+    return Placement(*moves[0], tuple(moves[1:])) if moves else INITIAL, stand_ins
+
+
 def host_signature(design: DesignSpec, host: str) -> tuple[object, ...]:
     """Return a key that is equal for hosts at one site that run the same programs."""
     programs = sorted(
@@ -76,8 +91,21 @@ def host_signature(design: DesignSpec, host: str) -> tuple[object, ...]:
     return design.hosts[host].site, *programs
 
 
-def _replicated_blocks(design: DesignSpec, store: str) -> Iterator[tuple[str, Any]]:
-    """Yield the block of a store, with its path, if it names a master and its replicas."""
+def _move_master(design: DesignSpec, store: str, host: str) -> list[str]:
+    """Return the overrides that make a replica the initial master; none if that is impossible."""
     for place, name, block in design.blocks():
-        if name == store and place[0] in ("redis", "mysql", "postgresql"):
-            yield ".".join(map(str, place)), block
+        if name != store or place[0] not in ("redis", "mysql", "postgresql"):
+            continue
+        path, (master_key, replicas_key, *_) = ".".join(map(str, place)), block.short_form
+        master, replicas = getattr(block, master_key), getattr(block, replicas_key)
+        if host not in replicas:
+            return []
+        others = f"[{', '.join(master if each == host else each for each in replicas)}]"
+        settings = [f"{path}.{master_key}={host}", f"{path}.{replicas_key}={others}"]
+        for key, monitor in design.mysqlfailover.items():
+            if monitor.of == store:
+                settings.append(f"mysqlfailover.{key}.master={host}")
+                if monitor.slaves:
+                    settings.append(f"mysqlfailover.{key}.slaves={others}")
+        return settings
+    return []

@@ -1,13 +1,14 @@
-"""Complete the findings of a design by simulation: other placements, causes and fixes."""
+"""Complete the findings of a design by simulation: the settings that cause them, and fixes."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from functools import partial
 from itertools import islice
 from math import inf
+from statistics import fmean
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fmea.annual_effect import describe_gain, is_negligible
 from sengu.experiments.fmea.attribution import find_responsible_options, verify_options
@@ -16,40 +17,32 @@ from sengu.experiments.fmea.candidates import (
     changes_topology,
     measure_change,
 )
-from sengu.experiments.fmea.changes import MANY_WRITES
+from sengu.experiments.fmea.changes import (
+    ENOUGH,
+    is_reduced,
+    is_serious,
+    measure_trials,
+    worsened_harm,
+)
 from sengu.experiments.fmea.clauses import (
     describe_effect,
     describe_fault,
     describe_outage,
-    hosts_of_masters,
 )
 from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.evaluator import (
-    BASELINE,
     FixEvaluator,
     Scenario,
-    is_serious,
-    worsened_harm,
 )
-from sengu.experiments.fmea.exposure import FaultRates
 from sengu.experiments.fmea.findings import (
     Finding,
-    PlacedTable,
     Remedy,
     harms_of,
-    rank_findings,
     weaknesses_of,
 )
-from sengu.experiments.fmea.placements import (
-    PLACEMENT_FAULTS,
-    host_signature,
-    reached_placements,
-)
+from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
 from sengu.experiments.fmea.screening import (
-    ENOUGH,
-    TARGETED_HARMS,
     addresses_cause,
-    is_reduced,
     list_candidates,
     list_moves,
     list_regressions,
@@ -62,9 +55,11 @@ from sengu.experiments.fmea.screening import (
 from sengu.experiments.fmea.wording import LONG, fault_row
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.study.analysis.materiality import MANY_WRITES, WEIGHTS_S
 from sengu.models.base.changes import combine
 
 if TYPE_CHECKING:
+    from sengu.experiments.fmea.failure_modes import FailureMode
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.models.base.system import ProposedChange
 
@@ -76,9 +71,6 @@ MAX_CONTENDERS: Final = 4
 
 MAX_COMPANIONS: Final = 2
 """Heuristic: the further changes that may be needed to make one change safe."""
-
-MAX_PLACEMENTS: Final = 4
-"""Heuristic: the master placements that are examined besides the initial one."""
 
 MAJOR_S: Final = 300.0
 """Heuristic: the fix of a shorter outage must have no serious cost."""
@@ -111,43 +103,6 @@ class _Demerits(NamedTuple):
         )
 
 
-def survey_placements(evaluator: FixEvaluator) -> list[PlacedTable]:
-    """Return the weaknesses of each other master placement that failovers lead to.
-
-    A host that is interchangeable with one already examined is skipped.
-    """
-    design, screen = evaluator.design.spec, evaluator.seeds[:1]
-    deaths = [f"down {host}" for host in hosts_of_masters(design)]
-    seen = {
-        (program.group, host_signature(design, program.copies))
-        for program in design.programs()
-        if program.copies
-    }
-    queue, tables = reached_placements(evaluator.replay(BASELINE, deaths).values()), []
-    for placement in islice(queue, MAX_PLACEMENTS):
-        scenario = Scenario((), placement)
-        key = placement.store, host_signature(design, placement.host)
-        if key in seen or (moved := evaluator.build(scenario)) is None:
-            continue
-        seen.add(key)
-        faults = [name for name in evaluator.faults(scenario) if name.startswith(PLACEMENT_FAULTS)]
-        screened = evaluator.replay(scenario, faults, screen)
-        queue += [new for new in reached_placements(screened.values()) if new not in queue]
-        weak = [name for name, outcome in screened.items() if fault_row(outcome).is_lasting]
-        initial = evaluator.replay(BASELINE, weak)
-        worse = [name for name in weak if worsened_harm(initial.get(name), screened[name])]
-        if worse:
-            outcomes = [*evaluator.replay(scenario, worse).values()]
-            tables.append(PlacedTable(placement, moved, outcomes))
-    return tables
-
-
-def find_weaknesses(evaluator: FixEvaluator, outcomes: Iterable[FaultOutcome]) -> list[Finding]:
-    """Return the ranked findings of a table of single faults, for all master placements."""
-    moved = survey_placements(evaluator)
-    return rank_findings(evaluator.design.spec, evaluator.profile, outcomes, moved)
-
-
 def complete_findings(
     findings: Iterable[Finding],
     evaluator: FixEvaluator,
@@ -173,14 +128,14 @@ def complete_findings(
 def verify_cause(finding: Finding, evaluator: FixEvaluator) -> Finding:
     """Add to a cause the settings whose change alters the harm of the finding's worst trial."""
     outcome, design = finding.outcome, evaluator.design.spec
-    if not (cause := outcome.reason_of(finding.harm)):
+    if not finding.reason:
         return finding
 
     def harm_with(settings: tuple[str, ...]) -> float | None:
         after = replay_worst(finding, evaluator, settings)
         return after.trials[0].amount_of(finding.harm) if after else None
 
-    cause = verify_options(cause, design, finding.amount, harm_with)
+    cause = verify_options(outcome.reason_of(finding.harm), design, finding.amount, harm_with)
     # A default explains a wait. Other harms lack a safeguard, which their cause names.
     overridden = finding.harm != "outage" or finding.is_lasting or bool(cause.root.option)
     blamed = find_responsible_options(
@@ -198,7 +153,7 @@ def find_remedy(
     causes a split brain or leaves a long outage.
     """
     design, contest = evaluator.design.spec, _Contest(finding, evaluator)
-    if finding.inherent and contest.is_unrated:
+    if not finding.reason or (finding.inherent and not finding.annual):
         return None
     if not (best := contest.enter(preferred)) or not contest.is_flawless(best):
         best = contest.enter(list_candidates(finding, design))
@@ -227,7 +182,7 @@ def _make_safe(
     """Extend a harmful remedy until it is worth making; None if that fails.
 
     It is joined with the fix of an earlier finding, or else with changes that each prevent its
-    costliest regression: automatic failover may need fencing, which needs hosts of its own.
+    most frequent regression: automatic failover may need fencing, which needs hosts of its own.
     """
 
     def judge_best(changes: Iterable[ProposedChange]) -> Remedy | None:
@@ -240,10 +195,11 @@ def _make_safe(
     if both and not both.objection:
         return both
     for _ in range(MAX_COMPANIONS):
-        cost = max(remedy.regressions, key=lambda regression: regression.annual_s, default=None)
-        if cost is None or cost.harm is None or not cost.annual_s:
+        rated = (cost for cost in remedy.regressions if evaluator.rates.covers(cost.mode.fault))
+        cost = max(rated, key=lambda cost: evaluator.rates.per_year(cost.mode.fault), default=None)
+        if cost is None or cost.harm is None:
             break
-        companions = propose_companions(remedy.change, cost.fault, cost.harm, evaluator)
+        companions = propose_companions(remedy.change, cost.mode, cost.harm, evaluator)
         if not (both := judge_best(islice(companions, 1))) or not both.objection:
             return both
         remedy = both
@@ -258,9 +214,8 @@ class _Contest:
 
     def __init__(self, finding: Finding, evaluator: FixEvaluator) -> None:
         self._finding, self._evaluator = finding, evaluator
-        self._rates = FaultRates(evaluator.design.spec, evaluator.profile)
-        self._faults = {outcome.fault: outcome for outcome in (finding.outcome, *finding.others)}
-        self.is_unrated = not any(map(self._rates.covers, self._faults))
+        is_covered = any(evaluator.rates.covers(each.mode.fault) for each in finding.outcomes)
+        self._is_unrated = not (finding.annual or is_covered)
         self.demerits: dict[Remedy, _Demerits] = {}
         self.moves: list[Remedy] = []
 
@@ -301,14 +256,13 @@ class _Contest:
     def rank(self) -> list[Remedy]:
         """Return the remedies, the best first.
 
-        Of those that tie for first place, one with clearly more annual harm falls behind.
+        Of those that tie for first place, one that removes far less of the harm falls behind.
         """
         ranked = sorted(self.demerits, key=self.demerits.__getitem__)
         classes = [self.demerits[remedy].essentials for remedy in ranked]
         tied = ranked[: classes.count(classes[0])] if ranked else []
-        gains_s = {remedy: self._estimate_gain_s(remedy) for remedy in tied}
-        limit_s = ENOUGH * max((0.0, *gains_s.values()))
-        tied.sort(key=lambda remedy: max(0.0, gains_s[remedy]) < limit_s)
+        gains = {remedy: self._measure_gain(remedy) for remedy in tied}
+        tied.sort(key=lambda remedy: gains[remedy] < ENOUGH * max(gains.values()))
         return [*tied, *ranked[len(tied) :]]
 
     def find_best_if_fenced(self) -> Remedy | None:
@@ -324,32 +278,34 @@ class _Contest:
         changed = evaluator.build(Scenario(remedy.change.settings))
         assert changed is not None
         hosts = len(list_paid_hosts(changed)) - len(list_paid_hosts(evaluator.design.spec))
-        gain_s, harm = self._estimate_gain_s(remedy), TARGETED_HARMS[finding.harm][0]
-        if self.is_unrated and (finding.is_lasting or hosts <= 0):
+        gain_s, harm = 0.0, ANNUAL_HARMS[finding.harm]
+        if finding.annual:
+            gain_s = self._measure_gain(remedy) * finding.annual.weighted_s
+            gain_s = 0.0 if is_negligible(harm, gain_s) and finding.inherent else gain_s
+        elif not self._is_unrated:
+            gain_s = WEIGHTS_S[harm] * NEGLIGIBLE[harm]  # too rare for the sample, but real
+        elif finding.is_lasting or hosts <= 0:
             gain_s = inf
-        elif is_negligible(harm, gain_s):
-            gain_s = 0.0
         if splits_without_faults(evaluator.design.spec):
             return remedy  # It has no annual figures.
         if splits_without_faults(changed):
             return remedy._replace(objection="harmful")
         annual = evaluator.annual_effect(remedy.change)
         objection = annual.find_objection(hosts, gain_s)
-        gain = describe_gain(harm, gain_s) if hosts > 0 and 0 < gain_s < inf else ""
+        gain = ""
+        if hosts > 0 and finding.annual and (amount := finding.annual.amounts.get(finding.harm)):
+            gain = describe_gain(harm, self._measure_gain(remedy) * amount)
         return remedy._replace(
-            annual=annual, is_unrated=self.is_unrated, objection=objection, gain=gain
+            annual=annual, is_unrated=self._is_unrated, objection=objection, gain=gain
         )
 
-    def _estimate_gain_s(self, remedy: Remedy) -> float:
-        """Return a remedy's annual gain on the finding's faults, less that of its regressions."""
-        finding = self._finding
-        scenario = Scenario(remedy.change.settings, finding.placement)
-        harm_s = partial(self._rates.annual_harm_s, harm=finding.harm)
-        after = self._evaluator.replay(scenario, self._faults).values()
-        gain_s = sum(map(harm_s, self._faults.values())) - sum(map(harm_s, after))
-        return gain_s - sum(
-            cost.annual_s for cost in remedy.regressions if cost.harm == finding.harm
-        )
+    def _measure_gain(self, remedy: Remedy) -> float:
+        """Return the share of the harm that a remedy removes from the finding's trials."""
+        before, harm = self._finding.outcome, self._finding.harm
+        scenario = Scenario(remedy.change.settings, self._finding.placement)
+        after = self._evaluator.replay(scenario, [before.mode])[before.mode]
+        old, new = (fmean(measure_trials(harm, outcome)) for outcome in (before, after))
+        return max(0.0, 1 - new / old)
 
     def is_flawless(self, remedy: Remedy) -> bool:
         """Return whether a remedy ends the harm of all the finding's faults, at no serious cost."""
@@ -388,10 +344,10 @@ class _Contest:
         return remedy
 
 
-def _new_splits(remedy: Remedy) -> list[str]:
+def _new_splits(remedy: Remedy) -> list[FailureMode]:
     """Return the faults that cause a lasting split brain, or a large loss, only with a remedy."""
     return [
-        regression.fault
+        regression.mode
         for regression in remedy.regressions
         if regression.is_serious and regression.harm in ("split brain", "lost writes")
     ]
@@ -401,10 +357,11 @@ def _evaluate(
     finding: Finding, change: ProposedChange, evaluator: FixEvaluator
 ) -> tuple[Remedy, FaultOutcome]:
     """Simulate a change against all faults; return it with the new outcome of the finding's."""
-    scenario, fault = Scenario(change.settings, finding.placement), finding.outcome.fault
+    scenario, fault = Scenario(change.settings, finding.placement), finding.outcome.mode
     changed = evaluator.build(scenario)
     assert changed is not None
-    others = {outcome.fault: outcome for outcome in finding.others}
+    modes = [outcome.mode for outcome in finding.others]
+    others = evaluator.replay(Scenario((), finding.placement), modes)
     outcomes = evaluator.replay(scenario, [fault, *others])
     remaining = (
         describe_fault(after, changed)

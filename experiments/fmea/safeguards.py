@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from sengu.experiments.fmea.changes import worsened_harm
 from sengu.experiments.fmea.clauses import describe_effect
 from sengu.experiments.fmea.evaluator import (
     FixEvaluator,
     Scenario,
     summarise_regressions,
-    worsened_harm,
 )
 from sengu.experiments.fmea.failure_modes import lasting_stops
 from sengu.experiments.fmea.survey import survey_with
@@ -52,13 +52,13 @@ def _describe_stop(evaluator: FixEvaluator, settings: tuple[str, ...]) -> str:
     faults = lasting_stops(design, design.processes_of(HAPROXY))
     before, after = (
         {
-            outcome.fault: outcome
+            outcome.mode: outcome
             for outcome in survey_with(evaluator.map_over, spec, faults, evaluator.seeds)
         }
         for spec in (design, changed)
     )
-    for fault in (mode.name for mode in faults):
-        if harm := worsened_harm(before[fault], after[fault]):
-            effect = describe_effect(after[fault], harm)
-            return f"when haproxy on {fault.partition('@')[2]} stops and stays down, {effect}"
+    for mode in faults:
+        if harm := worsened_harm(before[mode], after[mode]):
+            effect = describe_effect(after[mode], harm)
+            return f"when haproxy on {mode.fault.host} stops and stays down, {effect}"
     return ""

@@ -4,33 +4,31 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
-from statistics import fmean
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.fmea.attribution import MIN_EFFECT, option_key
 from sengu.experiments.fmea.candidates import (
-    affects,
     are_disjoint,
     candidate_fixes,
     changes_topology,
+    may_mitigate,
     proposed_changes,
     select_involved,
 )
-from sengu.experiments.fmea.changes import MANY_WRITES
-from sengu.experiments.fmea.clauses import build_clause
+from sengu.experiments.fmea.changes import is_reduced, worsened_harm
 from sengu.experiments.fmea.evaluator import (
     FixEvaluator,
     Regression,
     Scenario,
-    loses_far_more,
-    worsened_harm,
 )
-from sengu.experiments.fmea.findings import FEW_WRITES, Finding
+from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.wording import PERSON, fault_row
+from sengu.experiments.study.analysis.materiality import MANY_WRITES
 from sengu.models.base.changes import combine
 
 if TYPE_CHECKING:
+    from sengu.experiments.fmea.failure_modes import FailureMode
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.models.assembly.design.design import DesignSpec
@@ -42,12 +40,6 @@ MAX_SCREENED: Final = 24
 MAX_UNCOVERING: Final = 2
 MAX_SECOND_CHANGES: Final = 10
 """Heuristic: the changes that begin a pair, and those that are tried with each of them."""
-
-ENOUGH: Final = 0.5
-"""Heuristic: a change helps if at most this share of the harm remains."""
-
-ENOUGH_FOR_DELAY: Final = 0.7
-"""Heuristic: the same for an outage that ends by itself, which is a sum of several waits."""
 
 TARGETED_HARMS: Final[dict[HarmKind, tuple[Harm, ...]]] = {
     "outage": ("down_s",),
@@ -61,8 +53,8 @@ def replay_worst(
     finding: Finding, evaluator: FixEvaluator, settings: tuple[str, ...]
 ) -> FaultOutcome | None:
     """Replay a finding's worst trial with some overrides; None if they are invalid."""
-    fault, seeds = finding.outcome.fault, range(finding.seed, finding.seed + 1)
-    return evaluator.replay(Scenario(settings, finding.placement), [fault], seeds).get(fault)
+    seeds = range(finding.seed, finding.seed + 1)
+    return evaluator.replay_one(Scenario(settings, finding.placement), finding.outcome.mode, seeds)
 
 
 def _helps_worst(finding: Finding, evaluator: FixEvaluator, change: ProposedChange) -> bool:
@@ -87,13 +79,12 @@ def list_candidates(finding: Finding, design: DesignSpec) -> list[ProposedChange
 
     The likeliest are those of a setting that its cause names.
     """
-    targets = finding.outcome.fault.partition(" ")[2]
     changes = candidate_fixes(design, TARGETED_HARMS[finding.harm])
     changes.sort(key=lambda change: not addresses_cause(finding, change.settings[:1]))
     return [
         change
         for change in select_involved(design, changes, finding.stores)
-        if not change.struck or affects(targets, change.struck)
+        if may_mitigate(change, finding.fault)
     ][:MAX_SCREENED]
 
 
@@ -102,10 +93,10 @@ def list_regressions(
 ) -> tuple[Regression, ...]:
     """Return the other faults that a change against a finding makes worse, the worst first."""
     regressions = {
-        regression.fault: regression
+        regression.mode: regression
         for placement in dict.fromkeys((INITIAL, finding.placement))
         for regression in evaluator.regressions(change, placement)
-        if (regression.fault, placement) != (finding.outcome.fault, finding.placement)
+        if (regression.mode, placement) != (finding.outcome.mode, finding.placement)
     }
     return tuple(sorted(regressions.values(), key=lambda regression: regression.priority))
 
@@ -115,14 +106,13 @@ def list_moves(
 ) -> tuple[Regression, ...]:
     """Return the faults of a finding's kind to which a change only moves its harm."""
     scenario, before = Scenario(change.settings, finding.placement), finding.outcome
-    changed, own = evaluator.build(scenario), evaluator.replay(scenario, [before.fault]).values()
-    if changed is None or not any(is_reduced(before, after, finding.harm) for after in own):
+    own = evaluator.replay_one(scenario, before.mode)
+    if own is None or not is_reduced(before, own, finding.harm):
         return ()
-    kind = build_clause(before.fault, evaluator.design.spec).template
     costs = {
-        cost.fault: cost
+        cost.mode: cost
         for cost in list_regressions(finding, evaluator, change)
-        if build_clause(cost.fault, changed).template == kind
+        if cost.mode.fault[:2] == finding.fault[:2]
     }
     # A regression names only its worst harm, which may come on top of the finding's.
     others = [name for name, cost in costs.items() if cost.harm != finding.harm]
@@ -139,7 +129,7 @@ def select_helpful(
     finding: Finding, evaluator: FixEvaluator, changes: Iterable[ProposedChange]
 ) -> Iterator[ProposedChange]:
     """Yield changes that reduce a finding's harm over all its trials without losing redundancy."""
-    fault, before = finding.outcome.fault, finding.outcome
+    before = finding.outcome
     helps_worst = partial(_helps_worst, finding, evaluator)
 
     def may_help(change: ProposedChange) -> bool:
@@ -150,8 +140,8 @@ def select_helpful(
     for change in filter(may_help, changes):
         complete = _restore_service(finding, evaluator, change)
         if safe := evaluator.preserve_redundancy(complete, may_help):
-            after = evaluator.replay(Scenario(safe.settings, finding.placement), [fault])[fault]
-            if is_reduced(before, after, finding.harm):
+            after = evaluator.replay_one(Scenario(safe.settings, finding.placement), before.mode)
+            if after and is_reduced(before, after, finding.harm):
                 yield safe
 
 
@@ -198,7 +188,7 @@ def propose_pairs(
             yield from (combine(each, change) for each in preferred if are_disjoint(each, change))
         elif after := replay_worst(finding, evaluator, change.settings):
             if worsened_harm(finding.outcome, after) == "split brain":
-                yield from propose_companions(change, after.fault, "split brain", evaluator)
+                yield from propose_companions(change, after.mode, "split brain", evaluator)
             changed = evaluator.build(Scenario(change.settings))
             if changed and (
                 _changes_cause(finding, evaluator, change)
@@ -233,14 +223,16 @@ def _shortens_outage(before: FaultOutcome, after: FaultOutcome) -> bool:
 
 
 def propose_companions(
-    change: ProposedChange, fault: str, harm: HarmKind, evaluator: FixEvaluator
+    change: ProposedChange, fault: FailureMode, harm: HarmKind, evaluator: FixEvaluator
 ) -> Iterator[ProposedChange]:
     """Yield a change together with each other that prevents the harm that it adds to a fault.
 
     Fencing is tried first, whatever the harm: an old master that returns also misleads proxies.
     """
     scenario, seeds = Scenario(change.settings), evaluator.seeds[:1]
-    if (changed := evaluator.build(scenario)) is None or fault not in evaluator.faults(scenario):
+    if (changed := evaluator.build(scenario)) is None or not evaluator.replay_one(
+        scenario, fault, seeds
+    ):
         return
     seconds = candidate_fixes(changed, TARGETED_HARMS["split brain"])[:MAX_SCREENED]
     if harm == "outage":
@@ -256,28 +248,3 @@ def propose_companions(
                     yield both
             elif row.two_masters.is_brief and row.writes_lost < MANY_WRITES:
                 yield both
-
-
-def is_reduced(before: FaultOutcome, after: FaultOutcome, harm: HarmKind) -> bool:
-    """Return whether a harm is much smaller on average, and never greater, without loss of data."""
-    old, new = fault_row(before), fault_row(after)
-    if loses_far_more(before, after) or worsened_harm(before, after) == "split brain":
-        return False
-    if harm == "outage" and new.worst.ends < old.worst.ends == PERSON:
-        return True
-    if harm == "split brain":
-        if set() < {*new.two_masters_of} < {*old.two_masters_of}:
-            return True  # Each data store needs its own change.
-        if old.writes_lost > FEW_WRITES and new.writes_lost > ENOUGH * old.writes_lost:
-            return False
-    earlier, now = map(partial(_harm_per_trial, harm), (before, after))
-    share = ENOUGH_FOR_DELAY if harm == "outage" and old.worst.is_brief else ENOUGH
-    return fmean(now) <= share * fmean(earlier) and max(now) <= max(earlier)
-
-
-def _harm_per_trial(harm: HarmKind, outcome: FaultOutcome) -> list[float]:
-    """Return a harm in each trial; an outage is weighted by the share of users affected."""
-    return [
-        trial.amount_of(harm) * (trial.unserved.share if harm == "outage" else 1.0)
-        for trial in outcome.trials
-    ]

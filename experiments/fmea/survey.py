@@ -16,7 +16,7 @@ from sengu.experiments.fmea.consequences import (
     Return,
     UnservedUsers,
 )
-from sengu.experiments.fmea.failure_modes import THEN, FailureMode
+from sengu.experiments.fmea.failure_modes import FailureMode
 from sengu.experiments.fmea.symmetry import FaultScopes, equivalence_key
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.trials.causes import HarmKind
@@ -62,25 +62,33 @@ class FaultOutcome:
     """A fault, and its consequences in each trial.
 
     Attributes:
-        fault: its name, such as ``down a01``.
-        orders: its arguments for ``sengu inject --fault``.
+        mode: the fault, and its commands.
         until: the end of its trials, from the start of the script.
         first_seed: the seed of the first trial; the others are consecutive.
         trials: the consequences of each trial.
         several_stores: the design has several data stores, so harm is reported by store.
     """
 
-    fault: str
-    orders: tuple[str, ...]
+    mode: FailureMode
     until: str
     first_seed: int
     trials: tuple[Consequences, ...]
     several_stores: bool = False
 
     @property
+    def fault(self) -> str:
+        """The name of the fault, such as ``down a01``."""
+        return self.mode.name
+
+    @property
+    def orders(self) -> tuple[str, ...]:
+        """Its arguments for ``sengu inject --fault``."""
+        return self.mode.orders
+
+    @property
     def parts(self) -> list[str]:
         """The names of its single faults."""
-        return self.fault.split(THEN)
+        return [fault.name for fault in self.mode.faults]
 
     @property
     def with_ideal_balancer(self) -> FaultOutcome:
@@ -191,6 +199,10 @@ class FaultOutcome:
         worst = max(self.trials, key=lambda trial: trial.severity)
         return self.first_seed + self.trials.index(worst)
 
+    def amount_of(self, harm: HarmKind) -> float:
+        """Return the greatest amount of a harm in any trial: seconds, or writes."""
+        return max(trial.amount_of(harm) for trial in self.trials)
+
     def seed_of(self, harm: HarmKind) -> int:
         """Return the seed of the trial in which a harm is greatest."""
         return max(self.seeds, key=lambda seed: self.trials[seed - self.first_seed].amount_of(harm))
@@ -262,7 +274,7 @@ def survey_with(
     on_outcome: Callable[[FaultOutcome], object] = lambda outcome: None,
 ) -> list[FaultOutcome]:
     """Run `survey_faults` on existing workers. Symmetric faults are simulated once."""
-    results: dict[str, dict[int, Consequences]] = {fault.name: {} for fault in faults}
+    results: dict[FailureMode, dict[int, Consequences]] = {fault: {} for fault in faults}
     symmetry, classes = (
         HostSymmetry(design, shards=True),
         defaultdict[object, list[FailureMode]](list),
@@ -273,15 +285,15 @@ def survey_with(
     several = len(design.stores) > 1
     for simulated, by_seed in _run_in_scopes(map_over, design, firsts, seeds):
         for fault in classes[equivalence_key(symmetry, simulated)]:
-            results[fault.name] |= {
+            results[fault] |= {
                 seed: _translate(fault, simulated, trial, symmetry)
                 for seed, trial in by_seed.items()
             }
             on_progress(len(by_seed))
-            if len(results[fault.name]) == len(seeds):
-                on_outcome(_build_outcome(fault, results[fault.name], several=several))
+            if len(results[fault]) == len(seeds):
+                on_outcome(_build_outcome(fault, results[fault], several=several))
     return sort_worst_first(
-        _build_outcome(fault, results[fault.name], several=several) for fault in faults
+        _build_outcome(fault, results[fault], several=several) for fault in faults
     )
 
 
@@ -297,7 +309,7 @@ def _build_outcome(
 ) -> FaultOutcome:
     trials = tuple(by_seed[seed] for seed in sorted(by_seed))
     until = format_duration(_until_ns(fault) + max(trial.extension_ns for trial in trials))
-    return FaultOutcome(fault.name, fault.orders, until, min(by_seed), trials, several)
+    return FaultOutcome(fault, until, min(by_seed), trials, several)
 
 
 def _translate(
@@ -306,7 +318,7 @@ def _translate(
     """Derive the consequences of a fault from the same fault on an interchangeable host."""
     if fault.script == simulated.script:
         return trial
-    own, other = (mode.script[0].target.rpartition("@")[2] for mode in (fault, simulated))
+    own, other = fault.fault.host, simulated.fault.host
     names = symmetry.name_mapping(other, own)
     hosts = sorted(names.get(host, host) for host in trial.unserved.hosts)
 

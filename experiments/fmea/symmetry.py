@@ -18,7 +18,7 @@ from sengu.sim.engine import Kernel
 def equivalence_key(symmetry: HostSymmetry, fault: FailureMode) -> object:
     """Return a key that is equal for faults with equivalent consequences."""
     if len(fault.script) > 1:
-        return fault.name  # a pair may hit two equivalent hosts, or one twice
+        return fault  # a pair may hit two equivalent hosts, or one twice
     (command,) = fault.script
     return replace(command, target=symmetry.representative(command.target))
 

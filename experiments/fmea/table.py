@@ -3,23 +3,26 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.display import WIDTH, Verbatim, width
 from sengu.experiments.api.progress import is_command_line
 from sengu.experiments.fmea.changes import Change
-from sengu.experiments.fmea.findings import SHOWN, Finding, harms_of
+from sengu.experiments.fmea.findings import SHOWN, Finding, describe_shares, harms_of
 from sengu.experiments.fmea.survey import FaultOutcome, sort_worst_first
 from sengu.experiments.fmea.wording import FaultRow, fault_row
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.wrapping import fill
-from sengu.experiments.spec.phrases import lowercase_first, pluralise
+from sengu.experiments.spec.phrases import pluralise
 from sengu.models.base.instructions import Step, format_steps
 from sengu.models.script.code import available_files, format_script_args
 
 if TYPE_CHECKING:
     from rich.table import Table
+
+    from sengu.experiments.fmea.analysis import Analysis
+    from sengu.experiments.simulation.trials.causes import HarmKind
 
 HEADS: Final = ("down (RTO)", "2 masters", "writes lost (RPO)", "service returns")
 
@@ -40,16 +43,19 @@ ABSENT: Final = " (not there)"
 
 
 def format_finding(number: int, finding: Finding) -> list[str]:
-    """Format the title, the fault rate and the cause of a finding for a terminal."""
-    notes = [
-        finding.frequency and f"this fault: {finding.frequency}",
-        "an assumed host" * finding.assumed,
-    ]
-    brackets = f" ({'; '.join(filter(None, notes))})" * any(notes)
-    title = f"{number}. {finding.title.removesuffix('.')}{brackets}"
+    """Format the title, the annual share and the cause of a finding for a terminal."""
+    notes = [finding.annual.text, finding.frequency] if finding.annual else []
+    if finding.assumed:
+        notes.append("an assumed host")
+    title = f"{number}. {finding.title.removesuffix('.')}"
+    if notes:
+        title += f" ({'; '.join(notes)})"
+    cause = finding.cause
     if finding.inherent:
+        cause += " Sound designs share this limit."
+    if finding.inherent and not finding.annual:
         return [_wrap_item(f"{title}: {finding.inherent}.")]
-    return [_wrap_item(f"{title}."), _wrap_item(f"   Cause: {finding.cause}")]
+    return [_wrap_item(f"{title}."), _wrap_item(f"   Cause: {cause}")]
 
 
 def format_fix(
@@ -60,7 +66,7 @@ def format_fix(
     ``with_steps`` adds the lines for the real programs, which only ``--all`` prints.
     """
     remedy, label = finding.remedy, "Optional" if finding.inherent else "Fix"
-    if finding.inherent and not remedy:
+    if not remedy and (finding.inherent or not finding.reason):
         return []
     steps, rejected, advice = remedy.steps if remedy else (), finding.rejected, finding.advice
     for number, other in enumerate(earlier, 1):
@@ -85,14 +91,25 @@ def indent_steps(steps: Iterable[Step], indent: int = 5) -> list[str]:
     return [Verbatim("\n".join(" " * indent + line for line in lines))] * bool(lines)
 
 
-def format_other_findings(findings: Sequence[Finding]) -> Iterator[str]:
-    """Yield a line that counts the findings that are not shown, and names their split brains."""
-    if others := findings[SHOWN:]:
-        splits = [
-            lowercase_first(finding.when) for finding in others if finding.harm == "split brain"
-        ]
-        text = f"{pluralise(len(others), 'more finding')} (--all)"
-        yield _wrap_item(f"{text}; split brain also {'; '.join(splits)}." if splits else f"{text}.")
+def format_other_findings(analysis: Analysis, shown: int = SHOWN) -> Iterator[str]:
+    """Yield a line on the rest: the findings that are not shown, and what no finding explains."""
+    sentences = []
+    if others := analysis.findings[shown:]:
+        parts = [finding.annual for finding in others if finding.annual]
+        shares = {harm: sum(part.share_of(harm) for part in parts) for harm in analysis.remainder}
+        sentences.append(f"{pluralise(len(others), 'more finding')} (--all)")
+        if text := _describe_notable(shares):
+            sentences[0] += f", with {text}"
+    if text := _describe_notable(analysis.remainder):
+        sentences.append(f"Overlapping faults and small causes: {text}")
+    if sentences:
+        yield _wrap_item(f"{'. '.join(sentences)}.")
+
+
+def _describe_notable(shares: Mapping[HarmKind, float]) -> str:
+    """Describe the shares of the downtime and the split brain that do not round to nothing."""
+    times = (item for item in shares.items() if item[0] != "lost writes")
+    return describe_shares({harm: share for harm, share in times if round(100 * share)})
 
 
 def _count_columns() -> int:
@@ -188,13 +205,13 @@ def partial_table(outcomes: Iterable[FaultOutcome]) -> Table | str:
 
 def group_name(group: Sequence[FaultOutcome]) -> str:
     """Return the joint name of faults of one kind: ``kill a1@a01, a2@a02``."""
-    kind = _kind(group[0])
-    return f"{kind} {', '.join(outcome.fault.removeprefix(f'{kind} ') for outcome in group)}"
+    targets = ", ".join(outcome.mode.faults[-1].target for outcome in group)
+    return f"{_kind(group[0])} {targets}"
 
 
 def _kind(outcome: FaultOutcome) -> str:
     """Return a fault's name without its last target: ``kill``, ``down a01, then kill``."""
-    return outcome.fault.rpartition(" ")[0]
+    return outcome.fault.removesuffix(f" {outcome.mode.faults[-1].target}")
 
 
 def change_table(changes: Iterable[Change], title: str) -> Table:

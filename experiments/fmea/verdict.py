@@ -6,47 +6,25 @@ from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.fmea.changes import FEW_WRITES
 from sengu.experiments.fmea.failure_modes import STOP_ALL
-from sengu.experiments.fmea.findings import (
-    FEW_WRITES,
-    build_finding,
-    omit_rare,
-    select_flaws,
-    worst_finding,
-)
+from sengu.experiments.fmea.findings import describe_harm
 from sengu.experiments.fmea.placements import INITIAL
+from sengu.experiments.fmea.violations import list_violations
+from sengu.experiments.fmea.weaknesses import measure_severity
 from sengu.experiments.fmea.wording import NO_HARM, FaultRow, fault_row
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.spec.phrases import join_words, lowercase_first
-from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.findings import find, finding_sort_key
+from sengu.models.base.files.findings import finding_sort_key
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.findings import Finding
     from sengu.experiments.fmea.survey import FaultOutcome
+    from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.design.design import DesignSpec
 
 MAX_NAMED: Final = 4
 """Heuristic: more hosts than this are counted, not named."""
-
-_SOUND: Final = "The design is sound"
-
-
-class DesignVerdict(NamedTuple):
-    """The losses that a design survives, and its worst single fault."""
-
-    survives: str
-    worst: str
-
-    @property
-    def is_sound(self) -> bool:
-        """Whether the verdict calls the design sound."""
-        return self.survives.startswith(_SOUND)
-
-    @property
-    def text(self) -> str:
-        """The whole verdict."""
-        return f"{self.survives} {self.worst}"
 
 
 class FatalLosses(NamedTuple):
@@ -60,36 +38,80 @@ class FatalLosses(NamedTuple):
     always: dict[str, str]
 
 
+class DesignVerdict(NamedTuple):
+    """The losses that a design survives, and its worst single fault.
+
+    Attributes:
+        survives, worst: those two statements, as sentences.
+        fatal: the losses that it does not survive.
+        is_sound: it has no flaw; see `design_verdict`.
+        worst_flaw: the finding that ``worst`` names first, if it names one.
+    """
+
+    survives: str
+    worst: str
+    fatal: FatalLosses
+    is_sound: bool = False
+    worst_flaw: Finding | None = None
+
+    @property
+    def text(self) -> str:
+        """The whole verdict."""
+        return f"{self.survives} {self.worst}"
+
+
 def design_verdict(
-    design: DesignSpec, outcomes: Iterable[FaultOutcome], findings: Sequence[Finding]
+    design: DesignSpec,
+    outcomes: Iterable[FaultOutcome],
+    weaknesses: Sequence[Finding],
+    rated: Sequence[Finding] = (),
+    files: Deployment | None = None,
 ) -> DesignVerdict:
-    """Judge a design by its table of single faults and all its ranked findings.
+    """Judge a design by its table of single faults, and the weaknesses in it.
 
     A design *survives* a fault if service returns by itself, with one master, before the repair.
-    It is *sound* if it survives the loss of any host or site, all its findings are inherent, and
-    `sengu check` has no error or warning for it.
+    It is *sound* if it survives the loss of any host or site, all its findings are inherent,
+    neither it nor its ``files`` break a rule of `sengu check`, and sengu invented no part of it.
+    The ``rated`` findings of the annual estimate matter only if the table shows no flaw.
     """
-    outcomes = [*outcomes]
     rows = _select_losses(outcomes)
-    survives = _describe_survival(design, rows, find_fatal_losses(design, outcomes, findings))
+    fatal = _find_fatal_losses(design, rows, weaknesses)
+    survives = _describe_survival(design, rows, fatal)
+    verdict = DesignVerdict(f"The design {survives}", "", fatal)
     is_fragile = any(row.is_lasting for lost, row in rows.items() if (lost,) != design.sites)
-    if is_fragile or not all(finding.inherent for finding in findings):
-        return DesignVerdict(f"The design {survives}", _describe_worst(design, findings))
-    if violation := _describe_violation(design):
-        return DesignVerdict(f"The design {survives}", violation)
-    rest = "The limits that remain are usual." if findings else _describe_worst(design, ())
-    return DesignVerdict(f"{_SOUND}: it {survives}", rest)
+    flaws = [finding for finding in weaknesses if finding.is_flaw]
+    if not (flaws or is_fragile):
+        flaws = [finding for finding in rated if finding.is_flaw and finding.reason]
+    if flaws:
+        worst = _find_worst_fault(design, flaws)
+        return verdict._replace(worst=_describe_worst(worst, flaws, weaknesses), worst_flaw=worst)
+    if doubt := _describe_violation(design, files) or _describe_doubt(design):
+        return verdict._replace(worst=doubt)
+    rest = "No single fault is worse than a normal failover."
+    if weaknesses:
+        rest = "The limits that remain are usual."
+    if any(finding.is_flaw for finding in rated):
+        return verdict._replace(worst="But it has a long outage or split brain of unknown cause.")
+    if is_fragile:
+        return verdict._replace(worst=rest)
+    return DesignVerdict(f"The design is sound: it {survives}", rest, fatal, is_sound=True)
 
 
-def _describe_violation(design: DesignSpec) -> str:
+def _describe_doubt(design: DesignSpec) -> str:
+    """Say why a design that was drafted from files may not be the one that they describe."""
+    if (provenance := design.provenance) is None:
+        return ""
+    if provenance.uncertain:
+        return f"This is inconclusive, since sengu guessed {join_words(provenance.uncertain)}."
+    if hosts := sorted(design.assumed_hosts):
+        named = join_words(hosts) if len(hosts) <= MAX_NAMED else f"{len(hosts)} hosts"
+        return f"This rests on hosts that are in none of the files: {named}."
+    return ""
+
+
+def _describe_violation(design: DesignSpec, files: Deployment | None) -> str:
     """Describe the most serious rule that a design breaks, which may take two faults to show."""
-    from sengu.models.assembly.configs.from_design import design_to_deployments
-    from sengu.models.assembly.configs.rules.registry import RULES
-
-    rules = [rule for rule in RULES if rule.level != "notice"]
-    deployments = design_to_deployments(design, lambda path: Mark("", 0, 0))
-    found = (finding for deployment in deployments for finding in find(rules, deployment))
-    if (first := min(found, key=finding_sort_key, default=None)) is None:
+    if (first := min(list_violations(design, files), key=finding_sort_key, default=None)) is None:
         return ""
     return (
         f"But it breaks the rule “{first.rule.title}” ({first.breach.values}). "
@@ -99,20 +121,20 @@ def _describe_violation(design: DesignSpec) -> str:
 
 def _select_losses(outcomes: Iterable[FaultOutcome]) -> dict[str, FaultRow]:
     """Return the consequences of losing each host and site."""
-    losses = (outcome for outcome in outcomes if outcome.fault.startswith("down "))
-    return {outcome.fault.removeprefix("down "): fault_row(outcome) for outcome in losses}
+    losses = (outcome for outcome in outcomes if outcome.mode.fault.is_loss)
+    return {outcome.mode.fault.target: fault_row(outcome) for outcome in losses}
 
 
-def find_fatal_losses(
-    design: DesignSpec, outcomes: Iterable[FaultOutcome], findings: Sequence[Finding]
+def _find_fatal_losses(
+    design: DesignSpec, rows: Mapping[str, FaultRow], findings: Sequence[Finding]
 ) -> FatalLosses:
     """Return the hosts and sites whose loss causes a lasting outage or split brain."""
-    rows = _select_losses(outcomes)
     after_failover = {
-        outcome.fault.removeprefix("down ")
+        target
         for finding in findings
-        if finding.placement != INITIAL and finding.is_lasting
-        for outcome in (finding.outcome, *finding.others)
+        if finding.placement != INITIAL
+        for target, row in _select_losses(finding.outcomes).items()
+        if row.is_lasting
     }
     # The table omits a site with one host, since its loss is that of the host.
     sizes = Counter(host.site for host in design.hosts.values())
@@ -167,48 +189,52 @@ def _describe_recovery(rows: Sequence[FaultRow]) -> str:
     longest = max((row.worst for row in rows), default=NO_HARM.worst)
     lost = max((row.writes_lost for row in rows), default=0)
     text = f"within {longest.text}" if longest.ends else "without downtime"
-    return text + f", losing up to {short_number(lost)} writes" * (lost > FEW_WRITES)
+    return f"{text}, losing up to {short_number(lost)} writes" if lost > FEW_WRITES else text
 
 
-def _find_worst_fault(design: DesignSpec, findings: Sequence[Finding], *, rare: bool) -> Finding:
-    """Return the worst finding, or a fault of the same kind that loses far more writes.
-
-    Rare faults count only with ``rare``, or if they lead the findings.
-    """
-    worst = worst_finding(findings if rare else select_flaws(findings))
+def _find_worst_fault(design: DesignSpec, flaws: Sequence[Finding]) -> Finding:
+    """Return the worst flaw, or a fault of the same kind that loses far more writes."""
+    worst = max(flaws, key=measure_severity)
     if worst.harm == "outage" or worst.loses_all_data:
         return worst
     rivals = (
         outcome
-        for finding in findings
+        for finding in flaws
         if (finding.harm, finding.is_lasting) == (worst.harm, worst.is_lasting)
         and finding.placement == INITIAL
         and not finding.assumed
-        for outcome in (finding.outcome, *finding.others)
-        if not outcome.fault.startswith(STOP_ALL)
-        and (rare or outcome.fault not in finding.rare_faults)
+        for outcome in finding.outcomes
+        if outcome.mode.fault.kind != STOP_ALL
     )
     rival = max(rivals, key=lambda outcome: outcome.writes_lost, default=worst.outcome)
     if rival.writes_lost <= 2 * worst.outcome.writes_lost + FEW_WRITES:
         return worst
-    return build_finding(rival, design, worst.harm) or worst
+    return describe_harm(rival, worst.harm, design)
 
 
-def _describe_worst(design: DesignSpec, findings: Sequence[Finding]) -> str:
-    if not findings:
-        return "No single fault is worse than a normal failover."
-    worst, overall = (_find_worst_fault(design, findings, rare=rare) for rare in (False, True))
-    lead = "The worst case" if worst.title == overall.title else "Rare faults aside, the worst case"
-    if worst_finding(omit_rare(findings)) not in select_flaws(findings):
-        lead = "Its worst flaw"
-    row = fault_row(worst.outcome)
-    if worst.loses_all_data:
+def _describe_worst(worst: Finding, flaws: Sequence[Finding], weaknesses: Sequence[Finding]) -> str:
+    """Name the worst flaw and, however rare they are, a loss of all data and a split brain."""
+    is_worst = all(
+        measure_severity(each) <= measure_severity(worst) for each in weaknesses if each.inherent
+    )
+    text = f"{'The worst case' if is_worst else 'Its worst flaw'} is {_describe_case(worst)}."
+    others = [finding for finding in flaws if finding.loses_all_data > worst.loses_all_data][:1]
+    if worst.harm != "split brain":
+        others += [finding for finding in flaws if finding.harm == "split brain"][:1]
+    if others:
+        text += f" There is also {join_words([*map(_describe_case, others)])}."
+    return text
+
+
+def _describe_case(finding: Finding) -> str:
+    row = fault_row(finding.outcome)
+    if finding.loses_all_data:
         harm = "the loss of all data"
-    elif worst.harm == "lost writes":
+    elif finding.harm == "lost writes":
         harm = f"the loss of {short_number(row.writes_lost)} acknowledged writes"
     else:
-        duration = row.worst if worst.harm == "outage" else row.two_masters
-        noun = "partial outage" if worst.harm == "outage" and row.share else worst.harm
-        article = "an" if noun == "outage" else "a"
-        harm = f"a lasting {noun}" if worst.is_lasting else f"{article} {noun} of {duration.text}"
-    return f"{lead} is {harm} {lowercase_first(worst.when)}."
+        noun = "partial outage" if finding.harm == "outage" and row.share else finding.harm
+        harm = f"{'an' if noun == 'outage' else 'a'} {noun} of {row.duration_of(finding.harm).text}"
+        if finding.is_lasting:
+            harm = f"a lasting {noun}"
+    return f"{harm} {lowercase_first(finding.when)}"

@@ -19,6 +19,7 @@ from sengu.experiments.fmea.consequences import (
 )
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.spec.phrases import pluralise
 
 NO_TIME, SOME_TIME, REPAIR, PERSON = range(4)
@@ -104,6 +105,10 @@ class FaultRow(NamedTuple):
         if worst.ends == SOME_TIME:
             return f"{usual.text}, up to {worst.text}".removeprefix(", ")
         return f"{worst.text} (usually {usual.text or 'not'})"
+
+    def duration_of(self, harm: HarmKind) -> OutageDuration:
+        """Return the longest outage, or for the other harms the longest split brain."""
+        return self.worst if harm == "outage" else self.two_masters
 
     @property
     def longest_harm(self) -> OutageDuration:

@@ -5,19 +5,39 @@ from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
 from sengu.experiments.annual.harm import coefficients_of
 from sengu.experiments.annual.model import random_signs
 from sengu.experiments.annual.sources import IncidentSource
-from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.survey import survey_faults
+from sengu.experiments.fmea.analysis import rank_findings
+from sengu.experiments.fmea.failure_modes import REPAIRED_NS, FailureMode, possible_faults
+from sengu.experiments.fmea.fault import Fault
+from sengu.experiments.fmea.survey import FaultOutcome, survey_faults
+from sengu.experiments.fmea.weaknesses import list_weaknesses
 
 _CRASH = {"fault": "down", "on": "hosts", "every": "5y", "lasts": "5min", "source": "assumed"}
 HOST_CRASHES = sengu.profile({"title": "Host crashes", "faults": {"crash": _CRASH}}).spec
 """A profile whose annual estimate is quick."""
 
 
-def survey(design, *faults, trials=1):
-    """Return the outcome of each named fault."""
+def modes_of(design, *faults):
+    """Return the table's rows of some named faults."""
     modes = [mode for mode in possible_faults(design.spec, REPAIRED_NS) if mode.name in faults]
     assert len(modes) == len(faults)
-    return survey_faults(design.spec, modes, trials=trials, seed=0, workers=1)
+    return modes
+
+
+def survey(design, *faults, trials=1):
+    """Return the outcome of each named fault."""
+    return survey_faults(design.spec, modes_of(design, *faults), trials=trials, seed=0, workers=1)
+
+
+def make_outcome(name, *trials):
+    """Return given trials as the outcome of a fault of a host or a process."""
+    kind, target = name.split()
+    fault = Fault(kind, "process" if "@" in target else "host", tuple(target.split("@")))
+    return FaultOutcome(FailureMode((fault,), (f"{name} at 60s",), (), False), "5min", 0, trials)
+
+
+def rank_weaknesses(design, profile, outcomes, moved=None):
+    """Return the findings of some outcomes, without an annual estimate."""
+    return rank_findings(list_weaknesses(design, profile, outcomes, moved))
 
 
 def year_with(**means: float) -> YearlyTotal:

@@ -19,6 +19,7 @@ from sengu.experiments.commands.board.table import (
     FaultTable,
     list_faults_in_order,
     make_finding_key,
+    serialise_finding,
 )
 from sengu.experiments.commands.board.view import describe_design
 from sengu.experiments.commands.board.year import (
@@ -31,10 +32,12 @@ from sengu.experiments.commands.review.differences import list_differences
 from sengu.experiments.commands.review.question import review
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
+from sengu.experiments.fmea.analysis import Analysis, analyse, find_weaknesses
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import SHOWN, build_finding
-from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
-from sengu.experiments.fmea.survey import survey_with
+from sengu.experiments.fmea.remedies import complete_findings
+from sengu.experiments.fmea.survey import FaultOutcome, survey_with
+from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.study.analysis.assumed_rates import KINDS
 from sengu.models.base.instructions import format_steps
@@ -134,14 +137,29 @@ def _handle_faults(board: BoardState, body: Body, send: Send) -> None:
     FaultTable(designs, send).simulate(map_over, simulator.seeds, profile)
 
 
-def _handle_remedy(board: BoardState, body: Body, send: Send) -> None:
-    """Evaluate fixes for one finding; send its verified cause and the best fix, if any."""
+def _analyse(board: BoardState, body: Body) -> tuple[FixEvaluator, list[FaultOutcome], Analysis]:
+    """Analyse the active design; its table and its annual estimate are usually in the cache."""
     design, map_over = board.design(body["text"]), board.simulator.make_mapper(body["sent"])
     spec, profile = design.spec, _build_profile(board, body, design)
-    outcomes = survey_with(map_over, spec, list_faults_in_order(spec), board.simulator.seeds)
+    faults, year = list_faults_in_order(spec, profile), None
+    outcomes = survey_with(map_over, spec, faults, board.simulator.seeds)
+    if not splits_without_faults(spec):
+        *_, year = board.simulator.estimate_year(spec, profile)
     evaluator = FixEvaluator(design, map_over, outcomes, profile=profile)
-    ranked = find_weaknesses(evaluator, outcomes)
-    unranked = filter(None, (build_finding(outcome, spec) for outcome in outcomes))
+    weaknesses = find_weaknesses(evaluator, outcomes)
+    return evaluator, outcomes, analyse(evaluator, outcomes, weaknesses, year)
+
+
+def _handle_findings(board: BoardState, body: Body, send: Send) -> None:
+    """Send the verdict and the first findings, as `sengu FILE` prints them."""
+    *_, (verdict, findings, _) = _analyse(board, body)
+    send({"verdict": verdict.text, "findings": [*map(serialise_finding, findings[:SHOWN])]})
+
+
+def _handle_remedy(board: BoardState, body: Body, send: Send) -> None:
+    """Evaluate fixes for one finding; send its verified cause and the best fix, if any."""
+    evaluator, outcomes, (_, ranked, _) = _analyse(board, body)
+    unranked = filter(None, (build_finding(each, evaluator.design.spec) for each in outcomes))
     matching = (
         finding for finding in chain(ranked, unranked) if make_finding_key(finding) == body["key"]
     )
@@ -208,6 +226,7 @@ ROUTES: Final[Mapping[str, Route]] = {
         _handle_remember,
         _handle_view,
         _handle_faults,
+        _handle_findings,
         _handle_remedy,
         _handle_year,
         _handle_play,

@@ -11,25 +11,23 @@ from collections.abc import Callable, Iterator, Sequence
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any, Final
 
+from sengu.experiments.fmea.analysis import rank_findings
 from sengu.experiments.fmea.changes import Change
 from sengu.experiments.fmea.clauses import build_clause, hosts_of_masters
 from sengu.experiments.fmea.counterparts import match_faults
-from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.failure_modes import (
     REPAIRED_NS,
     FailureMode,
     possible_faults,
 )
+from sengu.experiments.fmea.fault import lose_host
 from sengu.experiments.fmea.findings import (
     SHOWN,
     Finding,
-    PlacedTable,
     build_finding,
-    rank_findings,
 )
-from sengu.experiments.fmea.remedies import survey_placements
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with
-from sengu.experiments.fmea.verdict import design_verdict
+from sengu.experiments.fmea.weaknesses import list_weaknesses
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import short_number
 
@@ -57,59 +55,56 @@ _VERDICTS: Final = {(-1,): "better", (1,): "worse", (-1, 1): "trade-off", (): ""
 """The verdict by the directions in which a fault's impacts changed: -1 is less harm, 1 is more."""
 
 
-def list_faults_in_order(design: DesignSpec) -> list[FailureMode]:
+def list_faults_in_order(design: DesignSpec, profile: ProfileSpec) -> list[FailureMode]:
     """Return all single faults in the order of simulation: masters, sites, links, the rest."""
-    masters = {f"down {host}" for host in hosts_of_masters(design)}
-    sites = {f"down {site}" for site in design.sites}
+    masters = {*map(lose_host, hosts_of_masters(design))}
 
-    def priority(fault: FailureMode) -> tuple[bool, ...]:
-        name = fault.name
-        return name not in masters, name not in sites, not name.startswith("cut "), "@" in name
+    def priority(mode: FailureMode) -> tuple[bool, ...]:
+        fault = mode.fault
+        return (
+            fault not in masters,
+            fault.sort != "site",
+            fault.kind != "cut",
+            fault.sort == "process",
+        )
 
-    return sorted(possible_faults(design, REPAIRED_NS), key=priority)
+    return sorted(possible_faults(design, REPAIRED_NS, profile), key=priority)
 
 
 class FaultTable:
     """The outcomes of single faults so far, for a design and optionally for its baseline."""
 
     def __init__(self, designs: Sequence[Design], send: Callable[[Json], object]) -> None:
-        self._subject, self._send = designs[0], send
+        self._send = send
         self._designs = [design.spec for design in designs]
         self._outcomes: list[dict[str, FaultOutcome]] = [{} for _ in designs]
         self._sent_s = 0.0
 
     def simulate(self, map_over: MapInOrder, seeds: range, profile: ProfileSpec) -> None:
         """Simulate the faults, and send the table as it grows."""
-        sides = range(len(self._designs))
-        for side in sides:
-            self._simulate_faults(side, map_over, range(1), ("down ", "cut "))
-        self._send_table(findings=[*map(_serialise_finding, self._rank(profile)[:SHOWN])])
-        for side in reversed(sides):  # The baseline's results are usually in the cache.
-            self._simulate_faults(side, map_over, seeds, ("",))
-        outcomes = [*self._outcomes[0].values()]
-        placements = survey_placements(
-            FixEvaluator(self._subject, map_over, outcomes, profile=profile)
-        )
-        findings = self._rank(profile, placements)
-        verdict = design_verdict(self._designs[0], outcomes, findings).text
-        self._send_table(
-            findings=[*map(_serialise_finding, findings[:SHOWN])], verdict=verdict, complete=True
-        )
+        faults = dict(enumerate(list_faults_in_order(design, profile) for design in self._designs))
+        for side, modes in faults.items():
+            first = [mode for mode in modes if mode.fault.kind in ("down", "cut")]
+            self._simulate_faults(side, map_over, range(1), first)
+        self._send_table(findings=self._rank(profile))
+        for side in reversed(faults):  # The baseline's results are usually in the cache.
+            self._simulate_faults(side, map_over, seeds, faults[side])
+        self._send_table(findings=self._rank(profile), complete=True)
 
     def _simulate_faults(
-        self, side: int, map_over: MapInOrder, seeds: range, kinds: tuple[str, ...]
+        self, side: int, map_over: MapInOrder, seeds: range, faults: Sequence[FailureMode]
     ) -> None:
         def add(outcome: FaultOutcome) -> None:
             self._outcomes[side][outcome.fault] = outcome
             if time.monotonic() - self._sent_s > _SEND_EVERY_S:
                 self._send_table()
 
-        design = self._designs[side]
-        faults = [fault for fault in list_faults_in_order(design) if fault.name.startswith(kinds)]
-        survey_with(map_over, design, faults, seeds, on_outcome=add)
+        survey_with(map_over, self._designs[side], faults, seeds, on_outcome=add)
 
-    def _rank(self, profile: ProfileSpec, placements: Sequence[PlacedTable] = ()) -> list[Finding]:
-        return rank_findings(self._designs[0], profile, self._outcomes[0].values(), placements)
+    def _rank(self, profile: ProfileSpec) -> list[Json]:
+        """Return the worst weaknesses, which the page shows until the annual estimate is ready."""
+        weaknesses = list_weaknesses(self._designs[0], profile, self._outcomes[0].values())
+        return [*map(serialise_finding, rank_findings(weaknesses)[:SHOWN])]
 
     def _send_table(self, *, complete: bool = False, **extra: object) -> None:
         rows = sorted(self._build_rows(complete=complete), key=itemgetter(0), reverse=True)
@@ -130,27 +125,26 @@ class FaultTable:
         """
         results = [outcomes.values() for outcomes in self._outcomes]
         seen = set()
-        for name, outcomes in match_faults([*zip(self._designs, results, strict=True)]):
+        for (fault,), outcomes in match_faults([*zip(self._designs, results, strict=True)]):
             current, before = (*outcomes, None)[:2]
             harms = tuple(outcome and tuple(_list_harms(outcome)) for outcome in outcomes)
             if not any(harms) or not (current or complete):
                 continue
-            design, target = self._designs[0 if current else -1], name.partition(" ")[2]
-            process, _, host = target.rpartition("@")
-            if process and (host, harms) in seen:
+            design, host = self._designs[0 if current else -1], fault.host or fault.target
+            if fault.sort == "process" and (host, harms) in seen:
                 continue  # The process fault has the same impact as the fault of its host.
-            seen.add((target, harms))
+            seen.add((fault.target, harms))
             finding = build_finding(current, design) if current else None
             is_compared = len(outcomes) > 1 and (complete or None not in outcomes)
             harm = max(outcome.severity for outcome in outcomes if outcome)
             row = {
-                "fault": name,
-                "label": build_clause(name, design).text,
+                "fault": fault.name,
+                "label": build_clause(fault, design).text,
                 "target": host,
                 "assumed": host in design.assumed_hosts,
                 "cells": [outcome and _serialise_cell(outcome) for outcome in outcomes],
                 "verdict": _judge_change(before, current) if is_compared else "",
-                "finding": finding and _serialise_finding(finding),
+                "finding": finding and serialise_finding(finding),
             }
             yield harm, row
 
@@ -179,12 +173,16 @@ def _serialise_cell(outcome: FaultOutcome) -> Json:
 
 def make_finding_key(finding: Finding) -> str:
     """Return the key by which the page identifies a finding."""
-    return "/".join((finding.outcome.fault, finding.harm, *finding.placement))
+    return "/".join((finding.when, finding.harm, finding.frequency))
 
 
-def _serialise_finding(finding: Finding) -> Json:
-    fields = ("when", "effect", "cause", "frequency")
-    return {"key": make_finding_key(finding)} | {name: getattr(finding, name) for name in fields}
+def serialise_finding(finding: Finding) -> Json:
+    """Return a finding for the page, without its fix."""
+    fields = {name: getattr(finding, name) for name in ("when", "effect", "cause", "frequency")}
+    return {
+        "key": make_finding_key(finding),
+        "share": finding.annual and finding.annual.text,
+    } | fields
 
 
 def _judge_change(before: FaultOutcome | None, current: FaultOutcome | None) -> str:

@@ -9,7 +9,6 @@ from collections import defaultdict
 from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.api.annual_table import (
     HEADLINE,
     format_rate_range,
@@ -17,16 +16,17 @@ from sengu.experiments.api.annual_table import (
 )
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.results.formatting import (
-    Formatter,
     format_seconds,
     short_number,
 )
+from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.study.analysis.assumed_rates import (
     TARGET_LABELS,
     format_frequency,
     mtbf_path,
 )
-from sengu.experiments.study.analysis.recommendation import recommend_by_year
+from sengu.experiments.study.analysis.model_figures import ModelFigures
+from sengu.experiments.study.analysis.recommendation import describe_difference, recommend
 from sengu.sim.clock import parse_duration, to_seconds
 
 if TYPE_CHECKING:
@@ -38,13 +38,6 @@ if TYPE_CHECKING:
 _MAIN_RATES: Final = 4
 _MTBFS: Final = ("1d", "7d", "30d", "90d", "1y", "3y", "10y", "30y", "100y")
 """Heuristic: the number of editable rates on the page, and the MTBF values offered for each."""
-
-_DIFFERENCES: Final[dict[str, tuple[Formatter, str, str]]] = {
-    "down_s": (format_seconds, "less downtime", "more downtime"),
-    "split_brain_s": (format_seconds, "less split brain", "more split brain"),
-    "long_split_brains": (short_number, "fewer long split brains", "more long split brains"),
-    "writes_lost": (short_number, "fewer lost writes", "more lost writes"),
-}
 
 
 def build_yearly_rows(
@@ -78,12 +71,15 @@ def build_yearly_rows(
 
 def describe_yearly_change(current: YearlyTotal, before: YearlyTotal) -> str:
     """Return the recommendation of `sengu compare`, with each annual difference that matters."""
-    advice = recommend_by_year({"Better": current, "Worse": before})
+    years = {("Better", ""): current, ("Worse", ""): before}
+    figures = ModelFigures(years, LONG_SPLIT_BRAIN_S)
+    advice = recommend(figures, [*years])
     differences = []
-    for metric in (metric for metrics in advice.decisive.values() for metric in metrics):
-        formatter, less, more = _DIFFERENCES[harm := HARM_OF[metric]]
-        saved = before.mean_of(harm) - current.mean_of(harm)
-        differences.append(f"{formatter(abs(saved))} {less if saved > 0 else more}")
+    for (winner, _), metrics in advice.decisive.items():
+        for metric in metrics:
+            old, new = (figures.estimate((name, ""), metric) for name in ("Worse", "Better"))
+            amount = abs(float(old or 0.0) - float(new or 0.0))
+            differences.append(describe_difference(metric, amount, is_less=winner == "Better"))
     if not differences:
         return "No meaningful annual difference."
     differences += (
@@ -92,7 +88,7 @@ def describe_yearly_change(current: YearlyTotal, before: YearlyTotal) -> str:
     differences += (
         f"perhaps more {m.name}" for m in advice.possible["Worse", "Better"] if not advice.design
     )
-    return f"{advice.design or 'Trade-off'}: {', '.join(differences)} a year."
+    return f"{advice.design or 'Trade-off'}: {', '.join(differences)}."
 
 
 def list_main_rates(

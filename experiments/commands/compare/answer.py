@@ -28,6 +28,7 @@ from sengu.experiments.study.analysis.comparison_table import (
     render_comparison,
     render_rankings,
 )
+from sengu.experiments.study.analysis.difference_sources import explain_differences
 from sengu.experiments.study.analysis.paired_comparison import Ranking, rankings
 from sengu.experiments.study.analysis.recommendation import Recommendation, recommend
 from sengu.experiments.study.execution import Execution
@@ -282,7 +283,13 @@ class Comparison(AnnualResults):
             if advice is not None:
                 prefix = f"Under {profile}. " * (len(self.recommendations) > 1)
                 gaps = describe_gaps(self._shown, profile)
-                yield from format_paragraph([prefix + advice.text + self._host_count_note, *gaps])
+                yield from format_paragraph(
+                    [
+                        prefix + advice.text + self._host_count_note,
+                        *gaps,
+                        *self._explain(advice, profile),
+                    ]
+                )
             if complete or advice is None:
                 yield render_rankings(self._shown, profile, summaries)
             else:
@@ -297,6 +304,13 @@ class Comparison(AnnualResults):
             )
         yield from self._stored.describe_methods() if self._stored else ()
         yield from format_notes(self.notes)
+
+    def _explain(self, advice: Recommendation, profile: str) -> list[str]:
+        """Name the main source of each design's disadvantage; whole years have no such estimate."""
+        totals = self._stored.figures.totals if self._stored else {}
+        years = {design: year for (design, under), year in totals.items() if under == profile}
+        sources = explain_differences(advice, years)
+        return [f"{source.describe(name, rival)}." for name, rival, source in sources]
 
     @property
     def _host_count_note(self) -> str:

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
-from operator import add
 from statistics import fmean
 from typing import Any, Final, NamedTuple
 
@@ -21,6 +20,12 @@ from sengu.experiments.commands.explain.hypothesis_runner import (
 )
 from sengu.experiments.commands.explain.incidents import Incident
 from sengu.experiments.commands.explain.inferred_design import InferredDesign
+from sengu.experiments.study.analysis.materiality import (
+    NOTABLE_S,
+    NOTABLE_WRITES,
+    WEIGHTS_S,
+    judge_trials,
+)
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.changes import groups_of
@@ -28,10 +33,6 @@ from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import NS_PER_S, format_duration
 
 _TRIALS: Final = 2
-
-_MIN_GAIN_SHARE: Final = 0.05
-_MIN_GAIN_S: Final = 1.0
-"""Heuristic: the smallest saving worth recommending, as a share of the outage and in seconds."""
 
 _SWITCHOVER_LEAD_S: Final = 30.0
 """The seconds by which the simulated switchover precedes planned work."""
@@ -103,12 +104,16 @@ def find_advice(incident: Incident, seed: int = 0) -> list[Advice]:
         saved_writes = [
             old.writes_lost - new.writes_lost for old, new in zip(before, after, strict=True)
         ]
-        # An acknowledged write that is lost counts as much as a second without service.
-        benefit = min(map(add, saved_s, saved_writes))
+        benefit = fmean(saved_s) + WEIGHTS_S["writes_lost"] * fmean(saved_writes)
+        helps = all(
+            judge_trials(old.down_s, new.down_s, NOTABLE_S) == "better"
+            or judge_trials(old.writes_lost, new.writes_lost, NOTABLE_WRITES) == "better"
+            for old, new in zip(before, after, strict=True)
+        )
         is_noise = (
             advice.better == _DURABILITY_SETTINGS.get(advice.setting) and fmean(saved_writes) < 1
         )
-        if benefit >= max(_MIN_GAIN_S, _MIN_GAIN_SHARE * before[0].down_s) and not is_noise:
+        if helps and benefit > 0 and not is_noise:
             down_s = fmean(outcome.down_s for outcome in after)
             saves_writes = fmean(saved_writes) > max(fmean(saved_s), 1)
             lost = max(outcome.writes_lost for outcome in after) if saves_writes else None

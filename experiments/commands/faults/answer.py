@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
 from sengu.experiments.api.annual_results import AnnualResults, PointNumbers
@@ -19,23 +19,25 @@ from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.display import Verbatim, format_paragraph
 from sengu.experiments.api.planning import StudyRequest, build_study
 from sengu.experiments.api.progress import emit, print_status, show_annual_progress, show_progress
+from sengu.experiments.fmea.analysis import Analysis, analyse, estimate_baseline, find_weaknesses
 from sengu.experiments.fmea.changes import OUTAGE, Change, change_headline, find_changes
-from sengu.experiments.fmea.clauses import affected_hosts, hosts_of_masters
+from sengu.experiments.fmea.clauses import affects_only, hosts_of_masters
 from sengu.experiments.fmea.contrast import contrast_designs
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.failure_modes import (
+    PROFILE_ONLY,
     REPAIRED_NS,
     STOP_ALL,
     possible_faults,
     possible_pairs,
 )
+from sengu.experiments.fmea.fault import lose_host
 from sengu.experiments.fmea.findings import (
     SHOWN,
     Finding,
     harms_of,
-    rank_findings,
 )
-from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
+from sengu.experiments.fmea.remedies import complete_findings
 from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.survey import (
     FaultOutcome,
@@ -57,7 +59,7 @@ from sengu.experiments.fmea.table import (
     row_of,
     short_table,
 )
-from sengu.experiments.fmea.verdict import design_verdict
+from sengu.experiments.fmea.weaknesses import list_weaknesses
 from sengu.experiments.fmea.wording import headline
 from sengu.experiments.results.estimates import uptime_numbers
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
@@ -76,6 +78,7 @@ if TYPE_CHECKING:
     from rich.table import Table
 
     from sengu.experiments.figures.picture import Picture
+    from sengu.experiments.spec.profile import ProfileSpec
     from sengu.experiments.study.execution import Execution
     from sengu.models.assembly.design.design import DesignSpec
 
@@ -93,6 +96,15 @@ MAX_COMMANDS = 3
 """Heuristic: the number of replay commands that ``--all`` prints; ``--json`` has one per row."""
 
 
+class TableOptions(NamedTuple):
+    """The arguments of `analyse_design` on which the findings of a table depend."""
+
+    lasts_ns: int = REPAIRED_NS
+    profile: ProfileSpec | None = None
+    is_gate: bool = False
+    workers: int = 1
+
+
 def analyse_design(
     design: Design,
     *,
@@ -103,25 +115,29 @@ def analyse_design(
     workers: int = 0,
     dask: str | None = None,
     called: Sequence[str] = (),
+    profile: ProfileSpec | None = None,
+    is_gate: bool = False,
 ) -> Faults:
     """Inject each single fault of a design, or each pair, and return the FMEA table.
 
     ``called`` lists the command-line arguments that select the design, including any ``--set``.
+    ``profile`` replaces the design's default profile. A CI gate makes no annual estimate.
     """
     outcomes_so_far, lasts_ns = list[FaultOutcome](), read_duration("lasts", lasts)
     design.require_service()
     if trials is None:
         trials = TRIALS_OF_PAIRS if pairs else TRIALS
     trials = read_integer("trials", trials, 1, MOST_TRIALS)
-    single = possible_faults(design.spec, lasts_ns)
+    profile = profile or choose_profile(design, None).spec
+    single = possible_faults(design.spec, lasts_ns, profile)
     double = possible_pairs(design.spec, lasts_ns) if pairs else ()
-    master_host_faults = {f"down {host}" for host in hosts_of_masters(design.spec)}
+    master_host_faults = {*map(lose_host, hosts_of_masters(design.spec))}
     with _keep_partial_table(outcomes_so_far), show_progress(0) as progress:
         if not pairs:
             progress.show(lambda: partial_table(outcomes_so_far))
         outcomes = survey_faults(
             design.spec,
-            (*sorted(single, key=lambda mode: mode.name not in master_host_faults), *double),
+            (*sorted(single, key=lambda mode: mode.fault not in master_host_faults), *double),
             trials=trials,
             seed=read_integer("seed", seed),
             workers=read_workers(workers),
@@ -135,7 +151,8 @@ def analyse_design(
             (pair for pair in outcomes if len(pair.parts) > 1), alone
         )
     tried = len(double) or len(single)
-    return Faults(design, outcomes, called or [design.name], tried, lasts_ns=lasts_ns)
+    options = TableOptions(lasts_ns, profile, is_gate, read_workers(workers))
+    return Faults(design, outcomes, called or [design.name], tried, options=options)
 
 
 @contextmanager
@@ -154,12 +171,15 @@ def tabulate_faults(
     against: DesignLike | None,
     max_down: str | None,
     settings: Sequence[str],
+    profile: ProfileLike | None,
     **options: Any,
 ) -> Faults | FaultChanges:
     """Return the FMEA table of a design, or how it differs from the table of ``against``."""
     limit_s = None if max_down is None else read_duration("max_down", max_down) / NS_PER_S
     now, before = Design.of(of, settings), None if against is None else Design.of(against)
     called = design_arguments(now.word, settings)
+    # Both tables need the same rows.
+    options |= {"profile": choose_profile(now, profile).spec, "is_gate": limit_s is not None}
     if before is None:
         result: Faults | FaultChanges = analyse_design(now, called=called, **options)
     else:
@@ -168,21 +188,26 @@ def tabulate_faults(
         after = analyse_design(now, called=called, **options)
         result = after.against(analyse_design(before, called=[before.word], **options))
     if limit_s is not None:
-        result.ending = _check_limit(result, limit_s, str(max_down))
+        asked = {spec.fault for spec in options["profile"].faults.values()} if profile else set()
+        exempt = {STOP_ALL, *PROFILE_ONLY} - asked
+        result.ending = _check_limit(result, limit_s, str(max_down), exempt)
     return result
 
 
-def _check_limit(result: Faults | FaultChanges, limit_s: float, limit: str) -> ExitStatus:
-    """Return the exit status: code 1 and a list of reasons if any fault exceeds the limit."""
+def _check_limit(
+    result: Faults | FaultChanges, limit_s: float, limit: str, exempt: Collection[str]
+) -> ExitStatus:
+    """Return the exit status: code 1 and a list of reasons if any fault exceeds the limit.
+
+    Fault kinds in ``exempt`` do not count. No design serves its users while all its servers are
+    stopped on purpose, for example.
+    """
     if isinstance(result, Faults):
-        violations = {
-            outcome.fault: OUTAGE for outcome in result.outcomes if outcome.exceeds(limit_s)
-        }
+        harms = [(each.fault, each, OUTAGE) for each in result.outcomes if each.exceeds(limit_s)]
     else:
-        violations = {change.fault: change.exceeds(limit_s) for change in result.worse}
-    # No design serves its users while all its servers are stopped on purpose.
+        harms = [(each.fault, each.now, each.exceeds(limit_s)) for each in result.worse if each.now]
     violations = {
-        fault: harm for fault, harm in violations.items() if not fault.startswith(STOP_ALL)
+        fault: harm for fault, outcome, harm in harms if outcome.mode.fault.kind not in exempt
     }
     reasons = []
     for kind in filter(None, dict.fromkeys(violations.values())):
@@ -192,10 +217,14 @@ def _check_limit(result: Faults | FaultChanges, limit_s: float, limit: str) -> E
 
 
 def single_faults(
-    design: DesignSpec, trials: int, seed: int, execution: Execution
+    design: DesignSpec,
+    trials: int,
+    seed: int,
+    execution: Execution,
+    profile: ProfileSpec | None = None,
 ) -> list[FaultOutcome]:
     """Simulate each single fault of a design ``trials`` times, and return the outcomes."""
-    possible = possible_faults(design, REPAIRED_NS)
+    possible = possible_faults(design, REPAIRED_NS, profile)
     with show_progress(0) as progress:
         return survey_faults(
             design,
@@ -312,12 +341,13 @@ class Faults(Rows):
         assumed: Collection[str] = (),
         *,
         lasts_ns: int = REPAIRED_NS,
+        options: TableOptions | None = None,
     ) -> None:
         self.design = chosen
         self.tried = tried
         self._assumed = chosen.spec.assumed_hosts | {*assumed}
         self.outcomes = tuple(found)
-        self._called, self._lasts_ns = called, lasts_ns
+        self._called, self._options = called, options or TableOptions(lasts_ns)
 
     @cached_property
     def rows(self) -> list[dict[str, Any]]:
@@ -326,19 +356,30 @@ class Faults(Rows):
             for outcome in self.outcomes
         ]
 
-    @cached_property
+    @property
     def findings(self) -> list[Finding]:
-        """The weaknesses, ranked under the default profile; the first three include fixes."""
+        """The findings, ranked by annual cost under the default profile; three include fixes."""
+        return self._analysis.findings
+
+    @cached_property
+    def _analysis(self) -> Analysis:
+        evaluator, outcomes = self._evaluator, self.outcomes
         if self._has_pairs:
-            return rank_findings(
-                self.design.spec, choose_profile(self.design, None).spec, self.outcomes
-            )
-        ranked = find_weaknesses(self._evaluator, self.outcomes)
-        return [*complete_findings(ranked[:SHOWN], self._evaluator), *ranked[SHOWN:]]
+            weaknesses = list_weaknesses(self.design.spec, evaluator.profile, outcomes)
+            return analyse(evaluator, outcomes, weaknesses, None)
+        year = None
+        if not self._options.is_gate:
+            with worker_map(self._options.workers, None, short=True) as evaluator.map_over:
+                year = estimate_baseline(evaluator)
+            evaluator.map_over = map
+        analysis = analyse(evaluator, outcomes, find_weaknesses(evaluator, outcomes), year)
+        analysis.findings[:SHOWN] = complete_findings(analysis.findings[:SHOWN], evaluator)
+        return analysis
 
     @cached_property
     def _evaluator(self) -> FixEvaluator:
-        return FixEvaluator(self.design, map, self.outcomes, lasts_ns=self._lasts_ns)
+        lasts_ns, profile, *_ = self._options
+        return FixEvaluator(self.design, map, self.outcomes, lasts_ns=lasts_ns, profile=profile)
 
     def json(self) -> object:
         """Return the rows. ``fixes`` lists the fixes of the findings that include the fault."""
@@ -346,8 +387,8 @@ class Faults(Rows):
         for number, finding in enumerate(self.findings, 1):
             if remedy := finding.remedy:
                 about = {"finding": number, "title": finding.title, "cause": finding.cause}
-                for outcome in (finding.outcome, *finding.others):
-                    fixes[outcome.fault].append(about | remedy.to_json())
+                for fault in dict.fromkeys(outcome.fault for outcome in finding.outcomes):
+                    fixes[fault].append(about | remedy.to_json())
         return [row | {"fixes": fixes[row["fault"]]} for row in self.rows]
 
     @property
@@ -370,7 +411,7 @@ class Faults(Rows):
         """The harmful faults in two lists; the second has those that affect only assumed hosts."""
         stated, assumed = list[FaultOutcome](), list[FaultOutcome]()
         for outcome in self.harmful:
-            is_assumed = affected_hosts(outcome, self.design.spec) <= self._assumed
+            is_assumed = affects_only(outcome, self._assumed, self.design.spec)
             (assumed if is_assumed else stated).append(outcome)
         return stated, assumed
 
@@ -397,7 +438,7 @@ class Faults(Rows):
         """Yield the verdict, the first findings with their fixes, and the worst faults."""
         if not self._has_pairs:
             yield from self._finding_parts(everything=False)
-            yield from format_other_findings(self.findings)
+            yield from format_other_findings(self._analysis)
         elif self.outcomes:
             yield f"{headline(self.outcomes, self.design.name)}."
         if groups := self._select_rows():
@@ -415,16 +456,17 @@ class Faults(Rows):
         """
         outcomes = self._by_origin[0] or self.harmful
         groups = group_equal_outcomes(sort_worst_first(filter(harms_of, outcomes)))
-        printed = [] if self._has_pairs else [finding.outcome for finding in self.findings[:SHOWN]]
-        rows = sorted(groups, key=lambda group: not any(outcome in group for outcome in printed))
+        printed = {finding.fault for finding in self.findings[:SHOWN] if not self._has_pairs}
+        rows = sorted(
+            groups, key=lambda group: printed.isdisjoint(each.mode.fault for each in group)
+        )
         return [group for group in groups if group in rows[:MAX_ROWS]]
 
     def _finding_parts(self, *, everything: bool) -> Iterable[str]:
-        yield from format_paragraph(
-            [design_verdict(self.design.spec, self.outcomes, self.findings).text]
-        )
-        if not self._has_pairs:
-            yield from format_paragraph([*describe_safeguards(self._evaluator)])
+        yield from format_paragraph([self._analysis.verdict.text])
+        yield from format_paragraph([*describe_safeguards(self._evaluator)])
+        if any(finding.annual for finding in self.findings):
+            yield f"Annual shares under {choose_profile(self.design, None).name}:"
         for index, finding in enumerate(self.findings[: None if everything else SHOWN]):
             yield from format_finding(index + 1, finding)
             if index < SHOWN:

@@ -18,7 +18,6 @@ from sengu.experiments.figures.palette import (
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style
-from sengu.experiments.fmea.changes import MANY_WRITES
 from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.fmea.table import group_equal_outcomes, group_name
@@ -31,6 +30,7 @@ from sengu.experiments.fmea.wording import (
     fault_row,
     headline,
 )
+from sengu.experiments.study.analysis.materiality import MANY_WRITES
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

@@ -143,7 +143,8 @@ def faults(
         trials: the number of trials per fault; by default 8, or 2 with ``--pairs``.
         seed, workers, dask, settings: as for :func:`run`.
         profile: report the annual cost of each fault under this profile instead. With ``--find``:
-            the failure rates from which the frequency of a chain is estimated.
+            the failure rates from which the frequency of a chain is estimated. With
+            ``--max-down``: also check the profile's other kinds of fault, such as a stalled disk.
         find: search for chains of faults that cause split-brain, lost-writes, or an outage that
             does not end. Exit with code 1 if one is found.
         depth: the maximum number of faults in a chain; by default 3.
@@ -159,21 +160,24 @@ def faults(
     table_options: dict[str, Any] = {"pairs": pairs, "lasts": lasts, "trials": trials}
     run_options: dict[str, Any] = {"seed": seed, "workers": workers, "dask": dask}
     scope: dict[str, Any] = {"depth": depth, "budget": budget, "threshold": threshold}
+    is_annual = profile is not None and max_down is None
     _check_combination(
-        find, profile, scope, table_options | {"against": against, "max_down": max_down}
+        find, is_annual, scope, table_options | {"against": against, "max_down": max_down}
     )
     if find is not None:
         from sengu.experiments.commands.faults.search.command import find_chains
 
         return find_chains(design, find, profile=profile, settings=settings, **scope, **run_options)
-    if profile is None:
-        return tabulate_faults(design, against, max_down, settings, **table_options, **run_options)
+    if profile is None or not is_annual:
+        return tabulate_faults(
+            design, against, max_down, settings, profile, **table_options, **run_options
+        )
     return estimate_yearly_faults(design, profile, settings, seed, workers, dask)
 
 
 def _check_combination(
     find: object,
-    profile: object,
+    is_annual: bool,
     search_options: Mapping[str, object],
     table_options: Mapping[str, object],
 ) -> None:
@@ -184,5 +188,5 @@ def _check_combination(
         if value is not None and find is None:
             raise ArgumentError(name, "requires --find")
     for name, value in table_options.items():
-        if value not in (None, False, LASTS) and (find is not None or profile is not None):
+        if value not in (None, False, LASTS) and (find is not None or is_annual):
             raise make_conflict_error("profile" if find is None else "find", name)

@@ -35,11 +35,12 @@ from sengu.experiments.commands.improve.wording import (
     describe_year,
     improvement_table,
 )
+from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.findings import SHOWN, Finding
-from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
+from sengu.experiments.fmea.remedies import complete_findings
 from sengu.experiments.fmea.survey import sort_worst_first
 from sengu.experiments.fmea.table import indent_steps
 from sengu.experiments.results.atomic_write import atomic_write
@@ -109,9 +110,11 @@ def find_improvements(
 
 def _find_fixes(evaluator: FixEvaluator) -> Iterator[Finding]:
     """Yield the findings that `sengu FILE` prints, with their fixes."""
-    faults = [mode.name for mode in possible_faults(evaluator.design.spec, REPAIRED_NS)]
+    faults = possible_faults(evaluator.design.spec, REPAIRED_NS, evaluator.profile)
     outcomes = sort_worst_first(evaluator.replay(BASELINE, faults).values())
-    return complete_findings(find_weaknesses(evaluator, outcomes)[:SHOWN], evaluator)
+    (year,) = evaluator.estimate_years(())
+    analysis = analyse(evaluator, outcomes, find_weaknesses(evaluator, outcomes), year)
+    return complete_findings(analysis.findings[:SHOWN], evaluator)
 
 
 def _add_regressions(variant: Variant, evaluator: FixEvaluator) -> Variant:

@@ -11,12 +11,13 @@ from itertools import combinations, filterfalse
 from typing import Final, NamedTuple
 
 from sengu.experiments.annual.harm import NEGLIGIBLE
-from sengu.experiments.commands.improve.variant import NOTABLE, Variant, potential_gain
+from sengu.experiments.commands.improve.variant import Variant, potential_gain
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.candidates import are_disjoint, proposed_changes
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.screening import list_moves
+from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
 
@@ -172,7 +173,7 @@ class Search:
             if change.against == "hosts":
                 return False
             return gains[change] < max(
-                NEGLIGIBLE[change.against], NOTABLE * variant.mean_of(change.against)
+                NEGLIGIBLE[change.against], ANNUAL_SHARE * variant.mean_of(change.against)
             )
 
         promising = [change for change in proposed if not is_negligible(change)]

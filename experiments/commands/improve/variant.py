@@ -8,20 +8,16 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field
-from typing import Final
 
 from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.candidates import affects
 from sengu.experiments.fmea.evaluator import Regression
 from sengu.experiments.spec.phrases import lowercase_first
+from sengu.experiments.study.analysis.materiality import judge_harm, may_gain
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
-
-NOTABLE: Final = 0.05
-"""Heuristic: the smallest relative reduction of a harm that justifies a change."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -64,8 +60,7 @@ class Variant(YearlyTotal):
 
     def may_help(self, harm: str, baseline: Variant) -> bool:
         """Return whether the estimated reduction of a harm is large enough to matter."""
-        reduction = self.reduction(harm, baseline).estimate
-        return reduction >= max(NEGLIGIBLE[harm], NOTABLE * baseline.mean_of(harm))
+        return may_gain(harm, baseline, self)
 
     def is_promising(self, baseline: Variant) -> bool:
         """Return whether the change may reduce a harm, or saves hosts, and may be harmless."""
@@ -77,9 +72,7 @@ class Variant(YearlyTotal):
 
     def helps(self, harm: str, baseline: Variant) -> bool:
         """Return whether a full estimate shows a large enough, significant reduction of a harm."""
-        if self.is_rough or not self.may_help(harm, baseline):
-            return False
-        return self.reduction(harm, baseline).is_significantly_positive
+        return not self.is_rough and judge_harm(harm, baseline, self) == "better"
 
     def worse(self, baseline: Variant) -> list[str]:
         """Return the harms that increase significantly. Any of them makes a change a trade-off."""
@@ -139,6 +132,14 @@ def potential_gain(change: ProposedChange, faults: Iterable[YearlyFault]) -> flo
         else sum(
             fault.mean_of(harm)
             for fault in faults
-            if not change.struck or affects(fault.source.target, change.struck)
+            if not change.struck or _affects(fault.source.target, change.struck)
         )
+    )
+
+
+def _affects(targets: str, names: Iterable[str]) -> bool:
+    return any(
+        target == name or target.endswith((f"@{name}", f"-{name}")) or target.startswith(f"{name}-")
+        for target in targets.split(", ")
+        for name in names
     )

@@ -14,12 +14,14 @@ from sengu.experiments.api.annual_table import (
     formatter_for,
 )
 from sengu.experiments.api.prices import Prices
-from sengu.experiments.commands.improve.variant import NOTABLE, Variant
+from sengu.experiments.commands.improve.variant import Variant
+from sengu.experiments.fmea.annual_effect import BAD_YEAR, measure_year
 from sengu.experiments.fmea.evaluator import summarise_regressions
 from sengu.experiments.fmea.findings import NO_RATE, Finding
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.spec.phrases import capitalise_first, join_words, lowercase_first, pluralise
+from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.models.assembly.instructions import list_steps
 from sengu.sim.clock import NS_PER_S
 
@@ -36,6 +38,7 @@ _NOTE: Final = (
 
 _NAMES: Final = {
     "down_s": "{} of downtime",
+    BAD_YEAR: "{} of downtime in a bad year",
     "long_split_brains": "{} split brains of over a minute",
     "split_brain_s": "{} of split brain",
     "writes_lost": "{} lost writes",
@@ -52,7 +55,7 @@ def describe_baseline(baseline: Variant) -> str:
     """Name the faults that cause the most downtime; the amount follows once it is precise."""
     total_s = baseline.mean_of("down_s")
     causes = [
-        fault.name for fault in baseline.faults if fault.mean_of("down_s") > NOTABLE * total_s
+        fault.name for fault in baseline.faults if fault.mean_of("down_s") > ANNUAL_SHARE * total_s
     ]
     if not causes:
         return "No fault costs much downtime."
@@ -99,10 +102,12 @@ def describe_costs(variant: Variant, baseline: Variant) -> Iterator[str]:
     if variant.mean_of(needless) > baseline.mean_of(needless) + 0.05:
         new, old = format_mean(variant, needless), format_mean(baseline, needless)
         yield f"{new} needless failovers a year instead of {old}"
-    for harm in variant.worse(baseline):
+    for harm in (worse := variant.worse(baseline)):
+        if harm == BAD_YEAR and "down_s" in worse:
+            continue
         new, old = _format_amount(harm, variant), _format_amount(harm, baseline)
         comparison = "slightly more than now" if new == old else f"up from {old}"
-        yield f"{_format_harm(harm, variant)} a year, {comparison}"
+        yield f"{_format_harm(harm, variant)}{'' if harm == BAD_YEAR else ' a year'}, {comparison}"
     if variant.regressions:
         yield summarise_regressions(variant.regressions)
     for change in variant.changes:
@@ -189,5 +194,5 @@ def _format_harm(harm: str, variant: Variant) -> str:
 
 
 def _format_amount(harm: str, variant: Variant) -> str:
-    text = format_mean(variant, harm)
+    text = formatter_for(harm)(measure_year(variant, harm))
     return "no" if harm == "writes_lost" and text == "0" else text

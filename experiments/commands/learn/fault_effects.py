@@ -15,8 +15,10 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.fmea.consequences import Consequences
 from sengu.experiments.fmea.failure_modes import BEGINS_NS, FailureMode
+from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.survey import survey_faults
 from sengu.experiments.simulation.trials.fault_script import FaultCommand
+from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.profile import FaultSpec
 from sengu.models.assembly.design.design import DesignSpec
@@ -127,20 +129,19 @@ def measure_effects(
             # A recorded power failure may have hit the whole site, not just a share of its hosts.
             site_wide = fault.model_copy(update={"share": None})
             worst[cause] = list(_list_injections(site_wide, design, max(by_duration[cause])))
-    by_name = {
-        injection.name: injection
+    modes = dict.fromkeys(
+        injection
         for cause, lengths in by_duration.items()
         for injections in (*lengths.values(), worst[cause])
         for injection in injections
-    }
-    random_names = {
-        name for name, injection in by_name.items() if injection.script[0].options.share is not None
-    }
-    groups = ((TRIALS, by_name.keys() - random_names), (TRIALS_WITH_SHARE, random_names))
-    on_finished = settings.make_counter(sum(trials * len(names) for trials, names in groups))
-    outcomes: dict[str, tuple[Consequences, ...]] = {}
-    for trials, names in groups:
-        batch = [by_name[name] for name in sorted(names)]
+    )
+    groups = (
+        (TRIALS, [mode for mode in modes if mode.script[0].options.share is None]),
+        (TRIALS_WITH_SHARE, [mode for mode in modes if mode.script[0].options.share is not None]),
+    )
+    on_finished = settings.make_counter(sum(trials * len(batch) for trials, batch in groups))
+    outcomes: dict[FailureMode, tuple[Consequences, ...]] = {}
+    for trials, batch in groups:
         results = survey_faults(
             design,
             batch,
@@ -149,12 +150,12 @@ def measure_effects(
             workers=settings.workers,
             on_progress=on_finished,
         )
-        outcomes |= {result.fault: result.trials for result in results}
+        outcomes |= {result.mode: result.trials for result in results}
     return {
         cause: FaultEffect(
             len(next(iter(lengths.values()))),
             {
-                length: [x for injection in injections for x in outcomes[injection.name]]
+                length: [x for injection in injections for x in outcomes[injection]]
                 for length, injections in lengths.items()
             },
             _group_by_place(design, worst[cause], outcomes),
@@ -167,7 +168,7 @@ def measure_effects(
 def _group_by_place(
     design: DesignSpec,
     faults: Sequence[FailureMode],
-    trials: Mapping[str, Sequence[Consequences]],
+    trials: Mapping[FailureMode, Sequence[Consequences]],
 ) -> dict[str, list[Consequences]]:
     """Group trials by the names, aliases and sites of the affected hosts."""
     groups: dict[str, list[Consequences]] = {}
@@ -178,7 +179,7 @@ def _group_by_place(
             if _mentions(targets, name) or targets == host.site:
                 places |= {name, *host.also, host.site}
         for place in places:
-            groups.setdefault(place.lower(), []).extend(trials[fault.name])
+            groups.setdefault(place.lower(), []).extend(trials[fault])
     return groups
 
 
@@ -203,5 +204,5 @@ def _list_injections(
             FaultCommand(fault.fault, target, BEGINS_NS, lasts_ns, fault.options)
             for target in affected
         )
-        name = f"{fault.fault} {'+'.join(affected)} {length_s:g} {fault.options}"
-        yield FailureMode(name, (), script, passes=not lasts_ns)
+        faults = (Fault.resolve(fault.fault, target, list_targets(design)) for target in affected)
+        yield FailureMode(tuple(faults), (), script, passes=not lasts_ns)

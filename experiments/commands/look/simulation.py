@@ -12,12 +12,12 @@ from sengu.experiments.api.display import Verbatim, format_notes
 from sengu.experiments.api.evidence import describe_unmeasured
 from sengu.experiments.api.progress import emit, show_annual_progress
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
+from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import SHOWN, Finding
-from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
+from sengu.experiments.fmea.remedies import complete_findings
 from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.table import format_finding, format_fix, format_other_findings
-from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.results.formatting import (
     format_percent,
 )
@@ -64,7 +64,9 @@ class FirstLook:
 
         (point,) = build_study(self._design, self._profile, StudyRequest(years=1)).points
         emit(*format_notes([*describe_frequent_faults(point)]), "")
-        faults = analyse_design(self._design, workers=self._workers, called=self._called)
+        faults = analyse_design(
+            self._design, workers=self._workers, called=self._called, profile=self._profile.spec
+        )
         self._print_findings(faults, everything)
         if everything:
             emit(*faults.table_parts(), CAPACITY)
@@ -94,22 +96,27 @@ class FirstLook:
 
         with worker_map(self._workers, None, short=True) as map_over:
             evaluator = FixEvaluator(self._design, map_over, faults.outcomes, profile=profile)
-            findings = find_weaknesses(evaluator, faults.outcomes)
-            emit(design_verdict(spec, faults.outcomes, findings).text)
+            weaknesses = find_weaknesses(evaluator, faults.outcomes)
+            analysis = analyse(evaluator, faults.outcomes, weaknesses, None)
+            # The annual estimate may still find a flaw; it changes no other verdict.
+            if is_early := analysis.verdict.worst_flaw is not None:
+                emit(analysis.verdict.text)
             try:
-                emit(*describe_safeguards(evaluator))
                 with show_annual_progress() as progress:
                     year = estimate_year(spec, profile, on_progress=progress, map_over=map_over)
-                evaluator.reuse_baseline(year)
-                emit("", *self._describe_year(year, everything), *[""] * bool(findings))
-                for finding in complete_findings(findings[:SHOWN], evaluator, print_finding):
+                analysis = analyse(evaluator, faults.outcomes, weaknesses, year)
+                if not is_early:
+                    emit(analysis.verdict.text)
+                emit(*describe_safeguards(evaluator))
+                emit("", *self._describe_year(year, everything), "")
+                first = analysis.findings[:SHOWN]
+                for finding in complete_findings(first, evaluator, print_finding):
                     emit(*format_fix(finding, completed, with_steps=everything))
                     completed.append(finding)
             finally:
-                for finding in findings[len(begun) : None if everything else SHOWN]:
+                for finding in analysis.findings[len(begun) : None if everything else SHOWN]:
                     print_finding(finding)
-        if not everything:
-            emit(*format_other_findings(findings))
+        emit(*format_other_findings(analysis, len(begun)))
 
     def _print_chain(self, everything: bool) -> str:
         """Print the result of a quick search for chains; return the command for a full search."""
@@ -117,7 +124,7 @@ class FirstLook:
 
         chains = preview(self._design.spec, self._called)
         # A single fault would repeat a finding.
-        if everything or chains.chain is None or len(chains.chain.outcome.parts) > 1:
+        if everything or chains.chain is None or len(chains.chain.outcome.mode.faults) > 1:
             emit("", chains.text)
         if everything and chains.replay:
             emit(Verbatim(f"  {chains.replay}"))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.annual.harm import NEGLIGIBLE
@@ -14,12 +14,10 @@ from sengu.experiments.api.annual_table import (
     formatter_for,
 )
 from sengu.experiments.api.prices import list_paid_hosts
-from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.clauses import describe_fault
-from sengu.experiments.fmea.exposure import FaultRates
-from sengu.experiments.fmea.findings import FEW_WRITES
+from sengu.experiments.fmea.annual_effect import BAD_YEAR, AnnualEffect, measure_year
+from sengu.experiments.fmea.changes import FEW_WRITES
 from sengu.experiments.fmea.placements import INITIAL
-from sengu.experiments.results.formatting import format_percent, format_rate, format_seconds
+from sengu.experiments.results.formatting import format_percent, format_seconds
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, WORST_YEAR, Metric
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.spec.phrases import join_words, pluralise
@@ -33,9 +31,6 @@ if TYPE_CHECKING:
     from sengu.experiments.results.formatting import Formatter
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.models.base.system import ProposedChange
-
-_FAR_MORE: Final = 3
-"""Heuristic: a finding remarks on two rates if one is this many times the other."""
 
 
 class HeadlineNumber(NamedTuple):
@@ -96,7 +91,7 @@ def measure(review: Review, year: YearlyTotal, metric: Metric) -> float:
     if metric == SPLIT_BRAIN_RISK:
         return year.risk(review.plan.long_split_brain_s).estimate
     if metric == WORST_YEAR:
-        return year.distribution.quantile(0.95).estimate / 60 if year.distribution else 0.0
+        return measure_year(year, BAD_YEAR) / 60
     return year.mean_of(HARM_OF[metric]) / metric.scale
 
 
@@ -145,16 +140,19 @@ def list_effects(effect: AnnualEffect, long_s: float) -> list[Effect]:
     def describe(harm: str) -> Effect:
         is_risk = harm == "long_split_brains"
         before, after = (
-            format_risk(year.risk(long_s).estimate) if is_risk else format_mean(year, harm)
+            format_risk(year.risk(long_s).estimate)
+            if is_risk
+            else formatter_for(harm)(measure_year(year, harm))
             for year in years
         )
-        label = "split-brain risk" if is_risk else HEADLINE[harm]
+        label = "split-brain risk" if is_risk else HEADLINE.get(harm, WORST_YEAR.name)
         return Effect(label, before, after, harm in effect.losses)
 
     effects = [
         describe(harm)
         for harm in harms
         if harm != "split_brain_s" or "long_split_brains" not in harms
+        if harm != BAD_YEAR or ("down_s" in effect.losses) != (harm in effect.losses)
     ]
     return [figure for figure in effects if figure.before != figure.after]
 
@@ -171,36 +169,26 @@ def list_annual_effects(
         effect = AnnualEffect(review.annual[review.subject, profile], after)
         cost = describe_yearly_cost(after, hosts, review.plan.prices)
         remarks = hosts_note + (cost and f"Cost a year: {cost}.")
-        if with_source and effect.gains:
-            source = _find_source_of_gain(effect)
+        if with_source and (gains := [harm for harm in effect.gains if harm != BAD_YEAR]):
+            source = _find_source_of_gain(effect, gains[-1])
             remarks = f"The gain comes from other faults, mainly {source}. {remarks}"
         yield profile, list_effects(effect, review.plan.long_split_brain_s), remarks
 
 
-def _find_source_of_gain(effect: AnnualEffect) -> str:
+def _find_source_of_gain(effect: AnnualEffect, harm: str) -> str:
     """Return the cause whose harm a fix reduces most."""
-    before, after = (year.intervals_by_cause(effect.gains[-1]) for year in effect[:2])
-    gains = {cause: float(harm) - float(after.get(cause, 0)) for cause, harm in before.items()}
+    before, after = (year.intervals_by_cause(harm) for year in effect[:2])
+    gains = {cause: float(part) - float(after.get(cause, 0)) for cause, part in before.items()}
     return cause_label(max(gains, key=gains.__getitem__))
 
 
-def describe_frequency(review: Review, finding: Finding) -> str:
-    """Say how often a finding occurs; empty if the profile has only shorter or similar faults."""
-    design, (profile, *_) = review.designs[review.subject].spec, review.profiles
-    rates = FaultRates(design, review.profiles[profile])
-    if not finding.per_year:
-        is_covered = any(rates.covers(each.fault) for each in (finding.outcome, *finding.others))
-        return "" if is_covered else "unknown, so the annual figures omit this fault."
-    text, shares = f"{finding.frequency}.", review.annual[review.subject, profile].placements
-    risk = review.annual[review.subject, profile].risk(review.plan.long_split_brain_s).estimate
-    is_overstated = 0 < risk < min(1.0, finding.per_year) / _FAR_MORE
-    if finding.harm == "split brain" and finding.is_lasting and is_overstated:
-        text += " With real repair and response times, most cause no long split brain."
-    if finding.placement != INITIAL:
-        share = format_percent(round(finding.placement.share_in(design, shares), 2))
-        moved = f" Failovers leave {finding.placement.host} as the master for {share} of the time."
-        return text + moved if shares else text
-    other = max(finding.others, key=lambda each: rates.frequency(each.fault), default=None)
-    if other and (per_year := rates.frequency(other.fault).per_year) > _FAR_MORE * finding.per_year:
-        text += f" It also happens when {describe_fault(other, design)}: {format_rate(per_year)}."
-    return text
+def describe_share(review: Review, finding: Finding) -> str:
+    """Say what a finding costs in a year, and how often it occurs."""
+    if finding.annual is None:
+        return "not in the annual figures, since it is too rare or has no rate."
+    text = f"{finding.annual.text}; {finding.frequency}."
+    shares = review.annual[review.subject, next(iter(review.profiles))].placements
+    if finding.placement == INITIAL or not shares:
+        return text
+    share = finding.placement.share_in(review.designs[review.subject].spec, shares)
+    return f"{text} That placement has {format_percent(round(share, 2))} of the time."

@@ -8,10 +8,9 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import describe_method, format_rate_range
 from sengu.experiments.commands.review.contrast_table import list_avoided_findings
-from sengu.experiments.fmea.changes import MANY_WRITES
+from sengu.experiments.fmea.changes import FEW_WRITES
 from sengu.experiments.fmea.clauses import describe_effect, describe_fault
-from sengu.experiments.fmea.exposure import FaultRates
-from sengu.experiments.fmea.findings import FEW_WRITES
+from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.formatting import (
     format_percent,
@@ -26,6 +25,7 @@ from sengu.experiments.simulation.world.unmodelled import describe_unmodelled_fa
 from sengu.experiments.spec.phrases import capitalise_first, join_words, pluralise
 from sengu.experiments.study.analysis.assumed_rates import TARGET_LABELS, describe_assumed_sites
 from sengu.experiments.study.analysis.first_year import describe_escalation, describe_first_year
+from sengu.experiments.study.analysis.materiality import MANY_WRITES
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
@@ -130,7 +130,7 @@ def _list_load_caveats(review: Review) -> Iterator[tuple[str, str]]:
     if per_s:
         yield "Write rate", f"{short_number(per_s)} a second in all. Lost writes scale with it."
     rates = [FaultRates(design, profile) for profile in review.profiles.values()]
-    unrated = (each for each in outcomes if not any(rate.covers(each.fault) for rate in rates))
+    unrated = (each for each in outcomes if not any(rate.covers(each.mode.fault) for rate in rates))
     worst = max(unrated, key=lambda outcome: outcome.writes_lost, default=None)
     avoided = (each.finding for each in list_avoided_findings(review))
     if any(finding.outcome is worst for finding in (*review.findings, *avoided)):

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.commands.review.review import ChangedDesign, Review
     from sengu.experiments.fmea.findings import Remedy
 
@@ -58,27 +57,6 @@ def find_compared_fix(review: Review) -> BestFix | None:
 
 
 def list_fixed_designs(review: Review) -> dict[str, ChangedDesign]:
-    """Return each compared design to which the best fix applies, with that fix."""
-    if (fix := find_compared_fix(review)) is None:
-        return {}
-    fixed = {review.subject: review.changed[fix.remedy.change.settings], **review.also_fixed}
-    return {
-        name: fixed[name]
-        for name in review.designs
-        if name in fixed and name + FIXED not in review.designs
-    }
-
-
-def estimate_fixed_designs(review: Review) -> dict[str, YearlyTotal]:
-    """Return the estimates of `list_fixed_designs`, by the name of their rows."""
-    fixed = list_fixed_designs(review)
-    return {name + FIXED: year for name in fixed for year in fixed[name].annual.values()}
-
-
-def find_best_with_fix(review: Review) -> str | None:
-    """Return the design that the best fix leaves with the least harm, if none is best as given."""
-    years = estimate_fixed_designs(review)
-    is_decided = any(advice.design for advice in review.recommendations.values())
-    if not years or is_decided or review.results.decisions:
-        return None
-    return min(years, key=lambda name: years[name].mean_of("trouble_s")).removesuffix(FIXED)
+    """Return the subject of a comparison with its best fix, if any, by the name of its row."""
+    fix = find_compared_fix(review)
+    return {fix.name: review.changed[fix.remedy.change.settings]} if fix else {}

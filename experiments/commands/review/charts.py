@@ -12,8 +12,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.commands.review.best_fix import estimate_fixed_designs
-from sengu.experiments.commands.review.choice import list_shown_fixes
+from sengu.experiments.commands.review.best_fix import list_fixed_designs
 from sengu.experiments.figures.labels import log_tick_values
 from sengu.experiments.figures.palette import DESIGNS, DOWN
 from sengu.experiments.results.formatting import (
@@ -22,7 +21,7 @@ from sengu.experiments.results.formatting import (
     short_number,
 )
 from sengu.experiments.results.wording import cause_label
-from sengu.experiments.study.analysis.recommendation import MIN_SHARE
+from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
@@ -91,8 +90,8 @@ def select_years(review: Review) -> dict[str, YearlyTotal]:
     if len(review.designs) == 1:
         return {profile: year for (_, profile), year in review.annual.items()}
     years = {name: review.annual[name, next(iter(review.profiles))] for name in review.designs}
-    fixed = estimate_fixed_designs(review)
-    return years | {row: fixed[row] for row in list_shown_fixes(review)}
+    fixed = list_fixed_designs(review)
+    return years | {row: year for row in fixed for year in fixed[row].annual.values()}
 
 
 def choose_chart(review: Review, years: Mapping[str, YearlyTotal]) -> Chart | None:
@@ -108,7 +107,7 @@ def hides_difference(years: Sequence[YearlyTotal]) -> bool:
     totals = [year.distribution.totals() if year.distribution else np.zeros(1) for year in years]
     means = np.array([each.mean() for each in totals])
     shown = [each.clip(max=np.quantile(each, 1 - 1 / _RAREST)).mean() for each in totals]
-    is_notable = np.ptp(means) > MIN_SHARE * means.max()
+    is_notable = np.ptp(means) > ANNUAL_SHARE * means.max()
     return bool(is_notable and shown[means.argmax()] - shown[means.argmin()] < np.ptp(means) / 2)
 
 

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from itertools import islice, product
+from collections.abc import Sequence
+from itertools import product
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.commands.review.fault_table import Cell, build_row
 from sengu.experiments.fmea.clauses import build_clause
 from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
 from sengu.experiments.fmea.counterparts import match_faults
-from sengu.experiments.fmea.findings import SHOWN, Finding
-from sengu.experiments.fmea.screening import is_reduced
+from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import short_number
 
@@ -46,15 +45,15 @@ def build_contrast(review: Review) -> tuple[list[list[Cell]], list[str]]:
         for each in contrasts
         if each.sides
     ]
-    avoided = (
-        (review.subject, each.finding, each.outcomes) for each in list_avoided_findings(review)
-    )
-    for name, finding, found in (*_list_costliest(review), *avoided):
+    for finding, found, _ in list_avoided_findings(review):
         if not any(finding.outcome is outcome for _, shown in rows for outcome in shown):
-            rows.append((build_clause(finding.outcome.fault, specs[name]).text, found))
-    table, explained = [], set[int]()
+            rows.append((build_clause(finding.fault, specs[review.subject]).text, found))
+    table, explained, seen = [], set[int](), list[list[str]]()
     for fault, found in rows:
         cells = [*map(_summarise, found)]
+        if (texts := [cell.text for cell in cells]) in seen:
+            continue
+        seen.append(texts)
         for index, cell in enumerate(cells):
             # Each design gets one cause, for a lasting harm that another design avoids.
             is_avoided = not all(each.colour for each in cells)
@@ -63,37 +62,14 @@ def build_contrast(review: Review) -> tuple[list[list[Cell]], list[str]]:
             else:
                 cells[index] = cell._replace(note="")
         table.append([Cell(name_host(fault)), *cells])
-    return table, [*(each.text for each in contrasts if not each.sides), *_list_moved(review)]
-
-
-def _list_moved(review: Review) -> Iterator[str]:
-    """Yield a rival's top finding that needs a moved master, since no row can show that."""
-    shown = {finding.title for finding in review.findings}
-    for name, design in review.designs.items():
-        moved = (f.title for f in design.findings[:SHOWN] if f.settings and f.per_year)
-        if name != review.subject and (title := next(moved, None)) and title not in shown:
-            yield f"{QUOTED.format(name)}: {title}"
-
-
-def _list_costliest(
-    review: Review,
-) -> Iterator[tuple[str, Finding, tuple[FaultOutcome | None, ...]]]:
-    """Yield each design's first finding that has a rate, and far less harm in another design."""
-    rows = match_faults([design[:2] for design in review.designs.values()])
-    for index, (name, design) in enumerate(review.designs.items()):
-        differing = (
-            (name, finding, row.found)
-            for finding, row in product(design.findings, rows)
-            if finding.per_year and finding.outcome is row.found[index]
-            if any(each and is_reduced(finding.outcome, each, finding.harm) for each in row.found)
-        )
-        yield from islice(differing, 1)
+    return table, [each.text for each in contrasts if not each.sides]
 
 
 def list_avoided_findings(review: Review) -> list[AvoidedFinding]:
     """Return the first split brain and loss of writes without a rate that a rival avoids."""
     findings = review.designs[review.subject].findings
-    unrated = [f for f in findings if f.harm != "outage" and not (f.per_year or f.settings)]
+    flaws = (each for each in findings if each.is_flaw and each.harm != "outage")
+    unrated = [each for each in flaws if not (each.annual or each.settings)]
     rows = match_faults([design[:2] for design in review.designs.values()]) if unrated else []
     avoided = dict[str, AvoidedFinding]()
     for finding, row in product(unrated, rows):
@@ -117,7 +93,10 @@ def _avoids(finding: Finding, outcome: FaultOutcome, own: Sequence[Finding]) -> 
     return all(
         fault_row(each).two_masters.is_brief
         and each.writes_lost <= finding.outcome.writes_lost / 10
-        for each in (outcome, *(other.outcome for other in own if other.harm == finding.harm))
+        for each in (
+            outcome,
+            *(other.outcome for other in own if other.is_flaw and other.harm == finding.harm),
+        )
     )
 
 

@@ -14,12 +14,11 @@ from sengu.experiments.commands.review.annual_figures import (
     loses_many_writes,
     measure,
 )
-from sengu.experiments.commands.review.best_fix import FIXED, list_fixed_designs
-from sengu.experiments.commands.review.choice import list_shown_fixes
+from sengu.experiments.commands.review.best_fix import list_fixed_designs
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WORST_YEAR, WRITES_LOST
+from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.experiments.study.analysis.promise import format_exact_percent
-from sengu.experiments.study.analysis.recommendation import MIN_SHARE
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
@@ -36,12 +35,10 @@ class Row(NamedTuple):
 
 
 def build_rows(review: Review) -> list[Row]:
-    """Return the rows, followed by those of the designs with the best fix."""
+    """Return the rows, followed by that of the subject with its best fix."""
     points = [(*point, review.designs[point[0]].spec, y) for point, y in review.annual.items()]
-    shown = list_shown_fixes(review)
     for name, fixed in list_fixed_designs(review).items():
-        if (row := name + FIXED) in shown:
-            points += ((row, under, fixed.spec, year) for under, year in fixed.annual.items())
+        points += ((name, under, fixed.spec, year) for under, year in fixed.annual.items())
     rows = [Row(point[0], point[1], [*_list_cells(review, *point)]) for point in points]
     if len({*(hosts := [len(list_paid_hosts(point[2])) for point in points])}) > 1:
         for each, count in zip(rows, hosts, strict=True):
@@ -57,7 +54,7 @@ def is_best(rows: list[Row], row: Row, column: int) -> bool:
     cells = [other.cells[column] for other in rows if other.profile == row.profile]
     known = [cell for cell in cells if cell[0] < math.inf]
     least, printed = min(((value, number.estimate) for value, number in known), default=(0, ""))
-    best = [c for c in known if c[1].estimate == printed or c[0] - least <= MIN_SHARE * c[0]]
+    best = [c for c in known if c[1].estimate == printed or c[0] - least <= ANNUAL_SHARE * c[0]]
     return row.cells[column] in best and len(best) < len(known)
 
 

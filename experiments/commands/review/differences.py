@@ -72,17 +72,6 @@ def list_differences(first: DesignSpec, other: DesignSpec) -> list[str]:
     ]
 
 
-def is_same_change(
-    first: tuple[DesignSpec, DesignSpec], second: tuple[DesignSpec, DesignSpec]
-) -> bool:
-    """Return whether two designs, each before and after a change, change the same values alike."""
-    one, other = (
-        {path: values for path, *values in _find_changed_values(*map(resolved_tree, pair))}
-        for pair in (first, second)
-    )
-    return one == other
-
-
 def _compare_hosts(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
     """Yield the hosts that were added, moved or removed."""
     site_count = len(first.sites)

@@ -6,7 +6,8 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.clauses import SLOW_RECOVERY_S, build_clause, hosts_of_masters
-from sengu.experiments.fmea.exposure import FaultRates
+from sengu.experiments.fmea.fault import lose_host, lose_site
+from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.table import group_equal_outcomes
 from sengu.experiments.fmea.wording import FaultRow, fault_row
 from sengu.experiments.results.formatting import format_rate, short_number
@@ -38,13 +39,13 @@ def build_fault_rows(review: Review, name: str, limit: int | None = None) -> Ite
     """
     design, outcomes = review.designs[name][:2]
     rates = FaultRates(design, next(iter(review.profiles.values())))
-    printed = {finding.outcome.fault for finding in review.findings if not finding.settings}
+    printed = {finding.fault for finding in review.findings if not finding.settings}
     masters = hosts_of_masters(design)
-    usual = {f"down {target}" for host in masters for target in (host, design.hosts[host].site)}
+    usual = {*map(lose_host, masters), *(lose_site(design.hosts[host].site) for host in masters)}
 
     def rank(group: Sequence[FaultOutcome]) -> tuple[object, ...]:
-        faults = {each.fault for each in group}
-        is_crash = any(f.startswith("kill ") and f.partition("@")[2] in masters for f in faults)
+        faults = {each.mode.fault for each in group}
+        is_crash = any(fault.kind == "kill" and fault.host in masters for fault in faults)
         return bool(faults & printed), is_crash or bool(faults & usual), group[0].severity
 
     groups = group_equal_outcomes(outcome for outcome in outcomes if not outcome.harmless)
@@ -76,20 +77,19 @@ def build_row(outcome: FaultOutcome) -> FaultRow:
 
 
 def _sum_rates(group: Sequence[FaultOutcome], rates: FaultRates) -> float:
-    return sum(rates.frequency(outcome.fault).per_year for outcome in group)
+    return sum(rates.per_year(outcome.mode.fault) for outcome in group)
 
 
 def _describe_rate(group: Sequence[FaultOutcome], rates: FaultRates) -> str:
     if per_year := _sum_rates(group, rates):
         return format_rate(per_year)
-    if any(rates.frequency(outcome.fault).excludes_blips for outcome in group):
-        return "only for seconds"
-    return "see the appendix" if any(rates.covers(each.fault) for each in group) else "rate unknown"
+    is_covered = any(rates.covers(outcome.mode.fault) for outcome in group)
+    return "only for seconds" if is_covered else "rate unknown"
 
 
 def _describe_group(group: Sequence[FaultOutcome], design: DesignSpec) -> str:
     """Describe a group of faults in a clause, such as "host a or b dies"."""
-    clauses = [build_clause(outcome.fault, design) for outcome in group]
+    clauses = [build_clause(outcome.mode.fault, design) for outcome in group]
     targets: dict[str, list[str]] = {}
     for template, target in clauses:
         targets.setdefault(template, []).append(target)

@@ -5,26 +5,25 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from itertools import filterfalse, product
+from itertools import product
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from sengu.experiments.api.designs import Design, get_display_title
 from sengu.experiments.api.progress import print_status
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.faults.search.preview import Preview, preview
-from sengu.experiments.commands.review.best_fix import find_best_with_fix, find_compared_fix
-from sengu.experiments.commands.review.differences import is_same_change
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
+from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.contrast import QUOTED
-from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import SHOWN, Finding
-from sengu.experiments.fmea.remedies import complete_findings, find_weaknesses
+from sengu.experiments.fmea.remedies import complete_findings
 from sengu.experiments.fmea.safeguards import describe_safeguards
-from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict, find_fatal_losses
-from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
+from sengu.experiments.fmea.verdict import DesignVerdict
+from sengu.experiments.simulation.trials.trial import TrialConfig
 from sengu.experiments.study.analysis.model_figures import ModelFigures
 from sengu.experiments.study.analysis.recommendation import (
     Recommendation,
@@ -48,9 +47,6 @@ if TYPE_CHECKING:
 
 Key = TypeVar("Key")
 
-_NOTABLE_GAIN: Final = 0.1
-"""Heuristic: the share of the annual harm that the fix of a rare partition must remove."""
-
 
 class DesignReview(NamedTuple):
     """The single-fault results of one design, with findings ranked under the first profile."""
@@ -65,7 +61,7 @@ class DesignReview(NamedTuple):
     @property
     def survived_losses(self) -> list[str]:
         """The kinds of loss that the design always survives: none, hosts, or hosts and sites."""
-        hosts, sites, _ = find_fatal_losses(self.spec, self.outcomes, self.findings)
+        hosts, sites, _ = self.verdict.fatal
         if hosts:
             return []
         return ["host"] if sites or len(self.spec.sites) < 2 else ["host", "site"]
@@ -89,13 +85,10 @@ class Review:
         designs: the single-fault results, by design.
         annual: the annual estimate, by (design, profile); the source of all headline means.
         recommendations: the recommendation under each profile; empty for a single design.
-        subject: the design whose findings are shown: see `find_best_with_fix`, `_choose_subject`.
-        findings: the subject's top findings, with their fixes. A rare partition between clients
-            and the master comes last, because it affects every design with one master. Minor
-            outages are left to the appendix.
+        subject: the design whose findings are shown: see `_choose_subject`.
+        findings: the subject's top findings, with their fixes.
         scenes: the scenes before, during and after each of these findings.
         changed: the subject with each fix applied, by the fix's settings.
-        also_fixed: the other designs to which the best fix applies unchanged, with that fix.
         variations: the studies of ``--sensitivity``, by ``path=value``.
     """
 
@@ -111,7 +104,6 @@ class Review:
     findings: Sequence[Finding] = ()
     scenes: Sequence[tuple[Scene, Scene, Scene]] = ()
     changed: Mapping[tuple[str, ...], ChangedDesign] = field(default_factory=dict)
-    also_fixed: Mapping[str, ChangedDesign] = field(default_factory=dict)
 
     @property
     def profiles(self) -> dict[str, ProfileSpec]:
@@ -145,17 +137,18 @@ def run_review(
     if directory is not None:
         claim_directory(Path(directory), force=force, study=plan.study)
     # Single faults run first, so that the user has output to read while the years are simulated.
-    designs, evaluators = dict[str, DesignReview](), dict[str, FixEvaluator]()
-    for name in plan.designs:
-        designs[name], evaluators[name] = _review_design(plan, name, execution)
+    tables = {name: _tabulate_faults(plan, name, execution) for name in plan.designs}
     stored = simulate_study(plan.study, execution, directory, plan.long_split_brain_s, force=force)
     years = stored.stopping.looks[-1].years if stored.stopping else plan.study.replications
     with worker_map(execution.workers, execution.dask) as map_over:
-        specs = {name: reviewed.spec for name, reviewed in designs.items()}
+        specs = {name: design.spec for name, design in plan.designs.items()}
         annual = stored.figures.totals or _estimate_years(
             specs, _collect_profiles(plan), plan, map_over
         )
-    recommendations = _recommend(stored, annual)
+    recommendations, first = _recommend(stored, annual), plan.study.points[0].profile_name
+    designs = {
+        name: _review_design(plan, name, tables[name], annual[name, first]) for name in specs
+    }
     review = Review(
         plan=plan,
         stored=stored,
@@ -170,58 +163,47 @@ def run_review(
             for setting, study in plan.variations.items()
         },
     )
-    review = _add_findings(review, evaluators[review.subject], execution)
-    if (best := find_best_with_fix(review)) and best != review.subject:
-        review = _add_findings(replace(review, subject=best), evaluators[best], execution)
-    return review
+    return _add_findings(review, tables[review.subject].evaluator, execution)
 
 
 def _add_findings(review: Review, evaluator: FixEvaluator, execution: Execution) -> Review:
     """Return a review with the top findings of its subject, and the effect of their fixes."""
     plan, subject = review.plan, review.subject
     with worker_map(execution.workers, execution.dask) as evaluator.map_over:
-        evaluator.reuse_baseline(review.annual[subject, plan.study.points[0].profile_name])
         findings = [*complete_findings(review.designs[subject].findings[:SHOWN], evaluator)]
-        findings.sort(key=lambda f: (f.is_rare and f.is_client_partition, _is_unfixed_wait(f)))
-        findings[1:] = filterfalse(_is_minor, findings[1:])
         changed = _estimate_fixes(plan, evaluator, findings)
         scenes = [_record_key_scenes(finding, plan.designs[subject]) for finding in findings]
-        review = replace(review, findings=findings, scenes=scenes, changed=changed)
-        return replace(review, also_fixed=_fix_other_designs(review, evaluator.map_over))
-
-
-def _is_minor(finding: Finding) -> bool:
-    """Return whether a finding is a rare or brief outage without a fix that matters."""
-    if finding.harm != "outage":
-        return False
-    if not finding.remedy:
-        return finding.is_rare or not finding.is_lasting
-    effect = finding.remedy.annual
-    is_small = not effect or effect.net_gain_s < _NOTABLE_GAIN * effect.before.mean_of("trouble_s")
-    return is_small and finding.is_rare and finding.is_client_partition
-
-
-def _is_unfixed_wait(finding: Finding) -> bool:
-    return finding.harm == "outage" and not (finding.remedy or finding.is_lasting)
+    return replace(review, findings=findings, scenes=scenes, changed=changed)
 
 
 def _collect_profiles(plan: PagePlan) -> dict[str, ProfileSpec]:
     return {point.profile_name: point.profile for point in plan.study.points}
 
 
-def _review_design(
-    plan: PagePlan, name: str, execution: Execution
-) -> tuple[DesignReview, FixEvaluator]:
-    design, study = plan.designs[name], plan.study
-    spec, profile = design.spec, study.points[0].profile
-    outcomes = single_faults(spec, TRIALS, study.seed, execution)
+class _Table(NamedTuple):
+    evaluator: FixEvaluator
+    outcomes: Sequence[FaultOutcome]
+    weaknesses: Sequence[Finding]
+
+
+def _tabulate_faults(plan: PagePlan, name: str, execution: Execution) -> _Table:
+    design, profile = plan.designs[name], plan.study.points[0].profile
+    outcomes = single_faults(design.spec, TRIALS, plan.study.seed, execution, profile)
     evaluator = FixEvaluator(design, map, outcomes, profile=profile)
-    findings = find_weaknesses(evaluator, outcomes)
-    verdict = design_verdict(spec, outcomes, findings)
-    print_status(f"{name}: {verdict.text}")
-    chains = preview(spec, plan.design_arguments[name], study.seed)
-    safeguards = [*describe_safeguards(evaluator, with_minor=False)]
-    return DesignReview(spec, outcomes, findings, verdict, chains, safeguards), evaluator
+    table = _Table(evaluator, outcomes, find_weaknesses(evaluator, outcomes))
+    verdict = analyse(*table, None).verdict
+    if not verdict.is_sound:  # The annual estimate may still find a flaw.
+        print_status(f"{name}: {verdict.text}")
+    return table
+
+
+def _review_design(plan: PagePlan, name: str, table: _Table, year: YearlyTotal) -> DesignReview:
+    spec, (verdict, findings, _) = plan.designs[name].spec, analyse(*table, year)
+    if verdict.is_sound:
+        print_status(f"{name}: {verdict.text}")
+    chains = preview(spec, plan.design_arguments[name], plan.study.seed)
+    safeguards = [*describe_safeguards(table.evaluator, with_minor=False)]
+    return DesignReview(spec, table.outcomes, findings, verdict, chains, safeguards)
 
 
 def _estimate_years(
@@ -251,20 +233,6 @@ def _estimate_fixes(
         )
         for settings, spec in specs.items()
     }
-
-
-def _fix_other_designs(review: Review, map_over: MapInOrder) -> dict[str, ChangedDesign]:
-    """Try the best fix on each compared design in which it changes the same values."""
-    if (fix := find_compared_fix(review)) is None:
-        return {}
-    plan, settings, specs = review.plan, fix.remedy.change.settings, {}
-    change = review.designs[review.subject].spec, review.changed[settings].spec
-    for name in (name for name in plan.designs if name != review.subject):
-        after = FixEvaluator(plan.designs[name], map).build(Scenario(settings))
-        if after and is_same_change(change, (plan.designs[name].spec, after)):
-            specs[name] = after
-    annual = _estimate_years(specs, review.profiles, plan, map_over)
-    return {name: ChangedDesign(specs[name], {under: y}) for (name, under), y in annual.items()}
 
 
 def _recommend(
@@ -299,8 +267,7 @@ def _choose_subject(
 def _record_key_scenes(finding: Finding, subject: Design) -> tuple[Scene, Scene, Scene]:
     """Run the worst trial of a finding again, and pick its scenes."""
     outcome, design = finding.outcome, Design.of(subject, finding.settings).spec
-    faults = parse_script(design, outcome.orders)
-    config = TrialConfig(design, faults, parse_duration(outcome.until), finding.seed)
+    config = TrialConfig(design, outcome.mode.script, parse_duration(outcome.until), finding.seed)
     _, scenes = record_scenes(config)
     end_s = to_seconds(config.until_ns - config.first_fault_ns)
     return pick_key_scenes(scenes, end_s, "down" if finding.harm == "outage" else "split-brain")

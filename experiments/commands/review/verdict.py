@@ -8,17 +8,14 @@ from sengu.experiments.api.annual_table import format_mean
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.review.annual_figures import list_effects
 from sengu.experiments.commands.review.best_fix import (
-    FIXED,
     BestFix,
     find_best_fix,
     find_compared_fix,
     find_downtime_fix,
-    list_fixed_designs,
 )
-from sengu.experiments.commands.review.choice import Verdict, choose_design, list_shown_fixes
-from sengu.experiments.fmea.changes import MANY_WRITES
-from sengu.experiments.fmea.contrast import QUOTED
+from sengu.experiments.commands.review.choice import Verdict, choose_design
 from sengu.experiments.fmea.evaluator import list_costs
+from sengu.experiments.fmea.fault import lose_host
 from sengu.experiments.fmea.verdict import MAX_NAMED
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import (
@@ -28,7 +25,8 @@ from sengu.experiments.results.formatting import (
     format_seconds,
 )
 from sengu.experiments.results.wording import cause_label
-from sengu.experiments.spec.phrases import join_words, lowercase_first
+from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.study.analysis.materiality import MANY_WRITES
 from sengu.experiments.study.analysis.promise import error_budget_s, format_exact_percent
 
 if TYPE_CHECKING:
@@ -46,11 +44,8 @@ def build_verdict(review: Review) -> Verdict:
         return _judge_design(review)
     title, lines = choose_design(review)
     if fix := find_compared_fix(review):
-        shown = list_shown_fixes(review)
-        behind = [QUOTED.format(n) for n in list_fixed_designs(review) if n + FIXED not in shown]
-        rivals = f" Applied to {join_words(behind, 'or')}, it is not enough." if behind else ""
-        text = _describe_fix(review, fix, with_figures=False) + rivals
-        lines += [("The fix", text), *_describe_other_fix(review)]
+        lines += [("The fix", _describe_fix(review, fix, with_figures=False))]
+        lines += _describe_other_fix(review)
     return Verdict(title, lines)
 
 
@@ -102,10 +97,11 @@ def _judge_design(review: Review) -> Verdict:
     lines = [("SLO", describe_slo(slo)) for slo in review.results.slo_results if len(years) == 1]
     lines.append(("Redundancy", design.verdict.survives))
     fix = find_best_fix(review)
-    fixed = [
+    fixed = (
         f for f in review.findings if fix and f.remedy and f.remedy.change == fix.remedy.change
-    ]
-    is_fixed = any(lowercase_first(finding.when) in design.verdict.worst for finding in fixed)
+    )
+    worst = design.verdict.worst_flaw
+    is_fixed = worst and any((f.fault, f.harm) == (worst.fault, worst.harm) for f in fixed)
     if not (design.verdict.is_sound or is_fixed):
         lines.append(("Weakness", design.verdict.worst))
     if fix:
@@ -120,8 +116,8 @@ def _name_slo_verdict(slo: Promise) -> str:
 
 def _list_single_points(design: DesignReview) -> list[str]:
     """Return the hosts whose loss keeps users down until a repair, or until an operator acts."""
-    lasting = {each.fault for each in design.outcomes if not fault_row(each).worst.is_brief}
-    return [host for host in design.spec.hosts if f"down {host}" in lasting]
+    lasting = {each.mode.fault for each in design.outcomes if not fault_row(each).worst.is_brief}
+    return [host for host in design.spec.hosts if lose_host(host) in lasting]
 
 
 def _describe_fix(review: Review, fix: BestFix, *, with_figures: bool = True) -> str:
@@ -132,7 +128,10 @@ def _describe_fix(review: Review, fix: BestFix, *, with_figures: bool = True) ->
     )
     costs = "; ".join(list_costs(fix.remedy.change, fix.remedy.regressions[:1]))
     text = f"{fix.remedy.change.text} (finding\xa0{fix.number})."
-    text += f" Per year: {figures}." * with_figures + f" Cost: {costs}." * bool(costs)
+    if with_figures:
+        text += f" Per year: {figures}."
+    if costs:
+        text += f" Cost: {costs}."
     return f"{text} {fix.remedy.warning}".rstrip()
 
 

@@ -68,9 +68,9 @@ def add_site_losses(
     allowed = format_elapsed(error_budget_s("month", slo.share))
     designs = {point.design_name: point.design for point in study.points}
     for name, design in designs.items():
-        site_faults = [f"down {site}" for site in design.sites]
+        modes = possible_faults(design, REPAIRED_NS)
         possible = [
-            fault for fault in possible_faults(design, REPAIRED_NS) if fault.name in site_faults
+            mode for mode in modes if mode.fault.is_loss and mode.fault.target in design.sites
         ]
         outcomes = survey_faults(
             design, possible, trials=1, seed=study.seed, workers=execution.workers

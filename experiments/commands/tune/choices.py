@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
+from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measured
-from sengu.experiments.commands.tune.search import MIN_GAIN_S, Goal
+from sengu.experiments.commands.tune.search import Goal
 from sengu.experiments.commands.tune.timeouts import STEPS
 from sengu.experiments.commands.tune.waits import find_master_hosts
 from sengu.experiments.simulation.recording.failovers import SHORT_NS
@@ -109,7 +110,7 @@ def _compute_break_even_factor(best: Measured, other: Measured) -> float:
         other.trouble_s(times) - best.trouble_s(times) for times in (0.0, 1.0)
     )
     return (
-        (gap_at_zero_s + MIN_GAIN_S) / (gap_at_zero_s - gap_at_base_s)
+        (gap_at_zero_s + NEGLIGIBLE["down_s"]) / (gap_at_zero_s - gap_at_base_s)
         if gap_at_base_s < gap_at_zero_s
         else 0.0
     )

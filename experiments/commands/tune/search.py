@@ -17,17 +17,12 @@ from typing import Final
 
 from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measured
 from sengu.experiments.commands.tune.timeouts import TunableOption, Values, compute_distance
-
-MIN_GAIN_S: Final = 2.0
-"""Heuristic: the smallest gain, per outage or per year, that is worth a change."""
+from sengu.experiments.study.analysis.materiality import NOTABLE_S, judge_harm, judge_trials
 
 MAX_ROUNDS: Final = 4
 
 _MAX_EXHAUSTIVE: Final = 4
 """If a timeout has at most this many candidates, the first round tries all of them."""
-
-_LOST_WRITES_TOLERANCE: Final = 1.1
-"""Heuristic: lost writes may grow by this factor without counting as worse."""
 
 _MIN_GAIN_SHARE: Final = 0.2
 """Heuristic: a change that contributes less than this share of the total gain is dropped."""
@@ -53,11 +48,10 @@ class Goal:
         excess = sum(
             max(0.0, candidate.mean_of(metric) - limit) for metric, limit in self.at_most.items()
         )
-        if "writes_lost" in self.at_most:
-            return excess
-        significant_increase = -(candidate.reduction("writes_lost", self.baseline).high or 0.0)
-        tolerated = (_LOST_WRITES_TOLERANCE - 1) * self.baseline.mean_of("writes_lost") + 1
-        return excess + max(0.0, significant_increase - tolerated)
+        is_lossier = judge_harm("writes_lost", self.baseline, candidate) == "worse"
+        if is_lossier and "writes_lost" not in self.at_most:
+            excess -= candidate.reduction("writes_lost", self.baseline).estimate
+        return excess
 
     def sort_key(self, candidate: Measured) -> tuple[float, float]:
         """Return a sort key that is smaller for the better candidate."""
@@ -75,12 +69,11 @@ class Goal:
         if self.excess(candidate) != self.excess(other):
             return self.excess(candidate) < self.excess(other)
         if not self.at_most:
-            gain = candidate.reduction("trouble_s", other)
-            return gain.is_significantly_positive and gain.estimate > MIN_GAIN_S
+            return judge_harm("trouble_s", other, candidate) == "better"
         savings = [b - a for a, b in zip(candidate.waits_s, other.waits_s, strict=True)]
-        return fmean(savings) > max(
-            MIN_GAIN_S, _SIGNIFICANCE_Z * stdev(savings) / sqrt(len(savings))
-        )
+        is_significant = fmean(savings) > _SIGNIFICANCE_Z * stdev(savings) / sqrt(len(savings))
+        waits_s = fmean(other.waits_s), fmean(candidate.waits_s)
+        return is_significant and judge_trials(*waits_s, NOTABLE_S) == "better"
 
 
 def search_timeouts(
@@ -124,7 +117,9 @@ def search_timeouts(
 
 def _find_min_gain_s(goal: Goal, start: Measured, best: Measured) -> float:
     """Return the smallest gain that is worth a further change, given the gain so far."""
-    return max(MIN_GAIN_S, _MIN_GAIN_SHARE * (goal.sort_key(start)[1] - goal.sort_key(best)[1]))
+    return max(
+        NOTABLE_S.amount, _MIN_GAIN_SHARE * (goal.sort_key(start)[1] - goal.sort_key(best)[1])
+    )
 
 
 def _revert_minor_changes(

@@ -57,16 +57,21 @@ _PEER_WORDS: Final = {
 _LONG_NS: Final = 60 * NS_PER_S
 """Heuristic: a second cause is reported if it lasts this long."""
 
+_SLOWEST_DETECTION_NS: Final = 22 * _LONG_NS
+"""mysqlfailover can take this long. A shorter fault does not show that no failover would follow."""
+
 
 class _OutageCause(NamedTuple):
     """Two explanations of an outage. Which applies is known only at the end of the trial.
 
     ``without_failover`` is empty if it depends on what the faults did to the master of ``store``.
+    ``is_hang``: that master hangs.
     """
 
     without_failover: Cause
     with_failover: Cause
     store: str = ""
+    is_hang: bool = False
 
 
 class _SplitBrain(NamedTuple):
@@ -169,12 +174,17 @@ class CauseRecorder:
         # A failover after the repair of a long fault does not explain the wait.
         if failover_s is not None and not _LONG_NS <= lasts_ns <= failover_s * NS_PER_S:
             return cause.with_failover
+        is_short = 0 < lasts_ns < _SLOWEST_DETECTION_NS and cause.with_failover.kind == "failover"
+        if is_short and (cause.is_hang or not cause.without_failover):
+            return cause.with_failover
         if cause.without_failover:
             return cause.without_failover
         manager = self._world.managers[cause.store]
         if _describe_read_only_successor(manager):
             return cause.with_failover
         host = _host(manager.store.first_master)
+        if cause.is_hang:
+            return Cause(f"{manager.title} does not detect that the master on {{}} hangs", (host,))
         targets = {fault.target.rpartition("@")[2] for fault in trial.config.faults}
         if targets & {host, trial.config.design.hosts[host].site, cause.store}:
             return Cause("no failover takes place, so the outage lasts until the master returns")
@@ -198,7 +208,10 @@ class CauseRecorder:
         lasting, passing = self._diagnose_store(blocker, manager)
         if lasting and (note := manager.minority_note):
             lasting = Cause("{}, and {}", (lasting, note))
-        return _OutageCause(lasting, passing, manager.store.name)
+        master = manager.store.first_master.process
+        return _OutageCause(
+            lasting, passing, manager.store.name, master.alive and not master.running
+        )
 
     def _diagnose_store(self, blocker: Blocker, manager: Manager) -> tuple[Cause, Cause]:
         """Return two causes of a store's outage: without a later failover, and with one."""
@@ -225,9 +238,6 @@ class CauseRecorder:
         if stage in ("detect", "agree", "elect", "promote"):
             is_gone = stage == "detect" and not (first.is_master and first.process.running)
             obstacle = stalled or _describe_hung_manager(manager) or manager.partition_note
-            if stage in ("detect", "agree") and first.process.alive and not first.process.running:
-                text = f"{manager.title} does not detect that the master on {{}} hangs"
-                obstacle = obstacle or Cause(text, (_host(first),))
             return obstacle, stalled if is_gone and stalled else _describe_delay(stage, manager)
         if stage in _DELAYS:
             is_stalled = stage == "false-alarm" and stalled

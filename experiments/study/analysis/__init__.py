@@ -22,6 +22,8 @@ periods.py             months, weeks and days, and how likely a bad one is
 promise.py             how often a month misses an SLO
 annual_slo.py          the same from the annual model's drawn months
 verdict.py             two designs compared by one metric, in the sentences that all commands use
+materiality.py         whether a difference matters, between annual figures or between trials
+difference_sources.py  the faults that a difference between two designs comes from
 recommendation.py      the rule that recommends a design, or states the trade-off
 adjusted_means.py      means adjusted by control variates: `sengu adjust`
 """

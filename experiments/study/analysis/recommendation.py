@@ -1,12 +1,12 @@
 """The rule that recommends a design, for `compare`, `review`, `improve` and the board.
 
-A difference is *decisive* if it is significant and large enough to matter (`is_material`), and
-*possible* if it is as large but not significant. A design *dominates* another if it has a decisive
-advantage in one headline metric, and the other has neither kind in any. A design that dominates all
-others is recommended. With ``--decide``, only the chosen metric counts, and the recommendation
-states the design's disadvantages in the other metrics. If no design qualifies, the result is either
-a trade-off or no significant difference. Nothing is recommended if the sample is too small to
-compare a metric.
+A difference is *decisive* if it is significant and large enough to matter (``materiality.py``),
+and *possible* if it is as large but not significant. A design *dominates* another if it has a
+decisive advantage in one headline metric, and the other has neither kind in any. A design that
+dominates all others is recommended. With ``--decide``, only the chosen metric counts, and the
+recommendation states the design's disadvantages in the other metrics. If no design qualifies, the
+result is a trade-off or no significant difference. Nothing is recommended if the sample is too
+small to compare a metric.
 
 Time with two masters is only potential harm: an old master that reboots is writable for some
 seconds even in a good design, and no client may be connected to it. So a difference in split brain
@@ -22,8 +22,6 @@ from functools import cache
 from itertools import permutations, product
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.annual.estimate import HARM_OF, YearlyTotal
-from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.results.formatting import format_percent, short_number
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -36,9 +34,11 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.statistics.decision import CONFIDENCE
 from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.study.analysis.materiality import is_material
 from sengu.experiments.study.analysis.model_figures import ModelFigures
 
 if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary, Point
     from sengu.experiments.study.analysis.annual_figures import AnnualFigures
@@ -48,13 +48,6 @@ HEADLINE: Final = (DOWNTIME, WORST_YEAR, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_L
 
 MeanOf = Callable[[Metric, str], float]
 """``mean_of(metric, design)``: the design's yearly mean, in the unit of the metric."""
-
-MIN_SHARE: Final = 0.05
-_MIN_DIFFERENCE: Final = {
-    metric: NEGLIGIBLE.get(harm, 0.01) / metric.scale
-    for metric, harm in (HARM_OF | {WORST_YEAR: "down_s"}).items()
-}
-"""Heuristic: a smaller yearly difference, relative or in the metric's unit, does not matter."""
 
 _Pair = tuple[str, str]
 
@@ -120,18 +113,12 @@ class Recommendation:
         }
 
 
-def is_material(metric: Metric, difference: float, level: float, share: float = MIN_SHARE) -> bool:
-    """Return whether an annual difference is large enough to matter, given the larger mean."""
-    return abs(difference) > max(share * level, _MIN_DIFFERENCE.get(metric, 0.0))
-
-
 def recommend(
     figures: AnnualFigures,
     points: Sequence[Point],
     decided: Metric | None = None,
     *,
     name: str = "{}",
-    headline: Sequence[Metric] = HEADLINE,
 ) -> Recommendation:
     """Recommend one of two or more points of one profile, or explain the trade-off.
 
@@ -140,7 +127,7 @@ def recommend(
     """
     by_name = {name.format(point[0]): point for point in points}
     designs = [*by_name]
-    metrics = [decided if decided and decided.word == m.word else m for m in headline]
+    metrics = [decided if decided and decided.word == m.word else m for m in HEADLINE]
 
     def gain(metric: Metric, design: str, other: str) -> Interval | None:
         confidence = CONFIDENCE if metric == decided else 0.95
@@ -269,7 +256,7 @@ class _Evidence:
             }
             if excesses:
                 other = max(excesses, key=excesses.__getitem__)
-                yield f"{design} has {_describe_excess(metric, excesses[other])} than {other}"
+                yield f"{design} has {describe_difference(metric, excesses[other])} than {other}"
 
     def describe_bound(self, design: str, metric: Metric) -> str:
         """State how much more of a metric a design may have than any other."""
@@ -280,7 +267,7 @@ class _Evidence:
         ]
         if None in highs:
             return f"more {metric.name}"
-        return f"up to {_describe_excess(metric, max(high or 0.0 for high in highs))}"
+        return f"up to {describe_difference(metric, max(high or 0.0 for high in highs))}"
 
     def beats(self, design: str, other: str, counted_metrics: Sequence[Metric]) -> bool:
         """Return whether a design dominates another in the counted metrics."""
@@ -347,10 +334,12 @@ class _Evidence:
         return f"too few {period}s to compare the {name} (about {needed:,} needed)"
 
 
-def _describe_excess(metric: Metric, amount: float) -> str:
+def describe_difference(metric: Metric, amount: float, *, is_less: bool = False) -> str:
+    """Describe how much more, or less, of a metric a design has: ``3 min more downtime a year``."""
+    comparison = metric.less if is_less else f"more {metric.name}"
     if metric == SPLIT_BRAIN_RISK:
-        return f"{short_number(100 * amount)} percentage points more {metric.name}"
-    return f"{metric.format(amount)} more {metric.name}" + " a year" * bool(metric.column)
+        return f"{short_number(100 * amount)} percentage points {comparison}"
+    return f"{metric.format(amount)} {comparison}{' a year' if metric.column else ''}"
 
 
 def describe_leaders(
@@ -388,8 +377,7 @@ def _describe_lead(metric: Metric, low: float, high: float) -> str:
 def recommend_by_year(
     years: Mapping[str, YearlyTotal],
     long_split_brain_s: float = LONG_SPLIT_BRAIN_S,
-    headline: Sequence[Metric] = (DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST),
 ) -> Recommendation:
-    """Call `recommend` for annual estimates by name; by default without the bad year."""
+    """Call `recommend` for annual estimates by name."""
     totals = {(name, ""): year for name, year in years.items()}
-    return recommend(ModelFigures(totals, long_split_brain_s), [*totals], headline=headline)
+    return recommend(ModelFigures(totals, long_split_brain_s), [*totals])

@@ -32,7 +32,7 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.statistics.differences import subtract_paired
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.spec.phrases import capitalise_first, join_words
-from sengu.experiments.study.analysis.recommendation import is_material
+from sengu.experiments.study.analysis.materiality import is_material
 from sengu.experiments.study.analysis.sweep import group_into_lines, swept_values
 from sengu.experiments.study.analysis.sweep_metrics import (
     BUSIEST_SHARE,
@@ -55,9 +55,6 @@ CONCLUSION_METRICS: Final = (
 
 _FIRST_IN_ESTIMATES: Final = (DOWNTIME, SPLIT_BRAIN)
 """The metrics that lead the conclusion of annual estimates, which resolve their changes."""
-
-_MIN_SHARE: Final = 0.15
-"""Heuristic: a smaller relative change is not worth a conclusion, even if it is significant."""
 
 _ERROR_RATE: Final = 0.05
 _MAX_EACH_WAY: Final = 2
@@ -159,6 +156,8 @@ def format_conclusion_title(
         varied = join_words([*(names or swept_values(summaries[0].design))], "or")
         if bound := _bound_change(figures, summaries, metrics[0], names):
             return capitalise_first(f"{metrics[0].name} changes by {bound} with {varied}")
+        if _main_step(figures, summaries, metrics, names, with_small=True):
+            verdict = "Only a small effect"
         return f"{verdict} of {varied} on {join_words([metric.name for metric in metrics], 'or')}"
     first, last, others = _step_values(step)
     changes = _join_effects(step, _describe_ratio)
@@ -170,10 +169,14 @@ def _main_step(
     summaries: Sequence[DesignSummary],
     metrics: Sequence[Metric],
     names: Sequence[str],
+    *,
+    with_small: bool = False,
 ) -> Step | None:
     finished = [summary for summary in summaries if summary.runs]
     for name in names or swept_values(summaries[0].design):
-        steps = _candidate_steps(figures, name, group_into_lines(finished, name), metrics)
+        steps = _candidate_steps(
+            figures, name, group_into_lines(finished, name), metrics, with_small
+        )
         step = max(steps, key=lambda step: len(step.effects), default=None)
         if step is not None and step.effects:
             return step
@@ -185,6 +188,7 @@ def _candidate_steps(
     name: str,
     lines: Sequence[Sequence[DesignSummary]],
     metrics: Sequence[Metric],
+    with_small: bool,
 ) -> Iterator[Step]:
     for line in (line for line in lines if len(line) > 1):
         ends = 0, len(line) - 1
@@ -192,7 +196,7 @@ def _candidate_steps(
             tests = len(lines) * (1 if pair == ends else comb(len(line), 2))
             points = line[pair[0]], line[pair[1]]
             effects = (
-                _significant_effect(figures, points, metric, _ERROR_RATE / tests)
+                _significant_effect(figures, points, metric, _ERROR_RATE / tests, with_small)
                 for metric in metrics
             )
             yield Step(name, *points, [effect for effect in effects if effect is not None])
@@ -218,17 +222,16 @@ def _significant_effect(
     points: tuple[DesignSummary, DesignSummary],
     metric: Metric,
     error_rate: float,
+    with_small: bool,
 ) -> Effect | None:
-    """Return the change of a metric if it is significant and large enough to matter."""
+    """Return the change of a metric if it is significant, and large enough or ``with_small``."""
     start, end = points
     before, after = display_value(start, metric), display_value(end, metric)
     if before is None or after is None:
         return None
-    effect, means = (
-        Effect(metric, before, after),
-        [p.numbers[metric.number].estimate for p in points],
-    )
-    if not is_material(metric, means[1] - means[0], max(means), _MIN_SHARE):
+    old, new = (point.numbers[metric.number].estimate for point in points)
+    effect = Effect(metric, before, after)
+    if not (with_small or is_material(metric, new - old, max(old, new))):
         return None
     change = figures.difference(metric, end.point, start.point, 1 - error_rate)
     if change is None and not metric.column:

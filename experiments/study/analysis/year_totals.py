@@ -13,12 +13,15 @@ from sengu.experiments.annual.distribution import HarmDistribution, Measure, dow
 from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal, rank_by_harm
 from sengu.experiments.annual.harm import (
     COUNTS,
+    DOWN,
     LONG,
+    SPLIT,
     Floats,
     count_long_split_brains,
     harm_names,
     to_vector,
 )
+from sengu.experiments.annual.incident_rows import IncidentRow
 from sengu.experiments.annual.lives import Lives
 from sengu.experiments.annual.model import random_signs
 from sengu.experiments.annual.sources import IncidentSource
@@ -56,8 +59,15 @@ _COLUMNS: Final = {"down_s": "unserved_s"} | {
 class SimulatedYears(HarmDistribution):
     """Whole years, with the intervals of their summary; each incident is its own row."""
 
-    def __init__(self, summary: DesignSummary, incidents: list[Row], harms: Floats) -> None:
-        self._summary, self.harms = summary, harms
+    def __init__(
+        self,
+        summary: DesignSummary,
+        incidents: list[Row],
+        harms: Floats,
+        origins: list[IncidentSource],
+    ) -> None:
+        self._summary, self.harms, self._origins = summary, harms, origins
+        self._durations_s = [row["duration_s"] for row in incidents]
         self.causes = [row["cause"] for row in incidents]
         times = np.array([row["replication"] + row["start_s"] / YEAR_S for row in incidents])
         self._lives = Lives(summary.runs, times, np.arange(times.size), np.zeros(0))
@@ -73,6 +83,16 @@ class SimulatedYears(HarmDistribution):
     @property
     def lives(self) -> Lives:
         return self._lives
+
+    def list_incident_rows(self) -> Iterator[IncidentRow]:
+        """Yield the incidents. A fault's duration is not recorded, and is guessed from its harm."""
+        for source, harm, limit_s in zip(self._origins, self.harms, self._durations_s, strict=True):
+            if harm[:LONG].any():
+                lasts_s = None
+                if source.duration is not None:
+                    usual_s = source.duration.value_at(0.5)
+                    lasts_s = min(limit_s, max(usual_s, harm[DOWN], harm[SPLIT]))
+                yield IncidentRow(source, 1 / self._summary.runs, harm, lasts_s)
 
     def exceedance(
         self, amount: float, per_year: int = 1, measure: Measure = downtime_of
@@ -109,12 +129,13 @@ def read_total(figures: WholeYears, sources: list[IncidentSource]) -> YearlyTota
     initial = build_world(point.design, point.profile, Kernel(), traced=False)
     placements = Counter({read_masters(initial): 0})
     placements.update(tuple(run["masters"].split()) for run in runs)
+    origins = _find_origins(sources, incidents, years)
     return YearlyTotal(
-        rank_by_harm(_summarise(sources, incidents, harms, years, stores)),
+        rank_by_harm(_summarise(sources, origins, incidents, harms, years, stores)),
         sample_size=years,
         fallback=figures.fallback,
         placements={masters: count / years for masters, count in placements.items()},
-        distribution=SimulatedYears(summary, incidents, harms),
+        distribution=SimulatedYears(summary, incidents, harms, origins),
     )
 
 
@@ -139,14 +160,10 @@ def _read_harm(row: Row, run: Row, by_store: list[Row], stores: tuple[str, ...])
     return vector
 
 
-def _summarise(
-    sources: list[IncidentSource],
-    incidents: list[Row],
-    harms: Floats,
-    years: int,
-    stores: tuple[str, ...],
-) -> Iterator[YearlyFault]:
-    """Yield the annual harm of each source; its errors allow for the correlation of the years."""
+def _find_origins(
+    sources: list[IncidentSource], incidents: list[Row], years: int
+) -> list[IncidentSource]:
+    """Return the source of each incident."""
     by_origin = {
         (source.cause, target): source for source in sources for target in source.target.split(", ")
     }
@@ -154,10 +171,22 @@ def _summarise(
     for origin, count in Counter(origins).items():
         # Planned work and late after-effects have no source.
         by_origin.setdefault(origin, IncidentSource(*origin, count / years))
+    return [by_origin[origin] for origin in origins]
+
+
+def _summarise(
+    sources: list[IncidentSource],
+    origins: list[IncidentSource],
+    incidents: list[Row],
+    harms: Floats,
+    years: int,
+    stores: tuple[str, ...],
+) -> Iterator[YearlyFault]:
+    """Yield the annual harm of each source; its errors allow for the correlation of the years."""
     shape = years, harms.shape[1]
     samples = defaultdict(lambda: np.zeros(shape), {source: np.zeros(shape) for source in sources})
     for origin, row, harm in zip(origins, incidents, harms, strict=True):
-        samples[by_origin[origin]][row["replication"]] += harm
+        samples[origin][row["replication"]] += harm
     totals = sum(samples.values(), np.zeros(shape))
     widening = np.sqrt([design_effect(column, SERVICE_LIFE_YEARS) for column in totals.T])
     signs = random_signs(years, "years") / years

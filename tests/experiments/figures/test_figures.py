@@ -43,6 +43,7 @@ from sengu.experiments.study.analysis.sweep import swept_values
 from sengu.experiments.study.analysis.verdict import SignTestCounts, Verdict
 from tests.support.given_years import plot_years
 from tests.support.parameters import slow_unless
+from tests.support.single_faults import make_outcome
 
 YEAR_S = 365.25 * 86_400
 NAN = float("nan")
@@ -338,7 +339,7 @@ LARGE: dict[str, Callable[[Axes, int], Axes]] = {
 def host_failure(host: str, down_s: float) -> FaultOutcome:
     """Return the outcome of a host failure."""
     consequences = Consequences(down_s, 0.0, 12.0, "by itself", "by itself", "by itself")
-    return FaultOutcome(f"down {host}", (f"down {host} at 60s",), "5min", 0, (consequences,))
+    return make_outcome(f"down {host}", consequences)
 
 
 def require_readable(plot: Drawn, least_points: float) -> None:

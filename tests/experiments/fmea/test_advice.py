@@ -10,14 +10,14 @@ from sengu.experiments.commands.faults.answer import Faults
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.candidates import candidate_fixes, guessed_fixes, select_involved
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
-from sengu.experiments.fmea.findings import build_finding, rank_findings
+from sengu.experiments.fmea.findings import build_finding
 from sengu.experiments.fmea.remedies import complete_findings, verify_cause
 from sengu.experiments.fmea.screening import list_candidates, select_helpful
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.changes import combine
 from sengu.models.mysqlfailover import system as mysqlfailover
-from tests.support.single_faults import HOST_CRASHES, survey, year_with
+from tests.support.single_faults import HOST_CRASHES, rank_weaknesses, survey, year_with
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -170,7 +170,7 @@ def test_semi_sync_gets_a_timeout_and_stays_on():
 def test_a_single_instance_is_one_root_cause():
     """Three faults of one host would fill the list, and hide every other weakness."""
     outcomes = survey(STATIC_API, "down web", "hang web", "isolate web", "hang api1@api1", trials=1)
-    findings = rank_findings(STATIC_API.spec, Profile.of("evidence-2026").spec, outcomes)
+    findings = rank_weaknesses(STATIC_API.spec, Profile.of("evidence-2026").spec, outcomes)
     assert "hosts file" in " ".join(finding.cause for finding in findings[:3])
 
 
@@ -188,7 +188,7 @@ def test_a_client_partition_does_not_hide_a_mistake():
     settings = ["hosts={a: east, b: west, c: north}", "applications.web.instances=[a, b]"]
     design = Design.of(SENTINEL, [*settings, "redis.shop={master: a, replicas: [b, c], save: ''}"])
     outcomes = survey(design, "cut east-west", "kill redis@a", trials=1)
-    first, second = rank_findings(design.spec, Profile.of("two-regions").spec, outcomes)
+    first, second = rank_weaknesses(design.spec, Profile.of("two-regions").spec, outcomes)
     assert first.effect == "all data is lost"
     assert second.is_client_partition
 
@@ -265,7 +265,7 @@ def test_a_slow_recovery_has_its_real_duration():
 def test_a_rare_fault_does_not_lead():
     """A partition that occurs once in 270 years would hide the fault that costs most."""
     outcomes = survey(API, "cut east-north", "kill api1@api1", trials=4)
-    findings = rank_findings(API.spec, Profile.of("evidence-2026").spec, outcomes)
+    findings = rank_weaknesses(API.spec, Profile.of("evidence-2026").spec, outcomes)
     assert [finding.is_rare for finding in findings] == [False, True]
     assert design_verdict(API.spec, outcomes, findings).worst.startswith("Rare faults aside")
 

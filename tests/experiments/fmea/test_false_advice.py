@@ -14,14 +14,14 @@ from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.attribution import find_responsible_options
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.failure_modes import STOP_ALL
-from sengu.experiments.fmea.findings import Remedy, build_finding, harms_of, rank_findings
+from sengu.experiments.fmea.findings import Remedy, build_finding, harms_of
 from sengu.experiments.fmea.remedies import complete_findings
 from sengu.experiments.fmea.table import format_fix
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.instructions import Step, format_steps, warn
 from sengu.models.base.system import ProposedChange
-from tests.support.single_faults import HOST_CRASHES, survey, year_with
+from tests.support.single_faults import HOST_CRASHES, rank_weaknesses, survey, year_with
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -91,7 +91,7 @@ def test_galera_has_no_master():
     """A Galera cluster would be explained by a master that it does not have."""
     design = Design.of(GALERA, ["hosts.g3=north", "galera.orders=[g1, g2, g3]"])
     outcomes = survey(design, "partition east", "down g1", "kill mysql@g2")
-    findings = rank_findings(design.spec, Profile.of("evidence-2026").spec, outcomes)
+    findings = rank_weaknesses(design.spec, Profile.of("evidence-2026").spec, outcomes)
     (finding,) = (finding for finding in findings if finding.is_client_partition)
     causes = [outcome.reason_of(harm).text for outcome in outcomes for harm in harms_of(outcome)]
     assert len(causes) == 3
@@ -147,7 +147,7 @@ def test_a_stopped_cluster_needs_a_bootstrap():
     """An operator would be told to start servers that have already been started."""
     design = Design.of(GALERA, ["hosts.g3=north", "galera.orders=[g1, g2, g3]"])
     outcomes = survey(design, f"{STOP_ALL} orders")
-    (finding,) = rank_findings(design.spec, Profile.of("evidence-2026").spec, outcomes)
+    (finding,) = rank_weaknesses(design.spec, Profile.of("evidence-2026").spec, outcomes)
     assert "an operator must bootstrap the cluster" in finding.inherent
 
 

@@ -12,6 +12,7 @@ from sengu.experiments.fmea.consequences import RETURNS, Consequences
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.fmea.table import change_table, fault_table
 from sengu.experiments.fmea.wording import headline
+from tests.support.single_faults import make_outcome
 
 TABLES = 200
 PAIR = """\
@@ -42,10 +43,11 @@ def random_outcomes(draw: random.Random) -> list[FaultOutcome]:
     """Draw up to eight faults of different kinds, so that each has its own row."""
     chosen = draw.sample(range(12), draw.randint(0, 8))
     return [
-        FaultOutcome(f"kind{index} a", (f"kind{index} a at 60s",), "5min", 0,
-                tuple(random_consequences(draw) for _ in range(draw.randint(1, 4))))
+        make_outcome(
+            f"kind{index} a", *(random_consequences(draw) for _ in range(draw.randint(1, 4)))
+        )
         for index in chosen
-    ]  # fmt: skip
+    ]
 
 
 def printed(table: object) -> list[tuple[str, ...]]:

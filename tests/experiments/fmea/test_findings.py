@@ -11,12 +11,13 @@ from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.fmea.candidates import candidate_fixes, guessed_fixes
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.findings import SHOWN, build_finding, rank_findings
-from sengu.experiments.fmea.remedies import complete_findings, survey_placements, verify_cause
+from sengu.experiments.fmea.findings import SHOWN, build_finding
+from sengu.experiments.fmea.remedies import complete_findings, verify_cause
 from sengu.experiments.fmea.survey import survey_faults
 from sengu.experiments.fmea.verdict import design_verdict
+from sengu.experiments.fmea.weaknesses import survey_placements
 from sengu.models.base.system import ProposedChange
-from tests.support.single_faults import HOST_CRASHES, survey
+from tests.support.single_faults import HOST_CRASHES, rank_weaknesses, survey
 from tests.support.site_designs import TWO_ROOMS
 
 pytestmark = pytest.mark.usefixtures("few_trials")
@@ -141,7 +142,7 @@ def add_remedies(findings, design, outcomes, map_over, profile=None):
 
 
 def ranked(design, outcomes, profile="two-regions"):
-    return rank_findings(design.spec, Profile.of(profile).spec, outcomes)
+    return rank_weaknesses(design.spec, Profile.of(profile).spec, outcomes)
 
 
 @pytest.mark.parametrize(
@@ -246,7 +247,7 @@ def test_findings_cover_the_master_after_a_failover():
     """The loss of the site with two Sentinels would seem harmless."""
     profile, outcomes = Profile.of("two-regions").spec, survey(REDIS, "down a", "down west")
     moved = survey_placements(FixEvaluator(REDIS, map, outcomes, profile=profile))
-    findings = rank_findings(REDIS.spec, profile, outcomes, moved)
+    findings = rank_weaknesses(REDIS.spec, profile, outcomes, moved)
     finding = next(finding for finding in findings if finding.outcome.fault == "down west")
     assert finding.when == "After a failover to b, when the site west is lost"
     assert Design.of(REDIS, finding.settings).spec.redis == MASTER_WITH_MAJORITY.spec.redis
@@ -259,7 +260,7 @@ def test_a_milder_finding_does_not_hide_the_same_cause_after_a_failover(name):
     design = Design.of(MASTER_WITH_MAJORITY, ["applications.web.instances=[a, c]"])
     profile, outcomes = Profile.of(name).spec, survey(design, "down b", "isolate b")
     moved = survey_placements(FixEvaluator(design, map, outcomes, profile=profile))
-    findings = rank_findings(design.spec, profile, outcomes, moved)
+    findings = rank_weaknesses(design.spec, profile, outcomes, moved)
     splits = {f.outcome.fault: f.placement.host for f in findings if f.harm == "split brain"}
     assert splits == {"isolate b": "", "cut east-west": "a"}
 
@@ -296,7 +297,7 @@ mysqlfailover: {monitor: mon}
 applications: {web: [app]}
 """)
     outcomes = survey(design, "kill mysql@db1", "isolate db1", "down db1", "hang mysql@db1")
-    findings = rank_findings(design.spec, Profile.of("evidence-2026").spec, outcomes)
+    findings = rank_weaknesses(design.spec, Profile.of("evidence-2026").spec, outcomes)
     assert len(findings) > SHOWN
     assert ("outage", "down db1") in [(f.harm, f.outcome.fault) for f in findings[:SHOWN]]
 
@@ -443,7 +444,7 @@ def test_the_worst_case_is_among_the_printed_findings():
     design = Design.of(VOLATILE, ["sentinel.shop.quorum=3", "redis.shop.min-replicas-to-write=1"])
     faults = [mode.name for mode in possible_faults(design.spec, REPAIRED_NS)]
     rare_crashes = Profile.of("two-regions", ["faults.data-store-crash.every=100000d"]).spec
-    findings = rank_findings(design.spec, rare_crashes, survey(design, *faults))
+    findings = rank_weaknesses(design.spec, rare_crashes, survey(design, *faults))
     assert len(findings) > SHOWN
     assert findings[0].loses_all_data
 

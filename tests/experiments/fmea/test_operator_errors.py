@@ -8,14 +8,14 @@ from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.fmea.annual_effect import AnnualEffect, describe_gain
 from sengu.experiments.fmea.candidates import candidate_fixes
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
-from sengu.experiments.fmea.findings import Remedy, build_finding, rank_findings
+from sengu.experiments.fmea.findings import Remedy, build_finding
 from sengu.experiments.fmea.remedies import complete_findings, verify_cause
 from sengu.experiments.fmea.screening import propose_companions
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.instructions import format_steps
 from sengu.models.base.system import ProposedChange
-from tests.support.single_faults import HOST_CRASHES, survey, year_with
+from tests.support.single_faults import HOST_CRASHES, modes_of, rank_weaknesses, survey, year_with
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -124,9 +124,10 @@ def test_fencing_is_the_companion_of_automatic_failover() -> None:
     """If this fails, failover is advised against, since a master that resumes misleads ProxySQL."""
     (recovery,) = find_fixes(NO_RECOVERY, "Enable automatic failover")
     evaluator = FixEvaluator(NO_RECOVERY, map, survey(NO_RECOVERY, "down a"))
-    both = next(propose_companions(recovery, "hang a", "outage", evaluator))
+    (hang,) = modes_of(NO_RECOVERY, "hang a")
+    both = next(propose_companions(recovery, hang, "outage", evaluator))
     assert "fence the old master" in both.text
-    assert evaluator.replay(Scenario(both.settings), ["hang a"])["hang a"].down_worst_s < 60
+    assert evaluator.replay_one(Scenario(both.settings), hang).down_worst_s < 60
 
 
 @pytest.mark.slow
@@ -134,7 +135,7 @@ def test_automatic_failover_is_offered_with_its_companions() -> None:
     """If this fails, the standard fix is rejected because it is harmful alone."""
     outcomes = survey(NO_RECOVERY, "down a", trials=4)
     evaluator = FixEvaluator(NO_RECOVERY, map, outcomes, profile=EVIDENCE)
-    (finding,) = complete_findings(rank_findings(NO_RECOVERY.spec, EVIDENCE, outcomes), evaluator)
+    (finding,) = complete_findings(rank_weaknesses(NO_RECOVERY.spec, EVIDENCE, outcomes), evaluator)
     assert finding.remedy.change.text.startswith("Enable automatic failover of db in Orchestrator,")
     assert "It saves up to" in finding.advice or "downtime falls" in finding.advice
 
@@ -168,7 +169,7 @@ def test_a_rated_flaw_precedes_a_generic_weakness() -> None:
     """If this fails, the verdict leads with a fault that any design has, and that has no rate."""
     design = design_with(PATRONI, "resolver: hosts, client: psycopg")
     outcomes = survey(design, "down a", "logins postgresql@a")
-    findings = rank_findings(design.spec, EVIDENCE, outcomes)
+    findings = rank_weaknesses(design.spec, EVIDENCE, outcomes)
     worst = design_verdict(design.spec, outcomes, findings).worst
     assert worst.startswith("Its worst flaw is an outage of")
     assert worst.endswith("when the primary's host (a) dies.")
@@ -204,7 +205,7 @@ def test_a_short_wait_after_a_rare_partition_is_no_flaw() -> None:
     )
     outcomes = survey(design, "cut east-west", "down a")
     assert all(60 < outcome.down_worst_s < 120 for outcome in outcomes)
-    findings = [rank_findings(design.spec, EVIDENCE, [outcome])[0] for outcome in outcomes]
+    findings = [rank_weaknesses(design.spec, EVIDENCE, [outcome])[0] for outcome in outcomes]
     assert [bool(each.inherent) for each in findings] == [each.is_rare for each in findings]
     assert {each.is_rare for each in findings} == {True, False}
 
@@ -230,7 +231,7 @@ def test_a_normal_failover_is_not_called_the_worst_flaw() -> None:
         "group-replication: {db: [a, b, c]}\nmysql-router: {db: [w1, w2]}", "resolver: router"
     )
     outcomes = survey(design, "kill mysql@a", "stop-all db", "cut east-west")
-    findings = rank_findings(design.spec, EVIDENCE, outcomes)
+    findings = rank_weaknesses(design.spec, EVIDENCE, outcomes)
     assert (
         "worst flaw is a lasting split brain"
         in design_verdict(design.spec, outcomes, findings).worst
@@ -257,4 +258,4 @@ def test_a_hang_that_ends_by_itself_needs_no_watchdog() -> None:
     finding = build_finding(outcome, design.spec, "outage")
     assert 60 < outcome.down_worst_s < 120
     assert "watchdog" not in finding.advice
-    assert rank_findings(design.spec, EVIDENCE, [outcome])[0].inherent
+    assert rank_weaknesses(design.spec, EVIDENCE, [outcome])[0].inherent

@@ -10,14 +10,14 @@ from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.contrast import contrast_designs
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario
-from sengu.experiments.fmea.findings import NO_RATE, build_finding, rank_findings
+from sengu.experiments.fmea.findings import NO_RATE, build_finding
 from sengu.experiments.fmea.remedies import complete_findings
 from sengu.experiments.fmea.screening import list_moves
 from sengu.experiments.fmea.table import format_finding, format_fix
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.base.stores.cause import Cause
 from sengu.models.base.system import ProposedChange
-from tests.support.single_faults import HOST_CRASHES, survey, year_with
+from tests.support.single_faults import HOST_CRASHES, modes_of, rank_weaknesses, survey, year_with
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -120,7 +120,7 @@ def test_a_cost_that_depends_on_timing_is_found():
 def test_a_sound_design_is_called_sound():
     """A good design would get a list of findings that nothing can fix."""
     outcomes = survey(SENTINEL, "down a", "down b", "cut east-west", "cut east-north")
-    (finding,) = rank_findings(SENTINEL.spec, EVIDENCE, outcomes)
+    (finding,) = rank_weaknesses(SENTINEL.spec, EVIDENCE, outcomes)
     verdict = design_verdict(SENTINEL.spec, outcomes, [finding])
     assert verdict.text.startswith("The design is sound: it survives the loss of any host or site")
     assert "only one side of a partition" in " ".join(" ".join(format_finding(1, finding)).split())
@@ -140,7 +140,7 @@ def test_a_flaw_is_not_called_inherent(setting, fault, profile):
     """A split brain, a slow or missing failover, or a frequent partition would pass as sound."""
     design = Design.of(SENTINEL, [setting])
     outcomes = survey(design, fault)
-    findings = rank_findings(design.spec, Profile.of(profile).spec, outcomes)
+    findings = rank_weaknesses(design.spec, Profile.of(profile).spec, outcomes)
     assert "sound" not in design_verdict(design.spec, outcomes, findings).text
 
 
@@ -172,11 +172,11 @@ redis: {one: [a, b], two: [c, d]}
 sentinel: {one: [a, b, app], two: {processes: {t1: c, t2: d, t3: app}}}
 applications: {web: {instances: [app], stores: [one, two]}}
 """)
-    evaluator, faults = FixEvaluator(design, map), ["down a", "down c"]
-    before = evaluator.replay(BASELINE, faults)
-    after = evaluator.replay(Scenario(("sentinel.one.down-after-milliseconds=5s",)), faults)
-    assert after["down c"].trials[0] is before["down c"].trials[0]
-    assert after["down a"].down_worst_s < before["down a"].down_worst_s / 2
+    evaluator, (one, two) = FixEvaluator(design, map), modes_of(design, "down a", "down c")
+    before = evaluator.replay(BASELINE, [one, two])
+    after = evaluator.replay(Scenario(("sentinel.one.down-after-milliseconds=5s",)), [one, two])
+    assert after[two].trials[0] is before[two].trials[0]
+    assert after[one].down_worst_s < before[one].down_worst_s / 2
 
 
 def test_a_cause_is_compared_and_renamed_as_data():

@@ -13,9 +13,9 @@ from typing import Any, Final, NamedTuple
 import sengu
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.commands.improve.answer import build_changed_design
-from sengu.experiments.commands.improve.variant import NOTABLE
 from sengu.experiments.fmea.candidates import proposed_changes
 from sengu.experiments.spec.profile import ProfileSpec
+from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.worker_map import worker_map
 from sengu.models.assembly.design.design import DesignSpec
@@ -117,7 +117,7 @@ def _check_designs(workers: int) -> Iterator[Fact]:
         design_under_test = Design.of(definition or name)
         gains = evaluate_all_changes(design_under_test, profile.spec, workers)
         search = sengu.improve(design_under_test, profile, workers=workers).found
-        min_saved_s = NOTABLE * search.baseline.mean_of("down_s")
+        min_saved_s = ANNUAL_SHARE * search.baseline.mean_of("down_s")
         best = gains[0].saved_s if gains else 0.0
         as_good = {
             gain.text

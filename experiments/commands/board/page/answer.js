@@ -31,11 +31,14 @@ function countVerdicts({ rows, complete }) {
   return complete ? "No single fault has a different impact." : "…";
 }
 
+/** The number of the latest analysis; an earlier one sends no more requests. */
+let latest = 0;
+
 /** Simulate the active variant, and compare it with its baseline. */
 export async function analyse() {
-  const { rates, prices } = session;
+  const { rates, prices } = session, current = ++latest;
   const body = { text: active().text, before: baseline()?.text, rates, prices };
-  ["year", "remedy"].forEach(cancel);
+  ["year", "findings", "remedy"].forEach(cancel);
   setPhase("editing"); // The previous analysis may have ended while the edit was in flight.
   resetFindings();
   resetTable();
@@ -44,13 +47,10 @@ export async function analyse() {
   let hasRanking = false, counts = "";
   const onTable = (table) => {
     drawTable(table);
-    if (table.verdict) {
-      Object.assign($("summary"), { textContent: joinUnits(table.verdict), className: "" });
-    }
     $("verdict").textContent = counts = countVerdicts(table);
     hasRanking ||= Boolean(table.findings);
     const provisional = table.rows.map((row) => row.finding).filter(Boolean).slice(0, 1);
-    if (table.findings || !hasRanking) setFindings(table.findings ?? provisional, table.complete);
+    if (table.findings || !hasRanking) setFindings(table.findings ?? provisional, false);
     setPhase(table.complete ? "faults" : "first");
   };
   const onYear = (year) => {
@@ -58,9 +58,13 @@ export async function analyse() {
     if (year.rates) $("year").dispatchEvent(new CustomEvent("rates", { detail: year.rates }));
     if (year.verdict) fill($("verdict"), make("b", {}, joinUnits(year.verdict)), ` ${counts}`);
   };
-  if (await request("faults", body, onTable) && await request("year", body, onYear)) {
-    setPhase("year");
-  }
+  const onFindings = ({ verdict, findings }) => {
+    Object.assign($("summary"), { textContent: joinUnits(verdict), className: "" });
+    setFindings(findings, true);
+  };
+  if (!await request("faults", body, onTable)) return;
+  await request("year", body, onYear);
+  if (current === latest && await request("findings", body, onFindings)) setPhase("year");
 }
 
 /** Show what sengu guessed or omitted when it drafted this design from configuration files. */

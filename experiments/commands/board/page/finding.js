@@ -5,7 +5,7 @@ import { active, edit, session } from "./session.js";
 
 /** The top findings, and the finding that the user has selected (null shows the first). */
 let ranked = [], selected = null;
-/** Fixes are simulated once the table is complete, and cached with the cause by finding key. */
+/** Fixes are simulated once the ranking is final, and cached with the cause by finding key. */
 let isComplete = false, remedies = new Map();
 
 export function resetFindings() {
@@ -59,7 +59,7 @@ function drawCard() {
   );
   const cause = remedies.get(finding.key)?.cause ?? finding.cause;
   const frequency = finding.frequency &&
-    make("span", { className: "hint" }, joinUnits(` (this fault: ${finding.frequency})`));
+    make("span", { className: "hint" }, joinUnits(` (${finding.share}; ${finding.frequency})`));
   fill(
     $("finding"),
     make("nav", { ariaLabel: "Top findings" }, ...pages),

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Final, Literal, NamedTuple
 
-from sengu.experiments.fmea.failure_modes import THEN
 from sengu.models.assembly.faults.kinds import FAULT_KINDS
 from sengu.sim.clock import NS_PER_S
 
@@ -99,7 +98,7 @@ class Chain(NamedTuple):
     @property
     def name(self) -> str:
         """A short name, such as ``isolate db1, then down db3``."""
-        return THEN.join(f"{step.fault.kind} {step.fault.target}" for step in self.steps)
+        return ", then ".join(f"{step.fault.kind} {step.fault.target}" for step in self.steps)
 
     def with_step(self, index: int, *steps: Step) -> Chain:
         """Return a copy with the step at ``index`` replaced by ``steps``, which may be empty."""

@@ -14,9 +14,12 @@ from sengu.experiments.commands.faults.search.goals import ANY_HARM, GOALS
 from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.commands.faults.search.story import Event, build_story
 from sengu.experiments.fmea.consequences import simulate_consequences
+from sengu.experiments.fmea.failure_modes import FailureMode
+from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.findings import Finding, build_finding
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.sim.clock import format_duration, to_seconds
 
 if TYPE_CHECKING:
@@ -95,6 +98,6 @@ def _analyse_chain(chain: Chain, experiment: Experiment) -> Finding | None:
     design, config = experiment.design, experiment.build_trial_config(chain)
     trials = (simulate_consequences(config, passes=True),)
     until, several = format_duration(config.until_ns), len(design.stores) > 1
-    return build_finding(
-        FaultOutcome(chain.name, chain.texts, until, chain.seed, trials, several), design
-    )
+    faults = (Fault.resolve(each.kind, each.target, list_targets(design)) for each in config.faults)
+    mode = FailureMode(tuple(faults), chain.texts, config.faults, passes=True)
+    return build_finding(FaultOutcome(mode, until, chain.seed, trials, several), design)

@@ -20,6 +20,7 @@ from sengu.experiments.fmea.failure_modes import (
 from sengu.experiments.fmea.survey import FaultOutcome, survey_faults
 from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.spec.catalogue import load_design
+from tests.support.single_faults import make_outcome as outcome_with
 
 DESIGN = "deck-redis"
 
@@ -126,7 +127,7 @@ def test_only_what_a_change_touches_is_shown(table: sengu.Faults) -> None:
 
 def make_outcome(fault: str, down_s: float, service: Return = "by itself") -> FaultOutcome:
     trial = Consequences(down_s, 0.0, 0.0, service, "never gone", "never gone")
-    return FaultOutcome(fault, (f"{fault} at 60s",), "5min", 0, (trial,))
+    return outcome_with(fault, trial)
 
 
 def changed(before: list[FaultOutcome], now: list[FaultOutcome]) -> list[Change]:
@@ -160,7 +161,7 @@ def test_a_change_is_worse_or_better() -> None:
 def test_a_check_counts_what_is_worse_in_any_column(now: Consequences, reason: str) -> None:
     """A change that halves the downtime would pass with two masters for half an hour."""
     before = make_outcome("isolate a", 50.0)
-    after = FaultOutcome("isolate a", before.orders, "5min", 0, (now,))
+    after = outcome_with("isolate a", now)
     assert [change.exceeds(60.0) for change in changed([before], [after])] == [reason]
 
 

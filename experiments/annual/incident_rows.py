@@ -1,0 +1,57 @@
+"""The simulated incidents as rows that say how to reproduce them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, NamedTuple
+
+from sengu.experiments.annual.sampling import PointSequence, select_injection
+
+if TYPE_CHECKING:
+    from sengu.experiments.annual.distribution import DrawnYears
+    from sengu.experiments.annual.harm import Floats
+    from sengu.experiments.annual.sources import IncidentSource
+    from sengu.experiments.annual.table import IncidentTable
+
+
+class IncidentRow(NamedTuple):
+    """A simulated incident of one fault.
+
+    Attributes:
+        source: the fault; it stands for the same fault on interchangeable hosts too.
+        per_year: the times a year that the incident represents.
+        harm: its harm vector.
+        lasts_s: the duration of the fault; None if the source has no distribution for it.
+        masters: the addresses of the masters before it; None if they are unknown.
+        spared: the exposed hosts that it did not affect; None if they are unknown.
+    """
+
+    source: IncidentSource
+    per_year: float
+    harm: Floats
+    lasts_s: float | None
+    masters: tuple[str, ...] | None = None
+    spared: tuple[str, ...] | None = None
+
+
+def list_incident_rows(years: DrawnYears) -> Iterator[IncidentRow]:
+    """Yield the incidents of the annual model, without the corrections for overlaps."""
+    model = years.model
+    rows = zip(model.frequencies.tolist(), model.harms, strict=True)
+    for cell in model.table.cells:
+        source, sequence = model.sources[cell.source], PointSequence(years.seed, *cell.key)
+        masters = _find_masters(model.table, cell.state)
+        for index, (per_year, harm) in zip(cell.indices.tolist(), rows, strict=False):
+            point = sequence.position(index), sequence.coordinate(index, 0)
+            injection, _ = select_injection(source, *point, nonce=0)
+            lasts_s = None
+            if source.duration is not None and injection.quantile is not None:
+                lasts_s = source.duration.value_at(injection.quantile)
+            yield IncidentRow(source, per_year, harm, lasts_s, masters, injection.spared)
+
+
+def _find_masters(table: IncidentTable, state: int) -> tuple[str, ...] | None:
+    if state < len(table.masters):
+        return table.masters[state]
+    parts = table.joint[state - len(table.masters)]
+    return tuple(address for part in parts for address in table.masters[part]) if parts else None

@@ -1,0 +1,83 @@
+"""The rate that a profile gives each row of the FMEA table. Annual harm is not estimated here."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator
+from statistics import fmean
+from typing import TYPE_CHECKING, Final
+
+from sengu.experiments.fmea.consequences import LONG_S
+from sengu.experiments.fmea.failure_modes import resolve_faults
+from sengu.experiments.fmea.fault import Fault, lose_site
+from sengu.sim.clock import YEAR_S
+
+if TYPE_CHECKING:
+    from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
+    from sengu.models.assembly.design.design import DesignSpec
+
+STRATA: Final = 64
+"""The quantiles at which a distribution of durations is evaluated."""
+
+RARE_PER_YEAR: Final = 0.01
+"""Heuristic: a sound design need not handle a rarer fault as well as a frequent one."""
+
+_ALWAYS_COUNTED: Final = ("down", "kill", "restart", "reboot", "shutdown")
+"""Fault kinds that stop a process, however short they are."""
+
+
+class FaultRates:
+    """The rates of the faults of a design under a profile."""
+
+    def __init__(self, design: DesignSpec, profile: ProfileSpec) -> None:
+        self._per_year = defaultdict[Fault, float](float)
+        for spec in profile.faults.values():
+            if spec.every is not None:
+                per_year = YEAR_S / spec.every.mean_s * _share_of_long_faults(spec, profile)
+                for fault, probability in _list_rows(spec, design):
+                    self._per_year[fault] += probability * per_year
+
+    def per_year(self, fault: Fault) -> float:
+        """Return the rate of a fault; a pause or a partition counts from one minute on."""
+        return self._per_year.get(fault, 0.0)
+
+    def covers(self, fault: Fault) -> bool:
+        """Return whether the profile has this fault, however short."""
+        return fault in self._per_year
+
+    def is_frequent(self, fault: Fault) -> bool:
+        """Return whether a fault has a rate of at least `RARE_PER_YEAR`."""
+        return self.per_year(fault) >= RARE_PER_YEAR
+
+    def is_rare(self, fault: Fault) -> bool:
+        """Return whether a fault has a rate, but one below `RARE_PER_YEAR`.
+
+        A site is partitioned from all others at most as often as one link is cut.
+        """
+        cuts = [other for other in self._per_year if other.kind == "cut"]
+        faults = cuts if fault.kind == "partition" else [fault]
+        return 0 < max(map(self.per_year, faults), default=0) < RARE_PER_YEAR
+
+
+def _share_of_long_faults(spec: FaultSpec, profile: ProfileSpec) -> float:
+    duration = spec.lasts
+    if spec.repaired_by and profile.people:
+        duration = spec.fix or profile.people.fix
+    if duration is None or spec.fault in _ALWAYS_COUNTED:
+        return 1.0
+    return fmean(duration.quantile((index + 0.5) / STRATA) >= LONG_S for index in range(STRATA))
+
+
+def _list_rows(spec: FaultSpec, design: DesignSpec) -> Iterator[tuple[Fault, float]]:
+    """Yield each table row that a fault of the profile can cause, with its probability."""
+    share = spec.options.share or 1.0
+    for fault in resolve_faults(spec, design):
+        if fault.sort != "site":
+            yield fault, 1.0
+            continue
+        # The row of a site also stands for the loss of several of its hosts.
+        hosts = sorted(fault.list_hosts(design))
+        alone = share * (1 - share) ** (len(hosts) - 1)
+        yield from ((Fault(fault.kind, "host", (host,)), alone) for host in hosts if alone)
+        if len(hosts) > 1:
+            yield lose_site(fault.target), 1 - (1 - share) ** len(hosts) - len(hosts) * alone

@@ -1,0 +1,26 @@
+"""The errors and warnings of `sengu check`, for a design and for the files that it came from."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.findings import Finding, find
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.assembly.design.design import DesignSpec
+
+
+def list_violations(design: DesignSpec, files: Deployment | None = None) -> list[Finding]:
+    """Return the errors and warnings. A draft may have mended an error that its files have."""
+    from sengu.models.assembly.configs.from_design import design_to_deployments
+    from sengu.models.assembly.configs.rules.registry import RULES
+
+    rules = [rule for rule in RULES if rule.level != "notice"]
+    deployments = design_to_deployments(design, lambda path: Mark("", 0, 0))
+    return [
+        finding
+        for deployment in (*filter(None, [files]), *deployments)
+        for finding in find(rules, deployment)
+    ]

@@ -1,0 +1,150 @@
+"""Weaknesses: the findings that the table of single faults shows, whatever their rates."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+from itertools import islice
+from typing import TYPE_CHECKING, Final
+
+from sengu.experiments.fmea.changes import worsened_harm
+from sengu.experiments.fmea.clauses import hosts_of_masters
+from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario
+from sengu.experiments.fmea.failure_modes import STOP_ALL
+from sengu.experiments.fmea.fault import lose_host
+from sengu.experiments.fmea.findings import Finding, describe_harm, weaknesses_of
+from sengu.experiments.fmea.placements import INITIAL, Placement, host_signature, reached_placements
+from sengu.experiments.fmea.rates import FaultRates
+from sengu.experiments.fmea.wording import LONG, PERSON, SOME_TIME, OutageDuration, fault_row
+from sengu.experiments.study.analysis.materiality import MANY_WRITES
+
+if TYPE_CHECKING:
+    from sengu.experiments.fmea.survey import FaultOutcome
+    from sengu.experiments.spec.profile import ProfileSpec
+    from sengu.models.assembly.design.design import DesignSpec
+
+MAX_PLACEMENTS: Final = 4
+"""Heuristic: the master placements that are examined besides the initial one."""
+
+TWO_DETECTIONS: Final = OutageDuration(SOME_TIME, 2 * LONG.seconds)
+"""A shorter wait after a rare or unrated fault is no flaw, since two timeouts may add up."""
+
+
+Tables = Mapping[Placement, Sequence["FaultOutcome"]]
+"""The outcomes of single faults in each placement of the masters."""
+
+
+def survey_placements(evaluator: FixEvaluator) -> Tables:
+    """Return the weaknesses of each other master placement that failovers lead to.
+
+    A host that is interchangeable with one already examined is skipped.
+    """
+    design, screen = evaluator.design.spec, evaluator.seeds[:1]
+    deaths = [evaluator.faults(BASELINE)[lose_host(host)] for host in hosts_of_masters(design)]
+    seen = {
+        (program.group, host_signature(design, program.copies))
+        for program in design.programs()
+        if program.copies
+    }
+    queue, tables = reached_placements(evaluator.replay(BASELINE, deaths).values()), {}
+    for placement in islice(queue, MAX_PLACEMENTS):
+        scenario = Scenario((), placement)
+        key = placement.store, host_signature(design, placement.host)
+        if key in seen or evaluator.build(scenario) is None:
+            continue
+        seen.add(key)
+        modes = evaluator.faults(scenario).values()
+        placed = (mode for mode in modes if mode.fault.depends_on_placement)
+        screened = evaluator.replay(scenario, placed, screen)
+        queue += [new for new in reached_placements(screened.values()) if new not in queue]
+        weak = [mode for mode, outcome in screened.items() if fault_row(outcome).is_lasting]
+        initial = evaluator.replay(BASELINE, weak)
+        if worse := [mode for mode in weak if worsened_harm(initial.get(mode), screened[mode])]:
+            tables[placement] = [*evaluator.replay(scenario, worse).values()]
+    return tables
+
+
+def list_weaknesses(
+    design: DesignSpec,
+    profile: ProfileSpec,
+    outcomes: Iterable[FaultOutcome],
+    moved: Tables | None = None,
+) -> list[Finding]:
+    """Return a finding for each root cause in each master placement, the most severe first.
+
+    Each is named after its most frequent fault. ``moved`` are the tables of other placements.
+    """
+    rates, weaknesses = FaultRates(design, profile), []
+    for placement, table in {INITIAL: outcomes, **(moved or {})}.items():
+        for members in _group(table, design, placement):
+            first, *others = sorted(members, key=lambda each: -rates.per_year(each.fault))
+            finding = first._replace(
+                others=tuple(other.outcome for other in others),
+                rare_faults=tuple(each.fault.name for each in members if rates.is_rare(each.fault)),
+            )
+            is_frequent = rates.is_frequent(first.fault)
+            reasons = [explain_inherent(each, design, is_frequent=is_frequent) for each in members]
+            if all(reasons):
+                finding = finding._replace(inherent=reasons[members.index(first)])
+            weaknesses.append(finding)
+    return sorted(weaknesses, key=measure_severity, reverse=True)
+
+
+def _group(
+    table: Iterable[FaultOutcome], design: DesignSpec, placement: Placement
+) -> Iterable[list[Finding]]:
+    """Group the weaknesses of a table by root cause, except the loss of the only site."""
+    groups = defaultdict[object, list[Finding]](list)
+    for outcome in table:
+        if len(design.sites) > 1 or outcome.mode.fault.sort != "site":
+            for harm in weaknesses_of(outcome):
+                finding = describe_harm(outcome, harm, design, placement)
+                groups[finding.root_cause].append(finding)
+    return groups.values()
+
+
+def explain_inherent(finding: Finding, design: DesignSpec, *, is_frequent: bool) -> str:
+    """Return why even a sound design of this kind has a weakness; "" if it is a flaw."""
+    outcome, kinds, fault = finding.outcome, finding.reason.kinds, finding.fault
+    row = fault_row(outcome)
+    if finding.harm == "split brain":
+        is_minor = row.two_masters < LONG and outcome.writes_lost < MANY_WRITES
+        return "an old master must be reached before it is demoted" if is_minor else ""
+    if finding.harm == "lost writes":
+        is_lag = outcome.writes_lost < MANY_WRITES and "partitioned-master" in kinds
+        is_minor = is_lag or not (finding.loses_all_data or "lost writes" in weaknesses_of(outcome))
+        return "replication is asynchronous" if is_minor else ""
+    if row.worst < (LONG if is_frequent else TWO_DETECTIONS):
+        return "a failure must be detected before it is handled"
+    if fault.kind == STOP_ALL:
+        if row.worst.ends == PERSON and finding.reason:
+            return finding.reason.keep_options().text
+        return "nothing can accept writes while all servers are stopped"
+    if len(design.sites) == 1 and len(fault.list_hosts(design)) > 1 and fault.sort != "store":
+        return "hosts at one site can fail together"
+    if kinds == {"undetected"} and (fault.kind == "disk-stall" or not is_frequent):
+        return "the failover manager has no check for this fault"
+    if is_frequent:
+        return ""
+    if finding.is_client_partition:
+        return "only one side of a partition can accept writes"
+    if fault.sort == "process" and outcome.unserved.hosts == (fault.host,):
+        return "without a readiness check, an instance depends on the programs on its own host"
+    return ""
+
+
+def measure_severity(finding: Finding) -> tuple[bool, ...]:
+    """Return a sort key that ignores the rate: lost data, then an outage, then any split brain."""
+    row = fault_row(finding.outcome)
+    is_lossy = finding.harm != "outage" and row.writes_lost >= MANY_WRITES
+    is_total = finding.harm == "outage" and not row.share
+    return (
+        not finding.assumed,
+        finding.loses_all_data,
+        finding.fault.kind != STOP_ALL,
+        finding.is_lasting and is_lossy,
+        finding.is_lasting and is_total,
+        finding.is_lasting and finding.harm == "split brain",
+        is_lossy,
+        finding.is_lasting,
+    )
