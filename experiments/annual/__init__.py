@@ -20,7 +20,7 @@ sampling.py      quasi-random points, and the durations that they select
 batches.py       spreads incidents over workers, and remembers their outcomes
 incidents.py     simulates one incident; injector.py starts its fault
 
-table.py         the simulated incidents as arrays
+table.py         the simulated incidents as arrays; incident_rows.py: one by one
 model.py         how often each of them occurs, with the sampling error
 walk.py          draws faults and follows the states; lives.py: their harm
 distribution.py  risks and percentiles, of drawn or of whole years

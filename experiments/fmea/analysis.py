@@ -99,22 +99,27 @@ def rank_findings(
 ) -> list[Finding]:
     """Return one finding for each root cause: the costliest first, then those without a rate.
 
-    The first `SHOWN` include the largest source of downtime, that of split brain, and the first
-    flaw. Among them, flaws precede the limits that sound designs share.
+    The first `SHOWN` include the largest source of downtime, that of split brain, and as many
+    flaws as fit. Among them, flaws precede the limits that sound designs share.
     """
     ranked = sorted(rated, key=lambda each: -each.annual.weighted_s if each.annual else 0)
-    for weakness in sorted(weaknesses, key=lambda each: (each.assumed, not each.is_flaw)):
+    for weakness in sorted(weaknesses, key=lambda each: (not each.is_flaw, each.is_rare)):
         index = next((n for n, known in enumerate(ranked) if _covers(known, weakness)), None)
         if index is None:
             ranked.append(weakness)
         elif (known := ranked[index]).annual:
             members = {each.mode: each for each in (*known.outcomes, *weakness.outcomes)}
             ranked[index] = known._replace(others=tuple(members.values())[1:])
+    ranked.sort(key=lambda finding: finding.assumed)
     flaws = [finding for finding in ranked if finding.is_flaw]
     required = [*flaws[:1], *(_select_main_sources(ranked, year) if year else ())]
-    shown = sorted(ranked, key=lambda finding: finding not in required)[:SHOWN]
-    shown.sort(key=lambda finding: (not finding.is_flaw, ranked.index(finding)))
-    return [*shown, *(finding for finding in ranked if finding not in shown)]
+    required += (finding for finding in flaws if finding.reason and not finding.assumed)
+    numbers = [*dict.fromkeys(map(ranked.index, (*required, *ranked)))]
+    shown = sorted(
+        numbers[:SHOWN],
+        key=lambda number: (ranked[number].assumed, not ranked[number].is_flaw, number),
+    )
+    return [ranked[number] for number in (*shown, *sorted(numbers[SHOWN:]))]
 
 
 def _covers(known: Finding, weakness: Finding) -> bool:
@@ -145,28 +150,17 @@ def _is_negligible(harm: HarmKind, year: YearlyTotal) -> bool:
 
 
 def _explain_year(year: YearlyTotal, evaluator: FixEvaluator) -> Iterator[Finding]:
-    """Yield a finding for each root cause of the annual harm.
-
-    The brief and the long harms of one cause are separate findings if only the long are a flaw.
-    """
+    """Yield a finding for each root cause of the annual harm."""
     totals = {harm: year.mean_of(name) for harm, name in ANNUAL_HARMS.items()}
     by_cause = defaultdict[object, list[_Member]](list)
     for group, finding in _explain_groups(year, evaluator):
         key = finding.root_cause if finding.reason else (group.harm, group.source.cause)
         by_cause[key].append((group, finding))
     for members in by_cause.values():
-        classes = [
-            [member for member in members if member[0].is_severe == is_severe]
-            for is_severe in (True, False)
-        ]
-        findings = [_merge(part, totals, evaluator) for part in classes if part]
-        if len({finding.is_flaw for finding in findings}) < len(findings):
-            findings = [_merge(members, totals, evaluator)]
-        for finding in findings:
-            assert finding.annual is not None
-            is_small = finding.annual.share_of(finding.harm) < SMALL_SHARE
-            if finding.reason or not (is_small or _is_negligible(finding.harm, year)):
-                yield finding
+        finding = _merge(members, totals, evaluator)
+        is_small = sum(group.amount for group, _ in members) < SMALL_SHARE * totals[finding.harm]
+        if finding.reason or not (is_small or _is_negligible(finding.harm, year)):
+            yield finding
 
 
 def _explain_groups(year: YearlyTotal, evaluator: FixEvaluator) -> Iterator[_Member]:
@@ -192,8 +186,9 @@ def _merge(
 
     def rank(member: _Member) -> tuple[bool, float]:
         group, finding = member
-        # The cause is the same, so a much smaller example without a failover is the clearer one.
-        return group.harm == finding.harm, group.amount / 10 ** len(finding.placement.moves)
+        # The cause is the same. A severe case shows it best, and one without an earlier failover.
+        clarity = 3**group.is_severe / 10 ** len(finding.placement.moves)
+        return group.harm == finding.harm, clarity * group.amount
 
     (group, first), *_ = members = sorted(members, key=rank, reverse=True)
     annual = AnnualShare(tuple(group for group, _ in members), totals)
@@ -204,8 +199,7 @@ def _merge(
         return first._replace(when=when, effect=effect, annual=annual)
     design, mode = evaluator.design.spec, first.outcome.mode
     outcome = evaluator.replay(Scenario((), first.placement), [mode])[mode]
-    is_timed = bool(mode.lasts_ns) and len(mode.faults) == 1
-    is_timed &= mode not in evaluator.faults(Scenario()).values()
+    is_timed = mode.lasts_ns not in (0, evaluator.lasts_ns) and len(mode.faults) == 1
     finding = describe_harm(outcome, first.harm, design, first.placement, with_duration=is_timed)
     is_frequent = annual.per_year >= RARE_PER_YEAR
     return finding._replace(

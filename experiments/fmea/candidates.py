@@ -6,12 +6,13 @@ They come from the systems' own proposals, and from the options of its programs 
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from functools import reduce
 from typing import TYPE_CHECKING
 
 from sengu.experiments.fmea.options import list_option_blocks
 from sengu.models.assembly.systems import SYSTEMS
-from sengu.models.base.changes import unused_site_name
+from sengu.models.base.changes import combine, unused_site_name
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.fault import Fault
@@ -85,6 +86,37 @@ def select_involved(
         and block.path.rpartition(".")[0] != "applications"
     )
     return [change for change in changes if not change.settings[-1].startswith(unrelated)]
+
+
+def add_joint_changes(changes: Sequence[ProposedChange]) -> Iterator[ProposedChange]:
+    """Yield the changes, and after the first of several alike, all of those as one change.
+
+    Users wait for every service that they need, so the fix of only one client may gain nothing.
+    """
+    alike: dict[object, list[ProposedChange]] = {}
+    for change in changes:
+        options = tuple(setting.partition("=")[0].rpartition(".")[2] for setting in change.settings)
+        key = change.settings[0].partition(".")[0], options[0]
+        alike.setdefault(change if changes_topology(change) else key, []).append(change)
+    joint = {group[0]: join_compatible(group) for group in alike.values()}
+    for change in changes:
+        yield from dict.fromkeys((change, joint.get(change, change)))
+
+
+def join_compatible(changes: Sequence[ProposedChange]) -> ProposedChange:
+    """Merge some changes into one, except those that contradict an earlier one."""
+
+    def join(first: ProposedChange, second: ProposedChange) -> ProposedChange:
+        own = tuple(setting for setting in second.settings if setting not in first.settings)
+        is_compatible = own and are_disjoint(first, second._replace(settings=own))
+        return combine(first, second) if is_compatible else first
+
+    return reduce(join, changes)
+
+
+def needs_hardware(change: ProposedChange) -> bool:
+    """Return whether a change needs a management network that can power hosts off."""
+    return any(setting.endswith("power-control=out-of-band") for setting in change.settings)
 
 
 def are_disjoint(first: ProposedChange, second: ProposedChange) -> bool:

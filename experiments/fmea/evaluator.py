@@ -35,6 +35,7 @@ from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with
+from sengu.experiments.fmea.violations import count_violations
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.simulation.trials.trial import parse_script
@@ -59,6 +60,27 @@ TRIALS = 8
 
 MAX_RESTORERS: Final = 3
 """Heuristic: the changes that are tried to restore the redundancy that another change gives up."""
+
+
+class Budget(NamedTuple):
+    """The limits of the search for fixes, which is the same for every command.
+
+    Attributes:
+        findings: the findings that get a fix.
+        screened: the changes that are tried against the worst trial of each.
+        evaluated: the helpful ones that are then tried against all faults.
+        pairs: the changes that may begin a pair; ``partners``: those that may complete each.
+    """
+
+    findings: int
+    screened: int
+    evaluated: int
+    pairs: int
+    partners: int
+
+
+QUICK, THOROUGH = Budget(3, 24, 3, 2, 10), Budget(5, 60, 4, 4, 20)
+"""Heuristic: the budget of a first answer, and that of `sengu improve`."""
 
 
 class Regression(NamedTuple):
@@ -146,9 +168,11 @@ class FixEvaluator:
         seed: int = 0,
         lasts_ns: int = REPAIRED_NS,
         profile: ProfileSpec | None = None,
+        budget: Budget = QUICK,
     ) -> None:
+        self.budget = budget
         self._profile, self._years = profile, dict[tuple[str, bool], "YearlyTotal"]()
-        self.design, self.map_over, self._lasts_ns = design, map_over, lasts_ns
+        self.design, self.map_over, self.lasts_ns = design, map_over, lasts_ns
         self.seeds = outcomes[0].seeds if outcomes else range(seed, seed + TRIALS)
         self._designs: dict[Scenario, DesignSpec | None] = {BASELINE: design.spec}
         self._modes: dict[Scenario, dict[Fault, FailureMode]] = {}
@@ -227,7 +251,7 @@ class FixEvaluator:
         """Return a scenario's single faults and quick restarts; none if it is invalid."""
         if scenario not in self._modes:
             design = self.build(scenario)
-            modes = possible_faults(design, self._lasts_ns, self.profile) if design else ()
+            modes = possible_faults(design, self.lasts_ns, self.profile) if design else ()
             modes += tuple(quick_restarts(design, modes) if design else ())
             self._modes[scenario] = {mode.fault: mode for mode in modes}
         return self._modes[scenario]
@@ -271,6 +295,13 @@ class FixEvaluator:
     ) -> FaultOutcome | None:
         """Simulate one fault; return None if the scenario cannot have it."""
         return self.replay(scenario, [mode], seeds).get(mode)
+
+    def cures_violation(self, change: ProposedChange) -> bool:
+        """Return whether a change removes an error or a warning of `sengu check`."""
+        if not (before := count_violations(self.design.spec)):
+            return False
+        changed = self.build(Scenario(change.settings))
+        return changed is not None and bool(before - count_violations(changed))
 
     def list_steps(self, change: ProposedChange) -> tuple[Step, ...]:
         """Return the lines and commands that apply a valid change to the real programs."""

@@ -10,7 +10,6 @@ from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.failure_modes import (
     REPAIRED_NS,
-    FailureMode,
     build_failure_mode,
     follow_with,
     resolve_faults,
@@ -26,12 +25,14 @@ if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.annual.incident_rows import IncidentRow
     from sengu.experiments.fmea.survey import FaultOutcome
-    from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.experiments.spec.profile import FaultSpec
 
 MAX_ATTEMPTS: Final = 8
 SIMILAR: Final = 3.0
 """Heuristic: the trials for one group, and the factor by which one may miss the incident's harm."""
+
+
+_BOOTS: Final = ("down", "reboot", "shutdown")
 
 
 class Example(NamedTuple):
@@ -43,9 +44,12 @@ class Example(NamedTuple):
 
 
 class _Attempt(NamedTuple):
-    mode: FailureMode
+    """Simultaneous faults that may reproduce an incident, and a fault at the next boot, if any."""
+
+    row: IncidentRow
     placement: Placement
-    amount: float
+    faults: Sequence[Fault]
+    at_boot: tuple[Fault, FaultSpec] | None = None
 
 
 def find_example(group: HarmGroup, year: YearlyTotal, evaluator: FixEvaluator) -> Example | None:
@@ -54,24 +58,40 @@ def find_example(group: HarmGroup, year: YearlyTotal, evaluator: FixEvaluator) -
     One seed of each attempt is tried first, and then all seeds of the likeliest.
     """
     attempts = [*islice(_list_attempts(group, year, evaluator), MAX_ATTEMPTS)]
-    plans = chain(product(attempts, [evaluator.seeds[:1]]), product(attempts[:1], [None]))
+    plans = chain(
+        product(attempts, [evaluator.seeds[:1]]), product(attempts[:1], [evaluator.seeds])
+    )
     planned, example = evaluator.profile.planned.get(group.source.cause), None
-    for (mode, placement, amount), seeds in plans:
-        if outcome := evaluator.replay_one(Scenario((), placement), mode, seeds):
-            example = Example(outcome, placement, _shows(outcome, group, amount))
+    for attempt, seeds in plans:
+        if outcome := _run(attempt, evaluator, seeds):
             if planned and planned.care:  # Its switchovers are no single fault.
-                return example._replace(shows_harm=False)
-            if example.shows_harm:
-                return _prefer_table_row(example, group.harm, evaluator)
+                return Example(outcome, attempt.placement, shows_harm=False)
+            if _shows(outcome, group, attempt.row):
+                simplest = _simplify(attempt, outcome, group, evaluator)
+                return Example(simplest, attempt.placement, shows_harm=True)
+            example = Example(outcome, attempt.placement, shows_harm=False)
     return example
 
 
-def _shows(outcome: FaultOutcome, group: HarmGroup, expected: float) -> bool:
+def _run(
+    attempt: _Attempt, evaluator: FixEvaluator, seeds: range, lasts_ns: int | None = None
+) -> FaultOutcome | None:
+    """Simulate an attempt, by default with the duration of its incident."""
+    design, spec = evaluator.design.spec, evaluator.profile.faults.get(attempt.row.source.cause)
+    lasts_ns = lasts_ns or _choose_duration_ns(attempt, spec)
+    mode = build_failure_mode(design, attempt.faults, lasts_ns, spec)
+    mode = mode._replace(passes=mode.lasts_ns < from_seconds(LONG_S))
+    if attempt.at_boot:
+        mode = follow_with(design, mode, *attempt.at_boot)
+    return evaluator.replay_one(Scenario((), attempt.placement), mode, seeds)
+
+
+def _shows(outcome: FaultOutcome, group: HarmGroup, row: IncidentRow) -> bool:
     """Return whether a trial does about as much of a group's harm as its typical incident.
 
     No operator acts in a trial, and it holds few writes, so it cannot measure every harm in full.
     """
-    amount = outcome.amount_of(group.harm)
+    amount, expected = outcome.amount_of(group.harm), group.measure(row)
     if not outcome.reason_of(group.harm):
         return False
     if not group.is_severe:
@@ -81,20 +101,28 @@ def _shows(outcome: FaultOutcome, group: HarmGroup, expected: float) -> bool:
     return is_total or duration.ends == PERSON or amount >= expected / SIMILAR
 
 
-def _prefer_table_row(example: Example, harm: HarmKind, evaluator: FixEvaluator) -> Example:
-    """Return the fault's row of the FMEA table instead, if its duration makes no difference."""
-    own, scenario = example.outcome, Scenario((), example.placement)
-    usual = evaluator.faults(scenario).get(own.mode.fault)
-    if usual is None or usual.faults != own.mode.faults:
-        return example
-    if [each.options for each in usual.script] != [each.options for each in own.mode.script]:
-        return example
-    row = evaluator.replay(scenario, [usual], own.seeds)[usual]
-    is_alike = row.amount_of(harm) < 2 * own.amount_of(harm)
-    if not (duration := fault_row(own).duration_of(harm)).is_brief:
-        is_alike = fault_row(row).duration_of(harm).ends == duration.ends
-    has_same_cause = row.reason_of(harm).mechanism == own.reason_of(harm).mechanism
-    return example._replace(outcome=row) if is_alike and has_same_cause else example
+def _simplify(
+    attempt: _Attempt, outcome: FaultOutcome, group: HarmGroup, evaluator: FixEvaluator
+) -> FaultOutcome:
+    """Drop the faults that a harm does not need, and use the table's duration if it does too."""
+    harm, seeds = group.harm, outcome.seeds
+    mechanism = outcome.reason_of(harm).mechanism
+    for fault in attempt.faults:
+        fewer = attempt._replace(faults=[each for each in attempt.faults if each != fault])
+        trial = _run(fewer, evaluator, seeds) if fewer.faults else None
+        if (
+            trial
+            and trial.reason_of(harm).mechanism == mechanism
+            and _shows(trial, group, attempt.row)
+        ):
+            attempt, outcome = fewer, trial
+    is_timed = outcome.mode.lasts_ns and not attempt.at_boot
+    if not (usual := _run(attempt, evaluator, seeds, evaluator.lasts_ns) if is_timed else None):
+        return outcome
+    is_alike = 0.5 < usual.amount_of(harm) / outcome.amount_of(harm) < 2
+    if not (duration := fault_row(outcome).duration_of(harm)).is_brief:
+        is_alike = fault_row(usual).duration_of(harm).ends == duration.ends
+    return usual if is_alike and usual.reason_of(harm).mechanism == mechanism else outcome
 
 
 def _list_attempts(
@@ -110,28 +138,30 @@ def _list_attempts(
             weight = amount * share / 2 ** (len(placement.moves) + bool(stand_ins))
             starts.append((weight, row, placement, stand_ins))
     for _, row, placement, stand_ins in sorted(starts, key=lambda start: -start[0]):
-        for mode in _list_modes(row, stand_ins, evaluator):
-            yield _Attempt(mode, placement, group.measure(row))
+        for faults in _list_faults(row, stand_ins, evaluator):
+            yield _Attempt(row, placement, faults)
+            booting = {
+                host for each in faults if each.kind in _BOOTS for host in each.list_hosts(design)
+            }
+            for spec in evaluator.profile.faults.values():
+                for later in resolve_faults(spec, design) if booting and spec.at_boot else ():
+                    if later.host in booting:
+                        yield _Attempt(row, placement, faults, (later, spec))
 
 
-def _list_modes(
+def _list_faults(
     row: IncidentRow, stand_ins: Mapping[str, str], evaluator: FixEvaluator
-) -> Iterator[FailureMode]:
-    """Yield an incident's fault, and then that fault with each that its hosts can have at boot."""
-    design, specs = evaluator.design.spec, evaluator.profile.faults
-    if (spec := specs.get(row.source.cause)) is None:
-        yield from _list_planned_modes(row, evaluator)
-        return
-    for targets in _list_targets(row):
-        texts = (stand_ins.get(target, target) for target in targets)
-        faults = [Fault.resolve(spec.fault, text, list_targets(design)) for text in texts]
-        mode = build_failure_mode(design, faults, _choose_duration_ns(spec, row.lasts_s), spec)
-        yield mode._replace(passes=mode.passes or mode.lasts_ns < from_seconds(LONG_S))
-        booting = mode.fault.list_hosts(design) if spec.fault in ("down", "reboot") else set()
-        for later in (other for other in specs.values() if other.at_boot is not None):
-            for fault in resolve_faults(later, design):
-                if fault.host in booting:
-                    yield follow_with(design, mode, fault, later)
+) -> Iterator[list[Fault]]:
+    """Yield the faults of an incident: a profile's, a step of planned work, or a switchover."""
+    design, profile, source = evaluator.design.spec, evaluator.profile, row.source
+    if spec := profile.faults.get(source.cause):
+        for targets in _list_targets(row):
+            texts = dict.fromkeys(stand_ins.get(target, target) for target in targets)
+            yield [Fault.resolve(spec.fault, text, list_targets(design)) for text in texts]
+    elif work := profile.planned.get(source.cause):
+        yield from ([fault] for fault in resolve_faults(work, design))
+    elif source.target in design.swapped_stores:
+        yield [Fault("swap", "store", (source.target,))]
 
 
 def _list_targets(row: IncidentRow) -> list[Sequence[str]]:
@@ -144,21 +174,12 @@ def _list_targets(row: IncidentRow) -> list[Sequence[str]]:
     return [hit if row.spared or len(hit) == 1 else whole]
 
 
-def _list_planned_modes(row: IncidentRow, evaluator: FixEvaluator) -> Iterator[FailureMode]:
-    """Yield the single steps of planned work, or the scheduled switchovers of the design."""
-    design = evaluator.design.spec
-    if (planned := evaluator.profile.planned.get(row.source.cause)) is None:
-        swap = evaluator.faults(Scenario()).get(Fault("swap", "store", (row.source.target,)))
-        yield from filter(None, [swap])
-        return
-    for fault in resolve_faults(planned, design):
-        yield build_failure_mode(design, [fault], None if fault.sort == "host" else 5 * NS_PER_S)
-
-
-def _choose_duration_ns(spec: FaultSpec, lasts_s: float | None) -> int | None:
+def _choose_duration_ns(attempt: _Attempt, spec: FaultSpec | None) -> int | None:
     """Return a fault's duration, rounded for the reader; None for that of a boot."""
-    if lasts_s is None and spec.lasts is None:
-        return REPAIRED_NS if spec.repaired_by or spec.fault != "reboot" else None
-    seconds = spec.lasts.mean_s if lasts_s is None and spec.lasts else lasts_s or 0.0
+    seconds = attempt.row.lasts_s
+    if seconds is None and spec and spec.lasts:
+        seconds = spec.lasts.mean_s
+    if seconds is None:
+        return {"reboot": None, "restart": 5 * NS_PER_S}.get(attempt.faults[0].kind, REPAIRED_NS)
     unit_s = 60 if seconds > 3 * LONG_S else 1 if seconds > 3 else 0.1
     return from_seconds(max(1, round(seconds / unit_s)) * unit_s)

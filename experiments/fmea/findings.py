@@ -13,7 +13,7 @@ from sengu.experiments.api.annual_table import HEADLINE, formatter_for
 from sengu.experiments.fmea.annual_effect import OBJECTIONS
 from sengu.experiments.fmea.changes import FEW_WRITES
 from sengu.experiments.fmea.clauses import affects_only, describe_effect, describe_fault
-from sengu.experiments.fmea.evaluator import Regression, list_costs, summarise_costs
+from sengu.experiments.fmea.evaluator import QUICK, Regression, list_costs, summarise_costs
 from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, HarmGroup
 from sengu.experiments.fmea.placements import INITIAL, Placement
@@ -35,12 +35,12 @@ if TYPE_CHECKING:
     from sengu.models.base.stores.cause import Cause
     from sengu.models.base.system import ProposedChange
 
-SHOWN: Final = 3
-"""Heuristic: the number of findings that are printed by default, each with its fix."""
+SHOWN: Final = QUICK.findings
+"""The number of findings that are printed by default, each with its fix."""
 
 NOT_REPRODUCED: Final = "unknown, since no trial of one fault does this harm"
 
-NO_FIX: Final = "None of the simulated changes helps."
+NO_FIX: Final = "A short search found none; sengu improve tries more changes."
 
 NO_RATE: Final = "The profile has no rate for this fault, so annual figures omit this gain."
 
@@ -180,6 +180,12 @@ class AnnualShare(NamedTuple):
         harm, amount = next(iter(self.amounts.items()))
         share = describe_shares({harm: self.share_of(harm)})
         text = f"{share}, {formatter_for(ANNUAL_HARMS[harm])(amount)} a year"
+        if any(
+            group.is_severe < self.groups[0].is_severe
+            for group in self.groups
+            if group.harm == harm
+        ):
+            return f"with milder cases: {text}"
         is_mixed = len({group.source.name for group in self.groups}) > 1
         return f"with similar faults: {text}" if is_mixed else text
 

@@ -16,6 +16,7 @@ from sengu.experiments.fmea.candidates import (
     are_disjoint,
     changes_topology,
     measure_change,
+    needs_hardware,
 )
 from sengu.experiments.fmea.changes import (
     ENOUGH,
@@ -34,6 +35,7 @@ from sengu.experiments.fmea.evaluator import (
     FixEvaluator,
     Scenario,
 )
+from sengu.experiments.fmea.failure_modes import FailureMode
 from sengu.experiments.fmea.findings import (
     Finding,
     Remedy,
@@ -59,15 +61,8 @@ from sengu.experiments.study.analysis.materiality import MANY_WRITES, WEIGHTS_S
 from sengu.models.base.changes import combine
 
 if TYPE_CHECKING:
-    from sengu.experiments.fmea.failure_modes import FailureMode
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.models.base.system import ProposedChange
-
-MAX_EVALUATED: Final = 3
-"""Heuristic: the helpful changes for one finding that are tried against all faults."""
-
-MAX_CONTENDERS: Final = 4
-"""Heuristic: the helpful changes for one finding whose annual effects are compared."""
 
 MAX_COMPANIONS: Final = 2
 """Heuristic: the further changes that may be needed to make one change safe."""
@@ -79,6 +74,7 @@ MAJOR_S: Final = 300.0
 class _Demerits(NamedTuple):
     """The drawbacks of a remedy, the most important first; remedies are ranked by them."""
 
+    is_last_resort: bool
     has_serious_cost: bool
     outage_still_lasts: bool
     ignores_cause: bool
@@ -92,15 +88,9 @@ class _Demerits(NamedTuple):
     size: tuple[int, bool, int]
 
     @property
-    def essentials(self) -> tuple[bool, ...]:
+    def essentials(self) -> tuple[object, ...]:
         """The drawbacks that annual figures can miss, since some faults have no rate."""
-        return (
-            self.has_serious_cost,
-            self.outage_still_lasts,
-            self.ignores_cause,
-            self.other_outage_lasts,
-            self.has_price,
-        )
+        return self[: self._fields.index("has_price") + 1]
 
 
 def complete_findings(
@@ -114,7 +104,13 @@ def complete_findings(
     ``on_cause`` is called with each finding before the slower search for its fix.
     """
     chosen: list[ProposedChange] = []
-    for finding in findings:
+    for number, finding in enumerate(findings):
+        # A limit that sound designs share is worth a search only as the main wait.
+        is_main_wait = finding.annual and not (number or finding.is_lasting)
+        if not finding.reason or (finding.inherent and not is_main_wait):
+            on_cause(finding)
+            yield finding
+            continue
         verified = verify_cause(finding, evaluator)
         on_cause(verified)
         remedy = find_remedy(verified, evaluator, chosen)
@@ -139,7 +135,11 @@ def verify_cause(finding: Finding, evaluator: FixEvaluator) -> Finding:
     # A default explains a wait. Other harms lack a safeguard, which their cause names.
     overridden = finding.harm != "outage" or finding.is_lasting or bool(cause.root.option)
     blamed = find_responsible_options(
-        design, list_candidates(finding, design), finding.amount, harm_with, overridden=overridden
+        design,
+        list_candidates(finding, evaluator),
+        finding.amount,
+        harm_with,
+        overridden=overridden,
     )
     return finding._replace(reason=cause, blamed=blamed)
 
@@ -152,12 +152,10 @@ def find_remedy(
     `_Demerits` ranks them. Two changes are combined if no single change helps, or if the best one
     causes a split brain or leaves a long outage.
     """
-    design, contest = evaluator.design.spec, _Contest(finding, evaluator)
-    if not finding.reason or (finding.inherent and not finding.annual):
-        return None
+    contest = _Contest(finding, evaluator)
     if not (best := contest.enter(preferred)) or not contest.is_flawless(best):
-        best = contest.enter(list_candidates(finding, design))
-    singles = [*dict.fromkeys((*preferred, *list_candidates(finding, design)))]
+        best = contest.enter(list_candidates(finding, evaluator))
+    singles = [*dict.fromkeys((*preferred, *list_candidates(finding, evaluator)))]
     best = best or contest.enter(propose_pairs(finding, evaluator, singles, preferred))
     if best and contest.demerits[best].is_partial:
         best = contest.enter(propose_completions(finding, evaluator, best.change, singles))
@@ -225,15 +223,13 @@ class _Contest:
         The search ends at the first flawless change that no later one could outrank: one that has
         no price, and needs no other topology.
         """
-        deferred, evaluated = list["ProposedChange"](), 0
-        for change in islice(
-            select_helpful(self._finding, self._evaluator, changes), MAX_CONTENDERS
-        ):
-            if change.price or changes_topology(change):
+        deferred, evaluated, limit = list["ProposedChange"](), 0, self._evaluator.budget.evaluated
+        for change in islice(select_helpful(self._finding, self._evaluator, changes), limit + 1):
+            if change.price or needs_hardware(change) or changes_topology(change):
                 deferred.append(change)
                 continue
             evaluated += 1
-            if self._enter_one(change) or evaluated == MAX_EVALUATED:
+            if self._enter_one(change) or evaluated == limit:
                 return next(iter(self.rank()), None)
         deferred.sort(
             key=lambda change: (
@@ -242,7 +238,7 @@ class _Contest:
                 measure_change(change),
             ),
         )
-        for change in deferred[: MAX_EVALUATED - evaluated]:
+        for change in deferred[: limit - evaluated]:
             if self._enter_one(change):
                 break
         return next(iter(self.rank()), None)
@@ -267,7 +263,7 @@ class _Contest:
 
     def find_best_if_fenced(self) -> Remedy | None:
         """Return the remedy that would be the best if it had no serious cost."""
-        return min(self.demerits, key=lambda remedy: self.demerits[remedy][1:], default=None)
+        return min(self.demerits, key=lambda remedy: self.demerits[remedy][2:], default=None)
 
     def judge(self, remedy: Remedy) -> Remedy:
         """Add the annual effect to a remedy, and the objection to it if there is one.
@@ -328,7 +324,10 @@ class _Contest:
         is_minor = not is_long and finding.outcome.writes_lost < MANY_WRITES
         if (costs or is_worse) and (is_minor or still_lasts):
             return None
+        # Against a split brain, a setting is better than hardware, unless it opens another one.
+        is_drastic = needs_hardware(change) or bool(_new_splits(remedy))
         self.demerits[remedy] = _Demerits(
+            is_last_resort=finding.harm == "split brain" and is_drastic,
             has_serious_cost=is_worse or not all(cost.is_rare for cost in costs),
             outage_still_lasts=still_lasts,
             ignores_cause=not addresses_cause(finding, change.settings),

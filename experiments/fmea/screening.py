@@ -8,10 +8,13 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.fmea.attribution import MIN_EFFECT, option_key
 from sengu.experiments.fmea.candidates import (
+    add_joint_changes,
     are_disjoint,
     candidate_fixes,
     changes_topology,
+    join_compatible,
     may_mitigate,
+    needs_hardware,
     proposed_changes,
     select_involved,
 )
@@ -33,13 +36,6 @@ if TYPE_CHECKING:
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.base.system import Harm, ProposedChange
-
-MAX_SCREENED: Final = 24
-"""Heuristic: the changes that are tried against the worst trial of one finding."""
-
-MAX_UNCOVERING: Final = 2
-MAX_SECOND_CHANGES: Final = 10
-"""Heuristic: the changes that begin a pair, and those that are tried with each of them."""
 
 TARGETED_HARMS: Final[dict[HarmKind, tuple[Harm, ...]]] = {
     "outage": ("down_s",),
@@ -74,18 +70,29 @@ def addresses_cause(finding: Finding, settings: Iterable[str]) -> bool:
     return not {*map(option_key, settings)}.isdisjoint(option.key for option in finding.blamed)
 
 
-def list_candidates(finding: Finding, design: DesignSpec) -> list[ProposedChange]:
-    """Return the changes of a design that may help against a finding, the likeliest first.
+def list_candidates(
+    finding: Finding, evaluator: FixEvaluator, design: DesignSpec | None = None
+) -> list[ProposedChange]:
+    """Return the changes that may help against a finding, the likeliest first.
 
-    The likeliest are those of a setting that its cause names.
+    The likeliest are those of a setting that its cause names, and then the settings that `sengu
+    check` advises, singly and together. ``design`` replaces the evaluator's, in a pair.
     """
-    changes = candidate_fixes(design, TARGETED_HARMS[finding.harm])
+    spec = design or evaluator.design.spec
+    changes = candidate_fixes(spec, TARGETED_HARMS[finding.harm])
     changes.sort(key=lambda change: not addresses_cause(finding, change.settings[:1]))
-    return [
+    involved = select_involved(spec, changes, finding.stores)
+    changes = [change for change in involved if may_mitigate(change, finding.fault)]
+    changes = [*add_joint_changes(changes)][: evaluator.budget.screened]
+    options = (
         change
-        for change in select_involved(design, changes, finding.stores)
-        if may_mitigate(change, finding.fault)
-    ][:MAX_SCREENED]
+        for change in changes
+        if not (design or change.price or needs_hardware(change) or changes_topology(change))
+    )
+    if cures := [*filter(evaluator.cures_violation, options)]:
+        blamed = [change for change in changes if addresses_cause(finding, change.settings[:1])]
+        changes[:0] = *blamed, *cures, join_compatible(cures)
+    return [*dict.fromkeys(changes)]
 
 
 def list_regressions(
@@ -158,9 +165,9 @@ def _restore_service(
         return change
     if (row := fault_row(after)).worst.ends != PERSON or row.share:
         return change
-    seconds = list_candidates(finding._replace(harm="outage"), changed)
+    seconds = list_candidates(finding._replace(harm="outage"), evaluator, changed)
     # The failover has succeeded, so more replicas would not help.
-    for second in [each for each in seconds if not each.struck][:MAX_SECOND_CHANGES]:
+    for second in [each for each in seconds if not each.struck][: evaluator.budget.partners]:
         both = combine(change, second)
         after = replay_worst(finding, evaluator, both.settings)
         if after and fault_row(after).worst.is_brief and _helps_worst(finding, evaluator, both):
@@ -195,8 +202,8 @@ def propose_pairs(
                 or after.trials[0].amount_of(finding.harm) < (1 - MIN_EFFECT) * finding.amount
             ):
                 uncovering.append((change, changed))
-    for change, changed in uncovering[:MAX_UNCOVERING]:
-        seconds = list_candidates(finding, changed)[:MAX_SECOND_CHANGES]
+    for change, changed in uncovering[: evaluator.budget.pairs]:
+        seconds = list_candidates(finding, evaluator, changed)[: evaluator.budget.partners]
         yield from (combine(change, second) for second in seconds)
 
 
@@ -208,7 +215,7 @@ def propose_completions(
 ) -> Iterator[ProposedChange]:
     """Yield ``change`` together with each other change that shortens the remaining outage."""
     before = replay_worst(finding, evaluator, change.settings)
-    for second in singles[:MAX_SECOND_CHANGES]:
+    for second in singles[: evaluator.budget.partners]:
         if are_disjoint(change, second):
             both = combine(change, second)
             after = replay_worst(finding, evaluator, both.settings)
@@ -234,7 +241,7 @@ def propose_companions(
         scenario, fault, seeds
     ):
         return
-    seconds = candidate_fixes(changed, TARGETED_HARMS["split brain"])[:MAX_SCREENED]
+    seconds = candidate_fixes(changed, TARGETED_HARMS["split brain"])[: evaluator.budget.screened]
     if harm == "outage":
         seed = evaluator.replay(scenario, [fault])[fault].seed_of(harm)
         seeds = range(seed, seed + 1)

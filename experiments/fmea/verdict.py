@@ -14,7 +14,7 @@ from sengu.experiments.fmea.violations import list_violations
 from sengu.experiments.fmea.weaknesses import measure_severity
 from sengu.experiments.fmea.wording import NO_HARM, FaultRow, fault_row
 from sengu.experiments.results.formatting import short_number
-from sengu.experiments.spec.phrases import join_words, lowercase_first
+from sengu.experiments.spec.phrases import join_first, join_words, lowercase_first
 from sengu.models.base.files.findings import finding_sort_key
 
 if TYPE_CHECKING:
@@ -85,8 +85,12 @@ def design_verdict(
     if flaws:
         worst = _find_worst_fault(design, flaws)
         return verdict._replace(worst=_describe_worst(worst, flaws, weaknesses), worst_flaw=worst)
-    if doubt := _describe_violation(design, files) or _describe_doubt(design):
-        return verdict._replace(worst=doubt)
+    violation, doubt = _describe_violation(design, files), _describe_doubt(design)
+    if doubt:
+        guessed = f"With the parts that sengu guessed, the design {survives}"
+        return verdict._replace(survives=guessed, worst=violation or doubt)
+    if violation:
+        return verdict._replace(worst=violation)
     rest = "No single fault is worse than a normal failover."
     if weaknesses:
         rest = "The limits that remain are usual."
@@ -104,8 +108,7 @@ def _describe_doubt(design: DesignSpec) -> str:
     if provenance.uncertain:
         return f"This is inconclusive, since sengu guessed {join_words(provenance.uncertain)}."
     if hosts := sorted(design.assumed_hosts):
-        named = join_words(hosts) if len(hosts) <= MAX_NAMED else f"{len(hosts)} hosts"
-        return f"This rests on hosts that are in none of the files: {named}."
+        return f"These hosts are in none of the files: {join_first(hosts)}."
     return ""
 
 

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import TYPE_CHECKING
 
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.findings import Finding, find
+from sengu.models.base.spec.cache import cache_per_design
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
@@ -24,3 +26,9 @@ def list_violations(design: DesignSpec, files: Deployment | None = None) -> list
         for deployment in (*filter(None, [files]), *deployments)
         for finding in find(rules, deployment)
     ]
+
+
+@cache_per_design
+def count_violations(design: DesignSpec) -> Counter[str]:
+    """Return how often a design breaks each rule."""
+    return Counter(finding.rule.name for finding in list_violations(design))

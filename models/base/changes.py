@@ -33,8 +33,8 @@ def combine(first: ProposedChange, second: ProposedChange) -> ProposedChange:
         text=f"{listed}{link}{second.text[:1].lower()}{second.text[1:]}",
         settings=tuple(dict.fromkeys((*first.settings, *second.settings))),
         slower_ns=first.slower_ns + second.slower_ns,
-        price="; ".join(filter(None, (first.price, second.price))),
-        note="; ".join(filter(None, (first.note, second.note))),
+        price="; ".join(filter(None, dict.fromkeys((first.price, second.price)))),
+        note="; ".join(filter(None, dict.fromkeys((first.note, second.note)))),
     )
 
 

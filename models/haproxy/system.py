@@ -70,6 +70,16 @@ def propose_writer_check(design: DesignSpec, system: System) -> Iterator[Propose
             yield ProposedChange(text, tuple(f"{path}.{option}" for option in options))
 
 
+def propose_http_check(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose an HTTP check of an application, since a hung one still accepts connections."""
+    for name, proxy in design.haproxy.items():
+        for listen, section in proxy.listen.items():
+            if section.check == "connect" and section.of in design.applications:
+                path = f"haproxy.{name}.listen.{listen}"
+                text = f"Check {section.of} with an HTTP request in HAProxy {listen}"
+                yield ProposedChange(text, (f"{path}.check=httpchk", f"{path}.uri=/"))
+
+
 HAPROXY: Final = System(
     singular="HAProxy",
     plural="HAProxies",
@@ -114,6 +124,7 @@ HAPROXY: Final = System(
     log=HAPROXY_LOG,
     changes=(
         propose_writer_check,
+        propose_http_check,
         propose_session_shutdown,
         propose_local_proxies,
         propose_supervisor,

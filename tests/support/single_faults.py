@@ -5,10 +5,16 @@ from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
 from sengu.experiments.annual.harm import coefficients_of
 from sengu.experiments.annual.model import random_signs
 from sengu.experiments.annual.sources import IncidentSource
-from sengu.experiments.fmea.analysis import rank_findings
+from sengu.experiments.fmea.analysis import (
+    analyse,
+    estimate_baseline,
+    find_weaknesses,
+    rank_findings,
+)
+from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, FailureMode, possible_faults
 from sengu.experiments.fmea.fault import Fault
-from sengu.experiments.fmea.survey import FaultOutcome, survey_faults
+from sengu.experiments.fmea.survey import FaultOutcome, sort_worst_first, survey_faults
 from sengu.experiments.fmea.weaknesses import list_weaknesses
 
 _CRASH = {"fault": "down", "on": "hosts", "every": "5y", "lasts": "5min", "source": "assumed"}
@@ -38,6 +44,14 @@ def make_outcome(name, *trials):
 def rank_weaknesses(design, profile, outcomes, moved=None):
     """Return the findings of some outcomes, without an annual estimate."""
     return rank_findings(list_weaknesses(design, profile, outcomes, moved))
+
+
+def analyse_under(design, profile):
+    """Return the analysis of a design under a profile, without fixes, and its annual estimate."""
+    evaluator = FixEvaluator(design, map, profile=profile)
+    table = evaluator.replay(BASELINE, possible_faults(design.spec, REPAIRED_NS, profile))
+    outcomes, year = sort_worst_first(table.values()), estimate_baseline(evaluator)
+    return analyse(evaluator, outcomes, find_weaknesses(evaluator, outcomes), year), year
 
 
 def year_with(**means: float) -> YearlyTotal:

@@ -168,10 +168,10 @@ def _keep_partial_table(outcomes: Sequence[FaultOutcome]) -> Iterator[None]:
 
 def tabulate_faults(
     of: DesignLike,
-    against: DesignLike | None,
-    max_down: str | None,
     settings: Sequence[str],
     profile: ProfileLike | None,
+    against: DesignLike | None,
+    max_down: str | None,
     **options: Any,
 ) -> Faults | FaultChanges:
     """Return the FMEA table of a design, or how it differs from the table of ``against``."""

@@ -160,24 +160,20 @@ def faults(
     table_options: dict[str, Any] = {"pairs": pairs, "lasts": lasts, "trials": trials}
     run_options: dict[str, Any] = {"seed": seed, "workers": workers, "dask": dask}
     scope: dict[str, Any] = {"depth": depth, "budget": budget, "threshold": threshold}
-    is_annual = profile is not None and max_down is None
-    _check_combination(
-        find, is_annual, scope, table_options | {"against": against, "max_down": max_down}
-    )
+    table_options |= {"against": against, "max_down": max_down}
+    _check_combination(find, profile, scope, table_options)
     if find is not None:
         from sengu.experiments.commands.faults.search.command import find_chains
 
         return find_chains(design, find, profile=profile, settings=settings, **scope, **run_options)
-    if profile is None or not is_annual:
-        return tabulate_faults(
-            design, against, max_down, settings, profile, **table_options, **run_options
-        )
+    if profile is None or max_down is not None:
+        return tabulate_faults(design, settings, profile, **table_options, **run_options)
     return estimate_yearly_faults(design, profile, settings, seed, workers, dask)
 
 
 def _check_combination(
     find: object,
-    is_annual: bool,
+    profile: object,
     search_options: Mapping[str, object],
     table_options: Mapping[str, object],
 ) -> None:
@@ -187,6 +183,7 @@ def _check_combination(
     for name, value in search_options.items():
         if value is not None and find is None:
             raise ArgumentError(name, "requires --find")
+    is_annual = profile is not None and table_options["max_down"] is None
     for name, value in table_options.items():
         if value not in (None, False, LASTS) and (find is not None or is_annual):
             raise make_conflict_error("profile" if find is None else "find", name)

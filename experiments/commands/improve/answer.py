@@ -37,9 +37,9 @@ from sengu.experiments.commands.improve.wording import (
 )
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
+from sengu.experiments.fmea.evaluator import BASELINE, THOROUGH, FixEvaluator
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.findings import SHOWN, Finding
+from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.remedies import complete_findings
 from sengu.experiments.fmea.survey import sort_worst_first
 from sengu.experiments.fmea.table import indent_steps
@@ -89,7 +89,9 @@ def find_improvements(
         return None if result is None else result.spec
 
     with show_progress(0) as progress, worker_map(read_workers(workers)) as map_over:
-        evaluator = FixEvaluator(design, map_over, seed=root_seed, profile=profile.spec)
+        evaluator = FixEvaluator(
+            design, map_over, seed=root_seed, profile=profile.spec, budget=THOROUGH
+        )
 
         def announce(variant: Variant, baseline: Variant) -> None:
             if not (variant := _add_regressions(variant, evaluator)).is_trade_off(baseline):
@@ -109,12 +111,12 @@ def find_improvements(
 
 
 def _find_fixes(evaluator: FixEvaluator) -> Iterator[Finding]:
-    """Yield the findings that `sengu FILE` prints, with their fixes."""
+    """Yield the first findings of `sengu FILE`, with their fixes."""
     faults = possible_faults(evaluator.design.spec, REPAIRED_NS, evaluator.profile)
     outcomes = sort_worst_first(evaluator.replay(BASELINE, faults).values())
     (year,) = evaluator.estimate_years(())
     analysis = analyse(evaluator, outcomes, find_weaknesses(evaluator, outcomes), year)
-    return complete_findings(analysis.findings[:SHOWN], evaluator)
+    return complete_findings(analysis.findings[: evaluator.budget.findings], evaluator)
 
 
 def _add_regressions(variant: Variant, evaluator: FixEvaluator) -> Variant:
@@ -239,7 +241,12 @@ class Improvements(Rows):
             for finding in reversed(self._findings)
             if finding.remedy and finding.remedy.change.settings not in ranked
         }
-        ineffective = [each for each in self.found.ineffective if each.settings not in unranked]
+        advised = [{*settings} for settings in (*ranked, *unranked)]
+        ineffective = [
+            variant
+            for variant in self.found.ineffective
+            if not any(settings.issuperset(variant.settings) for settings in advised)
+        ]
         rejected = describe_rejected(ineffective, self.found.moved, baseline)
         yield describe_year(baseline)
         if not helpful:

@@ -1,28 +1,26 @@
 """Select the candidate changes to a design, and evaluate them.
 
-Each promising change is first evaluated alone. Then come pairs of changes that are ineffective
-alone, and finally further changes on top of the best one.
+The candidates are the fixes of the findings, and the systems' proposals against the costliest
+faults. Each is judged by its annual estimate, and further ones are tried on top of the best.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from itertools import combinations, filterfalse
+from collections.abc import Callable, Iterable, Sequence
 from typing import Final, NamedTuple
 
 from sengu.experiments.annual.harm import NEGLIGIBLE
-from sengu.experiments.commands.improve.variant import Variant, potential_gain
+from sengu.experiments.commands.improve.variant import Variant
 from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.candidates import are_disjoint, proposed_changes
+from sengu.experiments.fmea.candidates import are_disjoint, may_mitigate, proposed_changes
 from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.screening import list_moves
+from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
-
-MAX_PAIRS: Final = 4
-"""Heuristic: the maximum number of pairs of individually ineffective changes."""
 
 MAX_ADDITIONS: Final = 4
 """Heuristic: the maximum number of changes to try on top of the best one."""
@@ -104,10 +102,6 @@ class Search:
             variant for variant in variants if variant.is_rough and variant.is_outdone(rough, first)
         ]
         variants = [variant for variant in variants if variant not in outdone]
-        least_s = min((variant.mean_of("down_s") for variant in variants), default=0.0)
-        if least_s > baseline.mean_of("down_s") / 2:
-            pairs = _pair_ineffective_changes(filterfalse(is_worthwhile, variants), baseline)
-            variants += self._evaluate(pairs, baseline)
         moved = [*filter(self._moves_weakness, filter(is_worthwhile, variants))]
         variants = [variant for variant in variants if variant not in moved]
         good = sorted(filter(is_worthwhile, variants), key=rank)
@@ -166,18 +160,26 @@ class Search:
 
     def _candidates(self, variant: Variant) -> list[ProposedChange]:
         """Return the changes that the design's systems propose, the most promising first."""
-        proposed = proposed_changes(variant.design)
-        gains = {change: potential_gain(change, variant.faults) for change in proposed}
-
-        def is_negligible(change: ProposedChange) -> bool:
+        specs, names = self._evaluator.profile.faults, list_targets(variant.design)
+        sources = [
+            (Fault.resolve(specs[each.source.cause].fault, target, names), each)
+            for each in variant.faults
+            if each.source.cause in specs
+            for target in each.source.target.split(", ")
+        ]
+        gains = {}
+        for change in proposed_changes(variant.design):
             if change.against == "hosts":
-                return False
-            return gains[change] < max(
+                gains[change] = 0.0
+                continue
+            faults = {each.name: each for fault, each in sources if may_mitigate(change, fault)}
+            exposed = variant.restrict_to(faults.values()) if change.struck else variant
+            gain = exposed.mean_of(change.against)
+            if gain >= max(
                 NEGLIGIBLE[change.against], ANNUAL_SHARE * variant.mean_of(change.against)
-            )
-
-        promising = [change for change in proposed if not is_negligible(change)]
-        return sorted(promising, key=lambda change: (change.against != "down_s", -gains[change]))
+            ):
+                gains[change] = gain
+        return sorted(gains, key=lambda change: (change.against != "down_s", -gains[change]))
 
     def _evaluate(self, candidates: Iterable[Changes], baseline: Variant) -> list[Variant]:
         """Screen each change with a rough estimate, and run a full one if it may be the best."""
@@ -213,19 +215,3 @@ class Search:
             self._variants[changes, rough] = variant
             self._on_result(variant)
         return [self._variants[changes, rough] for changes in candidates]
-
-
-def _pair_ineffective_changes(
-    ineffective: Iterable[Variant], baseline: Variant
-) -> Iterator[Changes]:
-    """Yield pairs of ineffective changes against the same harm, the most promising first."""
-    alone = sorted(
-        (entry.changes[0] for entry in ineffective),
-        key=lambda entry: -potential_gain(entry, baseline.faults),
-    )
-    pairs = [
-        pair
-        for pair in combinations(alone, 2)
-        if pair[0].against == pair[1].against != "hosts" and are_disjoint(*pair)
-    ]
-    yield from pairs[:MAX_PAIRS]

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
+from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fmea.annual_effect import AnnualEffect
@@ -121,25 +121,3 @@ class Variant(YearlyTotal):
 
     def _is_as_cheap(self, other: Variant) -> bool:
         return self.hosts <= other.hosts and self.added_latency_ns <= other.added_latency_ns
-
-
-def potential_gain(change: ProposedChange, faults: Iterable[YearlyFault]) -> float:
-    """Return the annual harm from the faults that a change may mitigate."""
-    harm = change.against
-    return (
-        0.0
-        if harm == "hosts"
-        else sum(
-            fault.mean_of(harm)
-            for fault in faults
-            if not change.struck or _affects(fault.source.target, change.struck)
-        )
-    )
-
-
-def _affects(targets: str, names: Iterable[str]) -> bool:
-    return any(
-        target == name or target.endswith((f"@{name}", f"-{name}")) or target.startswith(f"{name}-")
-        for target in targets.split(", ")
-        for name in names
-    )

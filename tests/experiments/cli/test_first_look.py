@@ -72,7 +72,8 @@ def test_files_are_checked_drafted_and_simulated(capsys: pytest.CaptureFixture[s
         for text in (verdict, "An average year under", "\n1. ", "single fault", assumed)
     ]
     assert places == sorted(places)
-    assert "app1" not in rest[: rest.index("\n2. ")]
+    title = rest[rest.index("\n1. ") : rest.index("\n   Cause: ")]
+    assert "192.0.2.1" in title and "app1" not in title
     assert "\n  or: sengu tune sentinel.conf\n" in rest
     assert "my-design.yaml: the design made from these files" in err
     first = Path("my-design.yaml").read_text()

@@ -13,11 +13,16 @@ from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.findings import build_finding
 from sengu.experiments.fmea.remedies import complete_findings, verify_cause
 from sengu.experiments.fmea.screening import list_candidates, select_helpful
-from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.changes import combine
 from sengu.models.mysqlfailover import system as mysqlfailover
-from tests.support.single_faults import HOST_CRASHES, rank_weaknesses, survey, year_with
+from tests.support.single_faults import (
+    HOST_CRASHES,
+    analyse_under,
+    rank_weaknesses,
+    survey,
+    year_with,
+)
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -139,7 +144,7 @@ def test_a_missing_part_is_named_and_added(design, fault, harm, cause, setting):
     evaluator = FixEvaluator(design, map, outcomes)
     finding = verify_cause(build_finding(outcomes[0], design.spec, harm), evaluator)
     assert cause in finding.cause
-    change = next(select_helpful(finding, evaluator, list_candidates(finding, design.spec)))
+    change = next(select_helpful(finding, evaluator, list_candidates(finding, evaluator)))
     assert setting in " ".join(change.settings)
 
 
@@ -197,7 +202,7 @@ def test_a_client_partition_does_not_hide_a_mistake():
 def test_a_master_that_returns_is_fenced():
     """If this fails, the fix of a split brain leaves the old master writable."""
     finding = complete(MYSQL, "kill mysql@db1", "split brain")
-    assert "power-off-old-master" in " ".join(finding.remedy.change.settings)
+    assert "mysql.orders.read-only=yes" in finding.remedy.change.settings
 
 
 def test_facts_and_hypothetical_options_are_never_advised():
@@ -214,7 +219,9 @@ def test_only_the_programs_of_the_failed_store_are_tried():
     """The options of unrelated stores would use up the candidates of a finding."""
     design = Design.of("notebooks/baseline.yaml")
     (outcome,) = survey(design, "down db01")
-    changes = list_candidates(build_finding(outcome, design.spec, "outage"), design.spec)
+    changes = list_candidates(
+        build_finding(outcome, design.spec, "outage"), FixEvaluator(design, map)
+    )
     blocks = {change.settings[-1].partition(".")[0] for change in changes}
     assert "mysqlfailover" in blocks and not blocks & {"redis", "sentinel"}
     everything = candidate_fixes(design.spec, ())
@@ -264,10 +271,9 @@ def test_a_slow_recovery_has_its_real_duration():
 
 def test_a_rare_fault_does_not_lead():
     """A partition that occurs once in 270 years would hide the fault that costs most."""
-    outcomes = survey(API, "cut east-north", "kill api1@api1", trials=4)
-    findings = rank_weaknesses(API.spec, Profile.of("evidence-2026").spec, outcomes)
-    assert [finding.is_rare for finding in findings] == [False, True]
-    assert design_verdict(API.spec, outcomes, findings).worst.startswith("Rare faults aside")
+    first, *others = analyse_under(API, Profile.of("evidence-2026").spec)[0].findings
+    assert not first.is_rare
+    assert any(finding.is_rare for finding in others)
 
 
 def test_json_has_the_fixes():

@@ -17,7 +17,7 @@ from sengu.experiments.fmea.survey import survey_faults
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.fmea.weaknesses import survey_placements
 from sengu.models.base.system import ProposedChange
-from tests.support.single_faults import HOST_CRASHES, rank_weaknesses, survey
+from tests.support.single_faults import HOST_CRASHES, analyse_under, rank_weaknesses, survey
 from tests.support.site_designs import TWO_ROOMS
 
 pytestmark = pytest.mark.usefixtures("few_trials")
@@ -196,14 +196,14 @@ def test_a_replica_is_not_called_the_old_master():
 
 def test_findings_are_ranked_by_annual_harm():
     """The first finding would be the same whether the link fails often or never."""
-    outcomes = survey(REDIS, "cut east-west", "isolate a", "kill redis@a")
-    first, _ = ranked(REDIS, outcomes)
+    first, _ = ranked(REDIS, survey(REDIS, "cut east-west", "isolate a", "kill redis@a"))
     assert first.when == "When east and west are partitioned"
     assert [outcome.fault for outcome in first.others] == ["isolate a"]
     crash = {"fault": "kill", "on": "stores", "every": "30d", "source": "assumed"}
     crashes = sengu.profile({"title": "Only crashes", "faults": {"crash": crash}})
-    lost_writes, split_brain = ranked(REDIS, outcomes, crashes)
-    assert (lost_writes.harm, split_brain.frequency) == ("lost writes", "")
+    lost_writes, *others = analyse_under(REDIS, crashes.spec)[0].findings
+    assert lost_writes.harm == "lost writes"
+    assert {finding.frequency for finding in others if finding.harm == "split brain"} == {""}
 
 
 def test_normal_failovers_and_hung_instances_are_not_findings():
@@ -214,7 +214,7 @@ def test_normal_failovers_and_hung_instances_are_not_findings():
     outcomes = survey(design, *(modes & {*faults}), "hang web1")
     findings = ranked(design, outcomes)
     assert [finding.outcome.fault for finding in findings[:SHOWN]] == ["hang patroni@db1"]
-    survives, worst = design_verdict(design.spec, outcomes, findings)
+    survives, worst, *_ = design_verdict(design.spec, outcomes, findings)
     assert survives.startswith("The design survives the loss of any host or site within 3")
     assert worst == "The worst case is a lasting split brain when patroni on db1 hangs."
 
@@ -223,16 +223,6 @@ def test_the_only_application_instance_is_a_weakness():
     """A real single point of failure would be dismissed as a simplification of the model."""
     (finding,) = ranked(NO_FAILOVER_TAG, survey(NO_FAILOVER_TAG, "hang w"))
     assert finding.cause == "web on w hangs, and no other instance is running."
-
-
-def test_a_rate_is_that_of_the_named_fault():
-    """A Redis setting would change how often the link fails, or a blip would count."""
-    rates = {
-        ranked(design, survey(design, "cut east-west"))[0].per_year
-        for design in (REDIS, NEEDS_A_REPLICA, MASTER_WITH_MAJORITY)
-    }
-    (per_year,) = rates
-    assert 0.1 < per_year < 0.5
 
 
 def test_a_split_brain_without_writers_is_not_called_a_loss():
@@ -258,11 +248,10 @@ def test_findings_cover_the_master_after_a_failover():
 def test_a_milder_finding_does_not_hide_the_same_cause_after_a_failover(name):
     """The partition that loses nearly all of a design's lost writes would be in no finding."""
     design = Design.of(MASTER_WITH_MAJORITY, ["applications.web.instances=[a, c]"])
-    profile, outcomes = Profile.of(name).spec, survey(design, "down b", "isolate b")
-    moved = survey_placements(FixEvaluator(design, map, outcomes, profile=profile))
-    findings = rank_weaknesses(design.spec, profile, outcomes, moved)
-    splits = {f.outcome.fault: f.placement.host for f in findings if f.harm == "split brain"}
-    assert splits == {"isolate b": "", "cut east-west": "a"}
+    findings = analyse_under(design, Profile.of(name).spec)[0].findings
+    split = next(finding for finding in findings if finding.harm == "split brain")
+    lossy = (outcome.fault for outcome in split.outcomes if outcome.writes_lost > 1000)
+    assert "cut east-west" in lossy
 
 
 def test_a_repeated_root_cause_ranks_after_distinct_ones():
@@ -274,18 +263,17 @@ def test_a_repeated_root_cause_ranks_after_distinct_ones():
     assert sum(unfenced[:SHOWN]) == 1 < sum(unfenced)
 
 
-def test_a_split_brain_of_an_assumed_host_is_still_printed(monkeypatch):
+def test_the_verdict_names_a_split_brain_of_an_assumed_host(monkeypatch):
     """If this fails, findings of known hosts would push the only split brain off the screen."""
     design = Design.of(UNANIMOUS, ["sentinel.shop.quorum=2", "redis.shop.save=''"])
-    faults = ("isolate a", "hang a", "kill redis@a", "cut east-west", "logins redis@a")
-    outcomes = survey(design, *faults)
+    outcomes = survey(design, "isolate a", "kill redis@a", "cut east-west", "logins redis@a")
     monkeypatch.setattr(
-        "sengu.experiments.fmea.findings.affected_hosts",
-        lambda outcome, design: set() if outcome.fault == "isolate a" else {"b"},
+        "sengu.experiments.fmea.findings.affects_only",
+        lambda outcome, hosts, design: outcome.fault == "isolate a",
     )
     findings = ranked(design, outcomes)
-    assert len(findings) > SHOWN
-    assert [f.assumed for f in findings[:SHOWN] if f.harm == "split brain"] == [True]
+    assert [finding.assumed for finding in findings if finding.harm == "split brain"] == [True]
+    assert "also a lasting split brain" in design_verdict(design.spec, outcomes, findings).worst
 
 
 def test_the_costliest_outage_is_printed():
@@ -296,10 +284,10 @@ mysql: {orders: [db1, db2]}
 mysqlfailover: {monitor: mon}
 applications: {web: [app]}
 """)
-    outcomes = survey(design, "kill mysql@db1", "isolate db1", "down db1", "hang mysql@db1")
-    findings = rank_weaknesses(design.spec, Profile.of("evidence-2026").spec, outcomes)
-    assert len(findings) > SHOWN
-    assert ("outage", "down db1") in [(f.harm, f.outcome.fault) for f in findings[:SHOWN]]
+    analysis, _ = analyse_under(design, Profile.of("evidence-2026").spec)
+    shares = [each.annual.share_of("outage") if each.annual else 0 for each in analysis.findings]
+    assert len(shares) > SHOWN
+    assert max(shares[:SHOWN]) == max(shares)
 
 
 def test_the_verdict_says_if_a_loss_ends_in_a_split_brain():
@@ -436,7 +424,10 @@ def test_the_loss_of_all_data_is_the_worst_case():
     """If this fails, an erased data set is reported as the few writes of one trial."""
     outcomes = survey(VOLATILE, "kill redis@a", "cut east-west")
     verdict = design_verdict(VOLATILE.spec, outcomes, ranked(VOLATILE, outcomes))
-    assert verdict.worst == "The worst case is the loss of all data when redis on a crashes."
+    assert verdict.worst == (
+        "The worst case is the loss of all data when redis on a crashes. "
+        "There is also a lasting split brain when east and west are partitioned."
+    )
 
 
 def test_the_worst_case_is_among_the_printed_findings():

@@ -85,7 +85,7 @@ def test_noise_gives_no_conclusion() -> None:
 
 def test_a_bound_for_one_parameter_holds_the_others_constant() -> None:
     """If this fails, a title blames one parameter for the effect of another."""
-    minutes = {"x=1, y=1": 100.0, "x=2, y=1": 101.5, "x=1, y=2": 112.0, "x=2, y=2": 112.0}
+    minutes = {"x=1, y=1": 100.0, "x=2, y=1": 101.5, "x=1, y=2": 104.0, "x=2, y=2": 104.0}
     summaries = [
         DesignSummary(name, "p", 40, 0, 40.0, "year", 40, {DOWNTIME.number: mean([level] * 40)})
         for name, level in minutes.items()
@@ -100,7 +100,7 @@ def test_a_bound_for_one_parameter_holds_the_others_constant() -> None:
     titles = [format_conclusion_title(figures, summaries, [DOWNTIME], [name]) for name in "xy"]
     assert titles == [
         "Downtime changes by under 2 % with x",
-        "Downtime changes by under 12 % with y",
+        "Downtime changes by under 4 % with y",
     ]
 
 

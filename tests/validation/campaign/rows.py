@@ -18,6 +18,7 @@ from tests.validation.campaign.annual import check_annual
 from tests.validation.campaign.cases import Case, Disagreement, Figures, forget_incidents
 from tests.validation.campaign.claims import check_claims
 from tests.validation.campaign.commands import check_commands
+from tests.validation.campaign.findings import check_agreement, check_findings
 from tests.validation.campaign.invariance import check_rewritten, check_workers
 from tests.validation.campaign.paired import check_paired
 from tests.validation.campaign.parts import check_parts
@@ -60,6 +61,8 @@ ROWS: Final[Mapping[str, Row]] = {
     "rewritten": Row(check_rewritten, small_samples=True),
     "workers": Row(check_workers, designs=40),
     "claims": Row(check_claims, small_samples=True),
+    "findings": Row(check_findings, designs=30),
+    "agreement": Row(check_agreement, small_samples=True, designs=30),
     "commands": Row(check_commands, small_samples=True),
 }
 

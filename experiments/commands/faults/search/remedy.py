@@ -17,7 +17,6 @@ from sengu.experiments.commands.faults.search.explore import Search
 from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.fmea.candidates import candidate_fixes, guessed_fixes
 from sengu.experiments.fmea.evaluator import FixEvaluator, Regression, Scenario
-from sengu.experiments.fmea.remedies import MAX_EVALUATED
 from sengu.experiments.study.workers import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base import instructions
@@ -79,7 +78,9 @@ def find_remedies(
     searches: dict[ProposedChange, Search] = {}
     for run, changes in zip(runs, _screen(evaluator, experiment, runs, map_over), strict=True):
         evaluated = []
-        for remedy in islice(_evaluate(evaluator, experiment, run, changes), MAX_EVALUATED):
+        for remedy in islice(
+            _evaluate(evaluator, experiment, run, changes), evaluator.budget.evaluated
+        ):
             evaluated.append(remedy)
             if not any(remedy.sort_key):
                 break

@@ -44,7 +44,7 @@ def test_every_part_fails_in_every_way() -> None:
         *(
             f"{kind} {host}"
             for host in design.hosts
-            for kind in ("down", "hang", "isolate", "slow")
+            for kind in ("down", "hang", "isolate", "slow", "disk-stall")
         ),
         *(f"{kind} {process}" for process in programs for kind in ("kill", "restart", "hang")),
         "down east",

@@ -1,0 +1,72 @@
+"""The search for fixes tries the advice of `check`, changes all clients, and prefers a setting."""
+
+from __future__ import annotations
+
+import pytest
+
+from sengu.experiments.api.designs import parse_design
+from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.findings import build_finding
+from sengu.experiments.fmea.remedies import complete_findings
+from sengu.experiments.fmea.screening import list_candidates, select_helpful
+from tests.support.single_faults import HOST_CRASHES, survey
+
+pytestmark = pytest.mark.usefixtures("few_trials")
+
+MASKED = """
+hosts: [a, b, orc, web1, web2]
+mysql:
+  db: {version: "8.0", source: a, replicas: [b], replica-net-timeout: 1h, read-only: replicas}
+orchestrator: {db: {hosts: [orc], recover-master-cluster-filters: no}}
+proxysql: {db: [web1, web2]}
+applications: {web: {instances: [web1, web2], stores: [db]}}
+"""
+TWO_SERVICES = """
+hosts: [w, x, y]
+hosts-file: {multi: yes, entries: {one: [x, y], two: [x, y]}}
+applications: {web: {instances: [w], calls: {one: system, two: system}}, one: [x, y], two: [x, y]}
+"""
+CONNECT_CHECK = """
+hosts: [lb1, web1, web2]
+haproxy: {lb: [lb1]}
+applications: {front: {instances: [lb1], calls: [web]}, web: [web1, web2]}
+"""
+
+
+@pytest.mark.parametrize(
+    ("text", "fault", "settings"),
+    [
+        (MASKED, "down a", ["recover-master-cluster-filters=yes", "net-timeout=4s"]),
+        (TWO_SERVICES, "down x", ["one.tries-next-address=yes", "two.tries-next-address=yes"]),
+        (CONNECT_CHECK, "hang web1@web1", ["check=httpchk"]),
+    ],
+    ids=["advice", "all clients", "http check"],
+)
+def test_the_standard_fix_is_the_first_that_helps(text, fault, settings):
+    """No fix would be found, where each part of it gains nothing alone."""
+    design = parse_design(text)
+    outcomes = survey(design, fault)
+    evaluator, finding = (
+        FixEvaluator(design, map, outcomes),
+        build_finding(outcomes[0], design.spec, "outage"),
+    )
+    change = next(select_helpful(finding, evaluator, list_candidates(finding, evaluator)))
+    assert all(setting in " ".join(change.settings) for setting in settings)
+
+
+def test_read_only_is_preferred_to_power_fencing():
+    """Users would be told to buy a management network, where one option does as much."""
+    design = parse_design("""
+hosts: [db1, db2, mon]
+mysql: {orders: [db1, db2]}
+mysqlfailover: {monitor: mon}
+consul: [mon]
+applications: {web: {instances: [mon], stores: [orders]}}
+""")
+    outcomes = survey(design, "down db1")
+    evaluator = FixEvaluator(design, map, outcomes, profile=HOST_CRASHES)
+    (finding,) = complete_findings(
+        [build_finding(outcomes[0], design.spec, "split brain")], evaluator
+    )
+    assert "mysql.orders.read-only=yes" in finding.remedy.change.settings
+    assert "IPMI" not in finding.advice

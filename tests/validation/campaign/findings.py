@@ -1,0 +1,154 @@
+"""The findings must explain the annual figures, and all commands must choose alike."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import TYPE_CHECKING, Final
+
+import numpy as np
+
+import sengu
+from sengu.experiments.annual.distribution import DrawnYears
+from sengu.experiments.annual.harm import MEASURED, NEGLIGIBLE
+from sengu.experiments.commands.board.year import describe_yearly_change
+from sengu.experiments.fmea.findings import SHOWN
+from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, SEVERE
+from sengu.experiments.fmea.table import finding_command
+from sengu.experiments.study.annual_study import estimate_year
+from tests.support.claim_audit import replay_command
+from tests.support.generated_designs import to_yaml
+from tests.support.single_faults import analyse_under
+from tests.validation.campaign.cases import FEW_CAUSES, Case, Disagreement, Figures, read_profile
+from tests.validation.campaign.paired import choose_alternative
+
+if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.fmea.analysis import Analysis
+    from sengu.experiments.fmea.findings import Finding
+
+_MAJOR: Final = 0.4
+"""A finding with this share of the downtime must have a counterpart in a renamed design."""
+
+
+def check_findings(case: Case) -> Figures:
+    """Check the findings under a shipped profile or, for odd seeds, one with random rates."""
+    design, profile = case.load(), _choose_profile(case)
+    analysis, year = analyse_under(design, profile.spec)
+    _check_main_sources(analysis, year)
+    _check_shares(analysis, year)
+    rated = [finding for finding in analysis.findings if finding.annual]
+    for finding in rated:
+        _check_frequency(finding, year)
+    with TemporaryDirectory() as directory:
+        path = Path(directory, "design.yaml")
+        path.write_text(to_yaml(case.document))
+        for finding in (each for each in analysis.findings[:SHOWN] if each.reason):
+            harms = replay_command(command := finding_command(finding, [str(path)]))
+            if harms is None or harms[finding.harm] < 0.9 * finding.amount:
+                raise Disagreement("an example does not replay", f"{command}: {harms}")
+    _check_renamed(case, profile, analysis)
+    unexplained = sum(not finding.reason for finding in analysis.findings[:SHOWN])
+    return {"findings": len(rated), "unexplained": unexplained}
+
+
+def _choose_profile(case: Case) -> sengu.Profile:
+    if case.seed % 2 == 0:
+        return case.short_profile()
+    profile, random = read_profile(case.profile().name), case.stream("rates")
+    faults = profile["faults"]
+    names = [name for name in faults if "every" in faults[name] and "lasts" in faults[name]]
+    profile["faults"] = {name: faults[name] for name in case.shuffled("causes", names)[:FEW_CAUSES]}
+    for fault in profile["faults"].values():
+        median = f"{round(10 ** (1 + 2.5 * random.uniform()))}s"
+        fault["every"] = f"{round(10 ** (2 + 2 * random.uniform()))}d"
+        fault["lasts"] = {"law": "lognormal", "median": median, "log-sd": 1}
+    return sengu.profile(profile)
+
+
+def _check_main_sources(analysis: Analysis, year: YearlyTotal) -> None:
+    shown = {
+        (group.source.name, group.harm)
+        for finding in analysis.findings[:SHOWN]
+        if finding.annual
+        for group in finding.annual.groups
+    }
+    for harm in ("outage", "split brain"):
+        name = ANNUAL_HARMS[harm]
+        means = {fault.name: fault.mean_of(name) for fault in year.faults}
+        # Interchangeable hosts tie, and the share of overlaps can decide a close race.
+        largest = {source for source, mean in means.items() if mean >= 0.8 * max(means.values())}
+        is_notable = year.mean_of(name) >= NEGLIGIBLE[name]
+        if is_notable and not any((source, harm) in shown for source in largest):
+            raise Disagreement(f"the largest source of {name} is not shown", f"{largest}")
+
+
+def _check_shares(analysis: Analysis, year: YearlyTotal) -> None:
+    for harm, remainder in analysis.remainder.items():
+        total = year.mean_of(ANNUAL_HARMS[harm])
+        parts = [each.annual.amounts.get(harm, 0.0) for each in analysis.findings if each.annual]
+        if not np.isclose(sum(parts) + remainder * total, total):
+            raise Disagreement("the shares do not add up", f"{harm}: {parts}, {remainder}, {total}")
+
+
+def _check_frequency(finding: Finding, year: YearlyTotal) -> None:
+    """Count the finding's incidents again, in the arrays of the annual model."""
+    if not isinstance(year.distribution, DrawnYears) or finding.annual is None:
+        return
+    model, (first, *_) = year.distribution.model, finding.annual.groups
+    singles = sum(cell.size for cell in model.table.cells)
+    amounts = model.harms[:singles, MEASURED.index(ANNUAL_HARMS[first.harm])]
+    classes = {
+        (group.source.name, group.is_severe)
+        for group in finding.annual.groups
+        if group.harm == first.harm and (group.is_severe or not first.is_severe)
+    }
+    expected = sum(
+        frequency
+        for frequency, origin, amount in zip(
+            model.frequencies, model.origins, amounts, strict=False
+        )
+        if amount >= 0.5 and (model.sources[origin].name, amount >= SEVERE[first.harm]) in classes
+    )
+    if not np.isclose(finding.per_year or 0.0, expected):
+        raise Disagreement("a frequency differs", f"{finding.title} {finding.per_year}, {expected}")
+
+
+def _check_renamed(case: Case, profile: sengu.Profile, analysis: Analysis) -> None:
+    """Rename the hosts, which changes their order and their random numbers."""
+    text, hosts = to_yaml(case.document), sorted(case.load().spec.hosts, reverse=True)
+    for number, host in enumerate(hosts):
+        text = re.sub(rf"(?<![\w-]){re.escape(host)}(?![\w-])", f"node{number}", text)
+    renamed, _ = analyse_under(sengu.parse_design(text), profile.spec)
+    for own, other in ((analysis, renamed), (renamed, analysis)):
+        causes = {finding.root_cause for finding in other.findings}
+        for finding in _list_major(own):
+            if finding.root_cause not in causes:
+                raise Disagreement("a finding depends on names", f"{finding.title} {finding.cause}")
+
+
+def _list_major(analysis: Analysis) -> Iterator[Finding]:
+    for finding in analysis.findings:
+        if finding.reason and finding.annual and finding.annual.share_of("outage") >= _MAJOR:
+            yield finding
+
+
+def check_agreement(case: Case) -> Figures:
+    """Compare the recommendations of `compare`, `review` and the board for a pair of designs."""
+    designs, profile = [case.load(), choose_alternative(case)], case.short_profile()
+    (advice,) = sengu.run(designs, profile, workers=1).compare().recommendations.values()
+    with TemporaryDirectory() as directory:
+        page = sengu.review(designs, profile, out=Path(directory, "page.html"), workers=1)
+        (title,) = re.findall("<h1>(.*)</h1>", page.read_text("utf-8"))
+    board = describe_yearly_change(*(estimate_year(each.spec, profile.spec) for each in designs))
+    if advice.design:
+        expected = f"Take “{advice.design}”", "Better" if advice.design == "design" else "Worse"
+    elif advice.outcome == "trade-off":
+        expected = "A trade-off", "Trade-off"
+    else:
+        expected = "The simulation does not show", "No meaningful"
+    if not (title.startswith(expected[0]) and board.startswith(expected[1])):
+        raise Disagreement("the commands disagree", f"{advice.text} / {title} / {board}")
+    return {"outcome": advice.outcome}
