@@ -122,6 +122,8 @@ def describe_effect(outcome: FaultOutcome, harm: HarmKind) -> str:
         return "one acknowledged write is lost" if row.writes_lost == 1 else f"up to {lost}"
     if harm == "outage":
         return describe_outage(outcome)
+    if harm == "lost redundancy":
+        return "redundancy stays lost until an operator acts"
     stores = f" of {join_words(row.two_masters_of)}" if row.two_masters_of else ""
     if row.writes_lost <= 1:
         use = "but only one is used" if row.worst.is_brief or row.share else "and users are down"

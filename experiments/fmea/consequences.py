@@ -12,6 +12,7 @@ from typing import Final, Literal, NamedTuple
 from sengu.experiments.simulation.recording.side_effects import read_baseline
 from sengu.experiments.simulation.trials.causes import CauseRecorder, HarmKind
 from sengu.experiments.simulation.trials.harm import harm_of
+from sengu.experiments.simulation.trials.rejoining import list_reaped_checks
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
 from sengu.experiments.simulation.world.service_state import ServiceState
 from sengu.experiments.spec.parts import SideEffects
@@ -118,13 +119,15 @@ class Consequences:
         return self.unserved_s - self.both_s
 
     def amount_of(self, harm: HarmKind) -> float:
-        """Return the size of a harm: seconds, or writes."""
+        """Return the size of a harm: seconds, writes, or 1 if redundancy stays lost."""
+        if harm == "lost redundancy":
+            return float(self.protection == "by a person")
         amounts = {"outage": self.unserved_s, "split brain": self.split_brain_s}
         return amounts.get(harm, self.writes_lost)
 
     def stores_of(self, harm: HarmKind) -> Iterable[str]:
         """Return the data stores that take part in a harm."""
-        if harm == "outage":
+        if harm in ("outage", "lost redundancy"):
             return self.blocking_stores
         return self.two_masters_s_of if harm == "split brain" else self.writes_lost_of
 
@@ -162,10 +165,15 @@ class ConsequenceRecorder:
     def attach(self, trial: Trial) -> None:
         """Start recording."""
         service, self._baseline = trial.world.service, read_baseline(trial.world)
+        checks = list_reaped_checks(trial.world)
         self._split = _ConditionMeter(
             trial, "split-brain", lambda: service.availability_class == "split-brain"
         )
-        self._unprotected = _ConditionMeter(trial, "unprotected", lambda: not service.is_protected)
+        self._unprotected = _ConditionMeter(
+            trial,
+            "unprotected",
+            lambda: not service.is_protected or not all(check.status for check in checks),
+        )
         self._causes = CauseRecorder(trial)
         self._stages = trial.recorder.stages.record_intervals()
         self._unserved = StateMeter[UnservedUsers | None](

@@ -457,7 +457,7 @@ def _find_regression(
     if harm := worsened_harm(before, after):
         effect = describe_effect(after, harm)
     elif new.requires_operator and not old.requires_operator:
-        effect = "redundancy stays lost until an operator acts"
+        effect = describe_effect(after, "lost redundancy")
     else:
         return None
     when, is_rare = describe_fault(after, design), rates.is_rare(after.mode.fault)

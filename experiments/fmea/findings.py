@@ -204,7 +204,7 @@ class Finding(NamedTuple):
     """A weakness of a design: one harm, its mechanism, and the faults that trigger it.
 
     Attributes:
-        harm: split brain, lost writes or outage.
+        harm: split brain, lost writes, outage or lost redundancy.
         when: the fault or chain, such as "When the master's host (a) dies".
         effect: what users see, as a clause.
         reason: the mechanism, with only those suspected options that are shown to matter.
@@ -318,7 +318,7 @@ class Finding(NamedTuple):
     def is_lasting(self) -> bool:
         """Whether the harm lasts until the fault is repaired, or an operator acts."""
         duration = fault_row(self.outcome).duration_of(self.harm)
-        return self.harm != "lost writes" and not duration.is_brief
+        return self.harm in ("outage", "split brain") and not duration.is_brief
 
     @property
     def is_rare(self) -> bool:
@@ -379,6 +379,8 @@ def weaknesses_of(outcome: FaultOutcome) -> list[HarmKind]:
         harms.append("lost writes")
     if not row.worst.is_brief or (row.worst >= LONG and outcome.mode.fault.kind != STOP_ALL):
         harms.append("outage")
+    if row.unprotected and outcome.reason_of("lost redundancy"):
+        harms.append("lost redundancy")
     return harms
 
 

@@ -42,8 +42,8 @@ from sengu.experiments.fmea.findings import (
     harms_of,
     weaknesses_of,
 )
-from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
 from sengu.experiments.fmea.screening import (
+    TARGETED_HARMS,
     addresses_cause,
     list_candidates,
     list_moves,
@@ -274,7 +274,7 @@ class _Contest:
         changed = evaluator.build(Scenario(remedy.change.settings))
         assert changed is not None
         hosts = len(list_paid_hosts(changed)) - len(list_paid_hosts(evaluator.design.spec))
-        gain_s, harm = 0.0, ANNUAL_HARMS[finding.harm]
+        gain_s, harm = 0.0, TARGETED_HARMS[finding.harm][0]
         if finding.annual:
             gain_s = self._measure_gain(remedy) * finding.annual.weighted_s
             gain_s = 0.0 if is_negligible(harm, gain_s) and finding.inherent else gain_s
@@ -383,6 +383,8 @@ def _describe_result(finding: Finding, after: FaultOutcome) -> str:
     """Describe the effect of a finding's fault after a change, as a clause."""
     row = fault_row(after)
     outage = describe_outage(after)
+    if finding.harm == "lost redundancy":
+        return "redundancy usually returns" if after.unprotected else "redundancy returns by itself"
     if finding.harm == "outage":
         if row.down.is_brief and not row.worst.is_brief:
             outage = f"the wait is usually {row.down.text or 'negligible'}, but {outage}"

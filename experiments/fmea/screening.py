@@ -39,6 +39,7 @@ if TYPE_CHECKING:
 
 TARGETED_HARMS: Final[dict[HarmKind, tuple[Harm, ...]]] = {
     "outage": ("down_s",),
+    "lost redundancy": ("down_s",),
     "split brain": ("split_brain_s", "writes_lost"),
     "lost writes": ("writes_lost", "split_brain_s"),
 }
@@ -87,12 +88,26 @@ def list_candidates(
     options = (
         change
         for change in changes
-        if not (design or change.price or needs_hardware(change) or changes_topology(change))
+        if not (design or needs_hardware(change) or changes_topology(change))
     )
     if cures := [*filter(evaluator.cures_violation, options)]:
         blamed = [change for change in changes if addresses_cause(finding, change.settings[:1])]
-        changes[:0] = *blamed, *cures, join_compatible(cures)
+        changes[:0] = *blamed, *cures, _join_needed(finding, evaluator, cures)
     return [*dict.fromkeys(changes)]
+
+
+def _join_needed(
+    finding: Finding, evaluator: FixEvaluator, changes: Sequence[ProposedChange]
+) -> ProposedChange:
+    """Merge some changes, but leave out each without which they still help against a finding."""
+    needed = [*changes]
+    for change in (
+        changes[::-1] if _helps_worst(finding, evaluator, join_compatible(needed)) else ()
+    ):
+        fewer = [other for other in needed if other != change]
+        if fewer and _helps_worst(finding, evaluator, join_compatible(fewer)):
+            needed = fewer
+    return join_compatible(needed)
 
 
 def list_regressions(

@@ -198,7 +198,7 @@ def _describe_recovery(rows: Sequence[FaultRow]) -> str:
 def _find_worst_fault(design: DesignSpec, flaws: Sequence[Finding]) -> Finding:
     """Return the worst flaw, or a fault of the same kind that loses far more writes."""
     worst = max(flaws, key=measure_severity)
-    if worst.harm == "outage" or worst.loses_all_data:
+    if worst.harm in ("outage", "lost redundancy") or worst.loses_all_data:
         return worst
     rivals = (
         outcome
@@ -233,6 +233,8 @@ def _describe_case(finding: Finding) -> str:
     row = fault_row(finding.outcome)
     if finding.loses_all_data:
         harm = "the loss of all data"
+    elif finding.harm == "lost redundancy":
+        harm = "a lasting loss of redundancy"
     elif finding.harm == "lost writes":
         harm = f"the loss of {short_number(row.writes_lost)} acknowledged writes"
     else:

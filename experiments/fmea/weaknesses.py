@@ -107,6 +107,11 @@ def explain_inherent(finding: Finding, design: DesignSpec, *, is_frequent: bool)
     """Return why even a sound design of this kind has a weakness; "" if it is a flaw."""
     outcome, kinds, fault = finding.outcome, finding.reason.kinds, finding.fault
     row = fault_row(outcome)
+    if finding.harm == "lost redundancy":
+        is_manual = (design.mysql or design.operator) and not finding.outcome.reason_of(
+            finding.harm
+        ).option
+        return "an operator must rejoin a replaced master" if is_manual else ""
     if finding.harm == "split brain":
         is_minor = row.two_masters < LONG and outcome.writes_lost < MANY_WRITES
         return "an old master must be reached before it is demoted" if is_minor else ""
@@ -136,7 +141,7 @@ def explain_inherent(finding: Finding, design: DesignSpec, *, is_frequent: bool)
 def measure_severity(finding: Finding) -> tuple[bool, ...]:
     """Return a sort key that ignores the rate: lost data, then an outage, then any split brain."""
     row = fault_row(finding.outcome)
-    is_lossy = finding.harm != "outage" and row.writes_lost >= MANY_WRITES
+    is_lossy = finding.harm in ("split brain", "lost writes") and row.writes_lost >= MANY_WRITES
     is_total = finding.harm == "outage" and not row.share
     return (
         not finding.assumed,
@@ -147,4 +152,5 @@ def measure_severity(finding: Finding) -> tuple[bool, ...]:
         finding.is_lasting and finding.harm == "split brain",
         is_lossy,
         finding.is_lasting,
+        finding.harm != "lost redundancy",
     )

@@ -145,7 +145,8 @@ class Audit:
             )
             stated = max(trial.amount_of(finding.harm) for trial in finding.outcome.trials)
             command = self.command(finding)
-            yield from self._check_cause(command, finding.harm, stated, finding.cause)
+            if finding.reason and finding.harm != "lost redundancy":  # `inject` has no such figure
+                yield from self._check_cause(command, finding.harm, stated, finding.cause)
             if remedy := finding.remedy:
                 changed, text = remedy.change.settings, f"{finding.title} {remedy.text}"
                 before, after = map(self._outcomes, (placed, self.settings(finding, *changed)))
@@ -315,6 +316,8 @@ def _has_effect(finding: Finding, before: FaultOutcome, after: FaultOutcome) -> 
         is_lossy = before.writes_lost >= 1000 and after.writes_lost > before.writes_lost / 2
         is_partial = len(before.two_masters_of) > 1
         return is_partial or (after.split_brain_s < before.split_brain_s and not is_lossy)
+    if finding.harm == "lost redundancy":
+        return sum(trial.amount_of(finding.harm) for trial in after.trials) <= len(after.trials) / 2
     if finding.harm == "lost writes":
         return after.writes_lost <= before.writes_lost / 2
     return _user_downtime_s(after) < _user_downtime_s(before) or after.service != before.service

@@ -68,7 +68,9 @@ def build_contrast(review: Review) -> tuple[list[list[Cell]], list[str]]:
 def list_avoided_findings(review: Review) -> list[AvoidedFinding]:
     """Return the first split brain and loss of writes without a rate that a rival avoids."""
     findings = review.designs[review.subject].findings
-    flaws = (each for each in findings if each.is_flaw and each.harm != "outage")
+    flaws = (
+        each for each in findings if each.is_flaw and each.harm in ("split brain", "lost writes")
+    )
     unrated = [each for each in flaws if not (each.annual or each.settings)]
     rows = match_faults([design[:2] for design in review.designs.values()]) if unrated else []
     avoided = dict[str, AvoidedFinding]()

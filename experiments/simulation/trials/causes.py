@@ -13,6 +13,7 @@ from itertools import groupby
 from operator import itemgetter
 from typing import Final, Literal, NamedTuple
 
+from sengu.experiments.simulation.trials.rejoining import describe_absent_servers
 from sengu.experiments.simulation.trials.stale_names import (
     describe_halted_agent,
     describe_stale_master_name,
@@ -30,7 +31,7 @@ from sengu.models.haproxy.proxy import CheckedServer
 from sengu.sim.clock import NS_PER_S, to_seconds
 from sengu.sim.metering import StateMeter
 
-HarmKind = Literal["split brain", "lost writes", "outage"]
+HarmKind = Literal["split brain", "lost writes", "outage", "lost redundancy"]
 
 _DETECTION: Final = "clients wait for {manager} to detect the failure"
 
@@ -126,6 +127,7 @@ class CauseRecorder:
             "split brain": split,
             "outage": self._outage_cause(trial),
             "lost writes": self._loss_cause(trial, split),
+            "lost redundancy": next(describe_absent_servers(self._world), NO_CAUSE),
         }
         # Each Galera node accepts writes: none is the master, and none is replaced.
         galera = self._trial.config.design.galera

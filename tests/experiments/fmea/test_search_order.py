@@ -9,7 +9,7 @@ from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import build_finding
 from sengu.experiments.fmea.remedies import complete_findings
 from sengu.experiments.fmea.screening import list_candidates, select_helpful
-from tests.support.single_faults import HOST_CRASHES, survey
+from tests.support.single_faults import HOST_CRASHES, rank_weaknesses, survey
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -25,6 +25,20 @@ TWO_SERVICES = """
 hosts: [w, x, y]
 hosts-file: {multi: yes, entries: {one: [x, y], two: [x, y]}}
 applications: {web: {instances: [w], calls: {one: system, two: system}}, one: [x, y], two: [x, y]}
+"""
+DEREGISTERS = """
+hosts: [web, api1, api2]
+consul:
+  servers: [web]
+  services: {api: {http-check: {interval: 5s, deregister-critical-service-after: 1min}}}
+applications: {web: {instances: [web], calls: {api: consul}}, api: [api1, api2]}
+"""
+NO_REWIND = """
+hosts: [pg1, pg2, w]
+postgresql: {db: [pg1, pg2]}
+patroni: {db: {postgresql: {use-pg-rewind: no}}}
+etcd: [pg1, pg2, w]
+applications: {web: [w]}
 """
 CONNECT_CHECK = """
 hosts: [lb1, web1, web2]
@@ -70,3 +84,22 @@ applications: {web: {instances: [mon], stores: [orders]}}
     )
     assert "mysql.orders.read-only=yes" in finding.remedy.change.settings
     assert "IPMI" not in finding.advice
+
+
+@pytest.mark.parametrize(
+    ("text", "fault", "cause", "setting"),
+    [
+        (DEREGISTERS, "hang api1@api1", "(deregister_critical_service_after", "service-after=0"),
+        (NO_REWIND, "isolate pg1", "on pg1 runs, but does not rejoin", "use-pg-rewind=yes"),
+    ],
+    ids=["consul", "patroni"],
+)
+def test_a_server_that_never_rejoins_is_a_flaw(text, fault, cause, setting):
+    """A design that the second fault stops would have no finding, and might be called sound."""
+    design = parse_design(text)
+    outcomes = survey(design, fault)
+    weaknesses = rank_weaknesses(design.spec, HOST_CRASHES, outcomes)
+    flaws = [each for each in weaknesses if each.harm == "lost redundancy" and each.is_flaw]
+    (finding,) = complete_findings(flaws, FixEvaluator(design, map, outcomes, profile=HOST_CRASHES))
+    assert cause in finding.cause
+    assert setting in " ".join(finding.remedy.change.settings)

@@ -45,7 +45,9 @@ def check_findings(case: Case) -> Figures:
     with TemporaryDirectory() as directory:
         path = Path(directory, "design.yaml")
         path.write_text(to_yaml(case.document))
-        for finding in (each for each in analysis.findings[:SHOWN] if each.reason):
+        for finding in (
+            each for each in analysis.findings[:SHOWN] if each.reason and each.harm in SEVERE
+        ):
             harms = replay_command(command := finding_command(finding, [str(path)]))
             if harms is None or harms[finding.harm] < 0.9 * finding.amount:
                 raise Disagreement("an example does not replay", f"{command}: {harms}")

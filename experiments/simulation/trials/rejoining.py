@@ -1,0 +1,39 @@
+"""Servers and instances that run again after a fault, but never rejoin their service."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from sengu.models.base.stores.cause import Cause
+
+if TYPE_CHECKING:
+    from sengu.experiments.simulation.world.world import World
+    from sengu.models.consul.checks import Check
+
+
+def list_reaped_checks(world: World) -> list[Check]:
+    """Return the Consul checks that deregister their service, which sets their status to None."""
+    agents = world.consul.agents.values() if world.consul else ()
+    return [check for agent in agents for check in agent.checks if check.reaper]
+
+
+def describe_absent_servers(world: World) -> Iterator[Cause]:
+    """Yield each reason why something that runs adds no redundancy."""
+    if hosts := {
+        check.process.host.name for check in list_reaped_checks(world) if not check.status
+    }:
+        text = "Consul has deregistered the service on {}, and only a reload registers it again"
+        yield Cause(text, (tuple(sorted(hosts)),)).suspecting("deregister_critical_service_after")
+    for name, manager in world.managers.items():
+        store = manager.store
+        if len(store.writable_masters) == 1 and not manager.is_protected:
+            (master,) = store.writable_masters
+            members = {master, *store.in_sync_replicas(master)}
+            absent = tuple(
+                server.process.host.name
+                for server in store.servers.values()
+                if server.process.running and server not in members
+            )
+            if absent:
+                yield Cause(f"the server of {name} on {{}} runs, but does not rejoin", (absent,))
