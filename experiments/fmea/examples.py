@@ -10,8 +10,8 @@ from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.failure_modes import (
     REPAIRED_NS,
+    build_boot_failure,
     build_failure_mode,
-    follow_with,
     resolve_faults,
 )
 from sengu.experiments.fmea.fault import Fault
@@ -32,9 +32,6 @@ SIMILAR: Final = 3.0
 """Heuristic: the trials for one group, and the factor by which one may miss the incident's harm."""
 
 
-_BOOTS: Final = ("down", "reboot", "shutdown")
-
-
 class Example(NamedTuple):
     """A trial of a group's fault; unless it ``shows_harm``, it explains nothing."""
 
@@ -44,12 +41,11 @@ class Example(NamedTuple):
 
 
 class _Attempt(NamedTuple):
-    """Simultaneous faults that may reproduce an incident, and a fault at the next boot, if any."""
+    """Simultaneous faults that may reproduce an incident."""
 
     row: IncidentRow
     placement: Placement
     faults: Sequence[Fault]
-    at_boot: tuple[Fault, FaultSpec] | None = None
 
 
 def find_example(group: HarmGroup, year: YearlyTotal, evaluator: FixEvaluator) -> Example | None:
@@ -81,8 +77,8 @@ def _run(
     lasts_ns = lasts_ns or _choose_duration_ns(attempt, spec)
     mode = build_failure_mode(design, attempt.faults, lasts_ns, spec)
     mode = mode._replace(passes=mode.lasts_ns < from_seconds(LONG_S))
-    if attempt.at_boot:
-        mode = follow_with(design, mode, *attempt.at_boot)
+    if spec and spec.at_boot:
+        mode = build_boot_failure(design, attempt.faults[0], lasts_ns, spec)
     return evaluator.replay_one(Scenario((), attempt.placement), mode, seeds)
 
 
@@ -116,8 +112,8 @@ def _simplify(
             and _shows(trial, group, attempt.row)
         ):
             attempt, outcome = fewer, trial
-    is_timed = outcome.mode.lasts_ns and not attempt.at_boot
-    if not (usual := _run(attempt, evaluator, seeds, evaluator.lasts_ns) if is_timed else None):
+    usual = _run(attempt, evaluator, seeds, evaluator.lasts_ns) if outcome.mode.lasts_ns else None
+    if usual is None:
         return outcome
     is_alike = 0.5 < usual.amount_of(harm) / outcome.amount_of(harm) < 2
     if not (duration := fault_row(outcome).duration_of(harm)).is_brief:
@@ -140,13 +136,6 @@ def _list_attempts(
     for _, row, placement, stand_ins in sorted(starts, key=lambda start: -start[0]):
         for faults in _list_faults(row, stand_ins, evaluator):
             yield _Attempt(row, placement, faults)
-            booting = {
-                host for each in faults if each.kind in _BOOTS for host in each.list_hosts(design)
-            }
-            for spec in evaluator.profile.faults.values():
-                for later in resolve_faults(spec, design) if booting and spec.at_boot else ():
-                    if later.host in booting:
-                        yield _Attempt(row, placement, faults, (later, spec))
 
 
 def _list_faults(

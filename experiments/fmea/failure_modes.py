@@ -192,14 +192,14 @@ def build_failure_mode(
     return _combine([group], parts) if faults[1:] else parts[0]
 
 
-def follow_with(
-    design: DesignSpec, mode: FailureMode, fault: Fault, spec: FaultSpec
+def build_boot_failure(
+    design: DesignSpec, fault: Fault, lasts_ns: int | None, spec: FaultSpec
 ) -> FailureMode:
-    """Return the loss of a host, followed by a fault that the host has once it has booted."""
-    boot = design.hosts[fault.host].boot
-    at_ns = mode.end_ns + round(boot.mean_s) * NS_PER_S
-    later = build_failure_mode(design, [fault], REPAIRED_NS, spec, at_ns)
-    return _combine((mode.fault, fault), (mode, later))
+    """Return a reboot, followed by a fault that the host has once it has booted."""
+    reboot = build_failure_mode(design, [Fault("reboot", "host", (fault.host,))], None)
+    at_ns = BEGINS_NS + round(design.hosts[fault.host].boot.mean_s) * NS_PER_S
+    later = build_failure_mode(design, [fault], lasts_ns, spec, at_ns)
+    return _combine((reboot.fault, fault), (reboot, later))._replace(passes=False)
 
 
 def quick_restarts(design: DesignSpec, faults: Iterable[FailureMode]) -> Iterator[FailureMode]:

@@ -225,7 +225,7 @@ class _Contest:
         """
         deferred, evaluated, limit = list["ProposedChange"](), 0, self._evaluator.budget.evaluated
         for change in islice(select_helpful(self._finding, self._evaluator, changes), limit + 1):
-            if change.price or needs_hardware(change) or changes_topology(change):
+            if change.price or changes_topology(change) or self._is_hardware_fence(change):
                 deferred.append(change)
                 continue
             evaluated += 1
@@ -242,6 +242,10 @@ class _Contest:
             if self._enter_one(change):
                 break
         return next(iter(self.rank()), None)
+
+    def _is_hardware_fence(self, change: ProposedChange) -> bool:
+        """Return whether a change ends a split brain with hardware, where a setting may do."""
+        return self._finding.harm == "split brain" and needs_hardware(change)
 
     def _enter_one(self, change: ProposedChange) -> bool:
         """Evaluate a change, and return whether it is flawless."""
@@ -324,10 +328,9 @@ class _Contest:
         is_minor = not is_long and finding.outcome.writes_lost < MANY_WRITES
         if (costs or is_worse) and (is_minor or still_lasts):
             return None
-        # Against a split brain, a setting is better than hardware, unless it opens another one.
-        is_drastic = needs_hardware(change) or bool(_new_splits(remedy))
+        opens_another = finding.harm == "split brain" and bool(_new_splits(remedy))
         self.demerits[remedy] = _Demerits(
-            is_last_resort=finding.harm == "split brain" and is_drastic,
+            is_last_resort=opens_another or self._is_hardware_fence(change),
             has_serious_cost=is_worse or not all(cost.is_rare for cost in costs),
             outage_still_lasts=still_lasts,
             ignores_cause=not addresses_cause(finding, change.settings),

@@ -84,7 +84,7 @@ def test_terminal_shows_interim_faults(
     monkeypatch.setattr("sengu.experiments.api.progress._REFRESH_S", 0.0)  # however fast it runs
     assert main(["faults", "sentinel-3-hosts", "--repeat", "1", "--workers", "1"]) == 0
     printed = capsys.readouterr()
-    assert "The worst so far" in printed.err and "38/38" in printed.err
+    assert "The worst so far" in printed.err and "41/41" in printed.err
     assert "so far" not in printed.out
 
 

@@ -398,7 +398,7 @@ applications: {web: {instances: [app1], stores: [db]}}
     ("design", "fault", "fix"),
     [
         (PROXY_PAIR, "hang haproxy@lb1", "track_script check that front answers"),
-        (Design.of(TWO_SENTINELS, ["sentinel.shop.quorum=1"]), "down a", "and set quorum to 2"),
+        (Design.of(TWO_SENTINELS, ["sentinel.shop.quorum=1"]), "down a", "on c, set quorum to 2"),
         (PROXY_PAIR, "down app", "Add an instance of shop on a new host at the same site"),
         (SHARD_AT_ONE_SITE, "down north", "Put f at east"),
         (UNANIMOUS, "down a", "of shop to 2, and set min-replicas-to-write"),

@@ -186,6 +186,12 @@ _VIRTUAL_IP: Final = (
     "applications.app.stores.db.resolver=address",
 )
 
+_CONNECT_CHECK: Final = {
+    "hosts": ["lb1", "web1", "web2"],
+    "haproxy": {"lb": ["lb1"]},
+    "applications": {"front": {"instances": ["lb1"], "calls": ["web"]}, "web": ["web1", "web2"]},
+}
+
 DESIGNS: Final[Mapping[str, tuple[object, tuple[str, ...]]]] = {
     **{
         name: (name, ())
@@ -207,6 +213,7 @@ DESIGNS: Final[Mapping[str, tuple[object, tuple[str, ...]]]] = {
     "no-rejoin": ("innodb-cluster", ("group-replication.db.group-replication-autorejoin-tries=0",)),
     "weighted": ("galera-haproxy", ("galera.db.weights={a: 3}",)),
     "two-nodes": (_TWO_NODES, ()),
+    "connect-check": (_CONNECT_CHECK, ()),
     "one-proxy": ("galera-haproxy", ("haproxy.proxy.hosts=[a]",)),
     "new-consul": ("deck-redis", ("consul.version=1.19.2",)),
     "ready": ("aurora", ("applications.shop.readiness-check={}",)),
