@@ -6,6 +6,7 @@ from sengu.experiments.annual.harm import coefficients_of
 from sengu.experiments.annual.model import random_signs
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.fmea.analysis import (
+    Analysis,
     analyse,
     estimate_baseline,
     find_weaknesses,
@@ -16,6 +17,7 @@ from sengu.experiments.fmea.failure_modes import REPAIRED_NS, FailureMode, possi
 from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.survey import FaultOutcome, sort_worst_first, survey_faults
 from sengu.experiments.fmea.weaknesses import list_weaknesses
+from sengu.experiments.spec.profile import ProfileSpec
 
 _CRASH = {"fault": "down", "on": "hosts", "every": "5y", "lasts": "5min", "source": "assumed"}
 HOST_CRASHES = sengu.profile({"title": "Host crashes", "faults": {"crash": _CRASH}}).spec
@@ -46,11 +48,12 @@ def rank_weaknesses(design, profile, outcomes, moved=None):
     return rank_findings(list_weaknesses(design, profile, outcomes, moved))
 
 
-def analyse_under(design, profile):
+def analyse_under(design: sengu.Design, profile: ProfileSpec) -> tuple[Analysis, YearlyTotal]:
     """Return the analysis of a design under a profile, without fixes, and its annual estimate."""
     evaluator = FixEvaluator(design, map, profile=profile)
     table = evaluator.replay(BASELINE, possible_faults(design.spec, REPAIRED_NS, profile))
     outcomes, year = sort_worst_first(table.values()), estimate_baseline(evaluator)
+    assert year is not None
     return analyse(evaluator, outcomes, find_weaknesses(evaluator, outcomes), year), year
 
 
