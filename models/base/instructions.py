@@ -357,7 +357,12 @@ def caution(harm: str) -> Step:
 
 def describe_risks(steps: Iterable[Step]) -> str:
     """Return the warnings among some steps as sentences; empty if there are none."""
-    return " ".join(f"{step.text[0].upper()}{step.text[1:]}." for step in steps if step.is_risk)
+    harms: dict[str, list[str]] = {}
+    for step in steps:
+        if step.is_risk:
+            label, _, harm = step.text.partition(": ")
+            harms.setdefault(label.capitalize(), []).append(harm)
+    return " ".join(f"{label}: {'; '.join(each)}." for label, each in harms.items())
 
 
 def format_steps(steps: Iterable[Step], columns: int = 0) -> list[str]:

@@ -35,10 +35,11 @@ def format_places(places: Iterable[Place]) -> str:
     lines: dict[str, set[int]] = {}
     for place in places:
         lines.setdefault(place.file, set()).add(place.line)
-    return " and ".join(
+    files = [
         f"{file}:{','.join(map(str, sorted(numbers - {0})))}".removesuffix(":")
         for file, numbers in lines.items()
-    )
+    ]
+    return " and ".join(filter(None, (", ".join(files[:-1]), *files[-1:])))
 
 
 def _normalise(name: str) -> str:
