@@ -106,8 +106,6 @@ def propose_hooks(design: DesignSpec, system: System) -> Iterator[ProposedChange
                 "in --exec-after",
                 (f"mysql.{spec.of}.read-only=yes", *writable),
                 "split_brain_s",
-                note="a master that restarts before it is replaced stays read-only until an "
-                "operator acts",
             )
         fences = propose_power_off(spec.of, before, spec.fencing)
         if spec.host != group.master:
