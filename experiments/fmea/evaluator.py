@@ -317,10 +317,17 @@ class FixEvaluator:
             return set()
         parts = DesignParts(design)
         changed = parts.changed_from(before) | {SHARED}
+        assumed = {
+            mode: fault
+            for fault, mode in self.faults(origin).items()
+            if not any(parts.touched_by(command.target) & changed for command in mode.script)
+        }
+        # Fencing and watchdogs reach further than the fault itself.
+        outcomes = self.replay(origin, assumed, None if origin == BASELINE else self.seeds[:1])
         return {
-            name
-            for name, fault in self.faults(origin).items()
-            if not any(parts.touched_by(command.target) & changed for command in fault.script)
+            assumed[mode]
+            for mode, outcome in outcomes.items()
+            if not any(parts.reached_by(trial.side_effects) & changed for trial in outcome.trials)
         }
 
     def regressions(

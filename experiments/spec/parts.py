@@ -145,6 +145,11 @@ class DesignParts:
         )
         return frozenset().union(*links) or frozenset(self.names)
 
+    def reached_by(self, effects: SideEffects) -> frozenset[str]:
+        """Return the parts that the side effects of an incident have touched."""
+        touched = map(self.touched_by, effects.hosts | effects.processes)
+        return self._rename(effects.stores & self._stores).union(*touched)
+
     def changed_from(self, before: DesignSpec) -> frozenset[str]:
         """Return the parts that differ from an earlier design; all of them if that is unclear."""
         design, owners = self._design, defaultdict[object, set[str]](set)

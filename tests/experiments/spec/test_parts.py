@@ -3,7 +3,7 @@
 import pytest
 
 import sengu
-from sengu.experiments.spec.parts import SHARED, DesignParts
+from sengu.experiments.spec.parts import SHARED, DesignParts, SideEffects
 
 SHOP = {
     "hosts": {"r1": "a", "r2": "b", "m1": "a", "m2": "b", "ops": "c", "web": "c", "edge": "d"},
@@ -56,3 +56,16 @@ def test_a_design_with_one_store_is_one_part() -> None:
     parts = DesignParts(sengu.design("patroni-haproxy").spec)
     assert parts.names == (SHARED,)
     assert parts.subjects_of(SHARED) is None
+
+
+def test_a_fenced_host_reaches_every_store_on_it() -> None:
+    """A change to Redis would not be tried against a MySQL fault that powers its host off."""
+    design = {
+        "hosts": dict.fromkeys(("d1", "d2", "web"), "dc"),
+        "redis": {"cache": ["d1"]},
+        "mysql": {"db": ["d1", "d2"]},
+        "applications": {"site": ["web"]},
+    }
+    parts = DesignParts(sengu.Design.of(design).spec)
+    assert parts.reached_by(SideEffects(processes=frozenset({"mysql@d1"}))) == {"db"}
+    assert parts.reached_by(SideEffects(hosts=frozenset({"d1"}))) == {"cache", "db"}
