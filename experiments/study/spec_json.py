@@ -30,7 +30,7 @@ SPEC: Final = "spec.json"
 Document = dict[str, Any]
 """The contents of the file."""
 
-FORMAT: Final = 7
+FORMAT: Final = 8
 """The format that this version writes. Files from sengu 0.1.0 state none, and have format 1."""
 
 MIGRATIONS: Final[Mapping[int, Callable[[Document], Document]]] = {
@@ -40,6 +40,7 @@ MIGRATIONS: Final[Mapping[int, Callable[[Document], Document]]] = {
     4: lambda document: {**document, "life_runs": 1},
     5: lambda document: {**document, "estimator": "years"},
     6: dict,
+    7: dict,
 }
 """Functions that convert a document of format n to format n + 1, by n.
 
