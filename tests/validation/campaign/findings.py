@@ -20,8 +20,9 @@ from sengu.experiments.fmea.table import finding_command
 from sengu.experiments.study.annual_study import estimate_year
 from tests.support.claim_audit import replay_command
 from tests.support.generated_designs import to_yaml
+from tests.support.generated_profiles import generate_profile
 from tests.support.single_faults import analyse_under
-from tests.validation.campaign.cases import FEW_CAUSES, Case, Disagreement, Figures, read_profile
+from tests.validation.campaign.cases import Case, Disagreement, Figures
 from tests.validation.campaign.paired import choose_alternative
 
 if TYPE_CHECKING:
@@ -34,8 +35,10 @@ _MAJOR: Final = 0.4
 
 
 def check_findings(case: Case) -> Figures:
-    """Check the findings under a shipped profile or, for odd seeds, one with random rates."""
-    design, profile = case.load(), _choose_profile(case)
+    """Check the findings under a shipped profile or, for odd seeds, a generated one."""
+    design, profile = case.load(), case.short_profile()
+    if case.seed % 2:
+        profile = sengu.profile(generate_profile(case.seed, case.document))
     analysis, year = analyse_under(design, profile.spec)
     _check_main_sources(analysis, year)
     _check_shares(analysis, year)
@@ -54,20 +57,6 @@ def check_findings(case: Case) -> Figures:
     _check_renamed(case, profile, analysis)
     unexplained = sum(not finding.reason for finding in analysis.findings[:SHOWN])
     return {"findings": len(rated), "unexplained": unexplained}
-
-
-def _choose_profile(case: Case) -> sengu.Profile:
-    if case.seed % 2 == 0:
-        return case.short_profile()
-    profile, random = read_profile(case.profile().name), case.stream("rates")
-    faults = profile["faults"]
-    names = [name for name in faults if "every" in faults[name] and "lasts" in faults[name]]
-    profile["faults"] = {name: faults[name] for name in case.shuffled("causes", names)[:FEW_CAUSES]}
-    for fault in profile["faults"].values():
-        median = f"{round(10 ** (1 + 2.5 * random.uniform()))}s"
-        fault["every"] = f"{round(10 ** (2 + 2 * random.uniform()))}d"
-        fault["lasts"] = {"law": "lognormal", "median": median, "log-sd": 1}
-    return sengu.profile(profile)
 
 
 def _check_main_sources(analysis: Analysis, year: YearlyTotal) -> None:

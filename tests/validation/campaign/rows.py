@@ -61,8 +61,8 @@ ROWS: Final[Mapping[str, Row]] = {
     "rewritten": Row(check_rewritten, small_samples=True),
     "workers": Row(check_workers, designs=40),
     "claims": Row(check_claims, small_samples=True),
-    "findings": Row(check_findings, designs=30),
-    "agreement": Row(check_agreement, small_samples=True, designs=30),
+    "findings": Row(check_findings, designs=30, stores=1),
+    "agreement": Row(check_agreement, small_samples=True, designs=30, stores=1),
     "commands": Row(check_commands, small_samples=True),
 }
 
