@@ -97,12 +97,16 @@ MAX_COMMANDS = 3
 
 
 class TableOptions(NamedTuple):
-    """The arguments of `analyse_design` on which the findings of a table depend."""
+    """The arguments of `analyse_design` on which the findings of a table depend.
+
+    ``exempt`` are the fault kinds that neither fail a gate nor count in a comparison.
+    """
 
     lasts_ns: int = REPAIRED_NS
     profile: ProfileSpec | None = None
     is_gate: bool = False
     workers: int = 1
+    exempt: Collection[str] = PROFILE_ONLY
 
 
 def analyse_design(
@@ -117,6 +121,7 @@ def analyse_design(
     called: Sequence[str] = (),
     profile: ProfileSpec | None = None,
     is_gate: bool = False,
+    exempt: Collection[str] = PROFILE_ONLY,
 ) -> Faults:
     """Inject each single fault of a design, or each pair, and return the FMEA table.
 
@@ -151,7 +156,7 @@ def analyse_design(
             (pair for pair in outcomes if len(pair.parts) > 1), alone
         )
     tried = len(double) or len(single)
-    options = TableOptions(lasts_ns, profile, is_gate, read_workers(workers))
+    options = TableOptions(lasts_ns, profile, is_gate, read_workers(workers), exempt)
     return Faults(design, outcomes, called or [design.name], tried, options=options)
 
 
@@ -179,7 +184,9 @@ def tabulate_faults(
     now, before = Design.of(of, settings), None if against is None else Design.of(against)
     called = design_arguments(now.word, settings)
     # Both tables need the same rows.
-    options |= {"profile": choose_profile(now, profile).spec, "is_gate": limit_s is not None}
+    rates = choose_profile(now, profile).spec
+    asked = {spec.fault for spec in rates.faults.values()} if profile else set()
+    options |= {"profile": rates, "is_gate": limit_s is not None, "exempt": {*PROFILE_ONLY} - asked}
     if before is None:
         result: Faults | FaultChanges = analyse_design(now, called=called, **options)
     else:
@@ -188,7 +195,6 @@ def tabulate_faults(
         after = analyse_design(now, called=called, **options)
         result = after.against(analyse_design(before, called=[before.word], **options))
     if limit_s is not None:
-        asked = {spec.fault for spec in options["profile"].faults.values()} if profile else set()
         exempt = {STOP_ALL, *PROFILE_ONLY} - asked
         result.ending = _check_limit(result, limit_s, str(max_down), exempt)
     return result
@@ -403,6 +409,11 @@ class Faults(Rows):
         return [command(group[0], self._called) for group in groups]
 
     @property
+    def _compared(self) -> list[FaultOutcome]:
+        """The outcomes that `against` compares; scripts fail if one of them becomes worse."""
+        return [each for each in self.outcomes if each.mode.fault.kind not in self._options.exempt]
+
+    @property
     def _has_pairs(self) -> bool:
         return self.tried != len(self.outcomes)
 
@@ -529,9 +540,7 @@ class FaultChanges(Rows):
 
     def __init__(self, now: Faults, before: Faults) -> None:
         self.now, self.before = now, before
-        changed = find_changes(
-            (before.design.spec, before.outcomes), (now.design.spec, now.outcomes)
-        )
+        changed = find_changes(*((each.design.spec, each._compared) for each in (before, now)))
         self.worse: list[Change] = [change for change in changed if change.direction > 0]
         self.better: list[Change] = [change for change in changed if change.direction < 0]
 
