@@ -146,11 +146,11 @@ def measure_severity(finding: Finding) -> tuple[bool, ...]:
     return (
         not finding.assumed,
         finding.loses_all_data,
+        finding.harm != "lost redundancy",
         finding.fault.kind != STOP_ALL,
         finding.is_lasting and is_lossy,
         finding.is_lasting and is_total,
         finding.is_lasting and finding.harm == "split brain",
         is_lossy,
         finding.is_lasting,
-        finding.harm != "lost redundancy",
     )
