@@ -114,7 +114,8 @@ def test_the_page_loads_no_external_resources(text: str) -> None:
             if name in attrs:
                 assert attrs[name].startswith(("#", "data:")), f"<{tag} {name}={attrs[name]!r}>"
     assert "http://" not in text.replace('xmlns="http://www.w3.org/2000/svg"', "")
-    assert "https://" not in text
+    # A fix names the page of its program's manual, as plain text.
+    assert "https://" not in re.sub(r'<span class="note">[^<]*</span>', "", text)
     assert not re.search(r"url\((?!#)", text)
     assert "@import" not in text
 

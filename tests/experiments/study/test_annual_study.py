@@ -255,7 +255,7 @@ def test_an_absurd_rate_is_refused(mtbf, tmp_path) -> None:
     """A mistyped unit would keep the user waiting for days."""
     rates = {"faults": {"crash": {"fault": "down", "on": "hosts", "mtbf": mtbf, "mttr": "1s"}}}
     for ask in (sengu.run, partial(sengu.run, out=tmp_path), sengu.faults):
-        with pytest.raises(sengu.StudyRefused, match=r"'crash'\. The limit is 100,000 a year"):
+        with pytest.raises(sengu.StudyRefused, match=r"'crash'\. .* The limit is 100,000 a year"):
             ask(SHOP, profile=rates, workers=1)
 
 
