@@ -11,10 +11,11 @@ from collections.abc import Callable, Iterator, Sequence
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.experiments.fmea.analysis import rank_findings
+from sengu.experiments.fmea.analysis import find_weaknesses, rank_findings
 from sengu.experiments.fmea.changes import Change
 from sengu.experiments.fmea.clauses import build_clause, hosts_of_masters
 from sengu.experiments.fmea.counterparts import match_faults
+from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.failure_modes import (
     REPAIRED_NS,
     FailureMode,
@@ -27,6 +28,7 @@ from sengu.experiments.fmea.findings import (
     build_finding,
 )
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with
+from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.fmea.weaknesses import list_weaknesses
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import short_number
@@ -75,7 +77,7 @@ class FaultTable:
     """The outcomes of single faults so far, for a design and optionally for its baseline."""
 
     def __init__(self, designs: Sequence[Design], send: Callable[[Json], object]) -> None:
-        self._send = send
+        self._subject, self._send = designs[0], send
         self._designs = [design.spec for design in designs]
         self._outcomes: list[dict[str, FaultOutcome]] = [{} for _ in designs]
         self._sent_s = 0.0
@@ -89,7 +91,11 @@ class FaultTable:
         self._send_table(findings=self._rank(profile))
         for side in reversed(faults):  # The baseline's results are usually in the cache.
             self._simulate_faults(side, map_over, seeds, faults[side])
-        self._send_table(findings=self._rank(profile), complete=True)
+        outcomes = [*self._outcomes[0].values()]
+        evaluator = FixEvaluator(self._subject, map_over, outcomes, profile=profile)
+        weaknesses, files = find_weaknesses(evaluator, outcomes), self._subject.deployment
+        verdict = design_verdict(self._designs[0], outcomes, weaknesses, files=files)
+        self._send_table(findings=self._rank(profile), verdict=verdict.text, complete=True)
 
     def _simulate_faults(
         self, side: int, map_over: MapInOrder, seeds: range, faults: Sequence[FailureMode]

@@ -45,8 +45,11 @@ export async function analyse() {
   $("summary").classList.add("stale");
   drawYear([]);
   let hasRanking = false, counts = "";
+  const showVerdict = (verdict) =>
+    Object.assign($("summary"), { textContent: joinUnits(verdict), className: "" });
   const onTable = (table) => {
     drawTable(table);
+    if (table.verdict) showVerdict(table.verdict);
     $("verdict").textContent = counts = countVerdicts(table);
     hasRanking ||= Boolean(table.findings);
     const provisional = table.rows.map((row) => row.finding).filter(Boolean).slice(0, 1);
@@ -59,7 +62,7 @@ export async function analyse() {
     if (year.verdict) fill($("verdict"), make("b", {}, joinUnits(year.verdict)), ` ${counts}`);
   };
   const onFindings = ({ verdict, findings }) => {
-    Object.assign($("summary"), { textContent: joinUnits(verdict), className: "" });
+    showVerdict(verdict);
     setFindings(findings, true);
   };
   if (!await request("faults", body, onTable)) return;
