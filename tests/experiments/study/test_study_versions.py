@@ -330,3 +330,13 @@ def test_a_column_added_later_is_filled_in(tmp_path: Path, monkeypatch: pytest.M
     monkeypatch.setattr(parquet, "ADDED", {("runs", "swaps"): 0})
     assert read_tables(tmp_path).runs.equals(now)
     assert read_columns(tmp_path, "runs", ["swaps"])["swaps"].sum() == 0
+
+
+def test_a_study_of_format_7_shows_what_it_showed(tmp_path: Path) -> None:
+    """If this fails, a study of two data stores that 0.8.0 saved would be lost, or would change."""
+    directory = shutil.copytree(Path(__file__).parent / "data/format-7", tmp_path / "study")
+    assert json.loads((directory / "spec.json").read_text())["format"] == 7
+    results = sengu.open_study(directory)
+    assert [len(table) for table in results.tables] == [100, 370, 148, 0, 476, 200, 264]
+    figures = results.frame[["downtime_min_per_year", "writes_lost_per_year"]].round(4)
+    assert figures.to_numpy().tolist() == [[0.4507, 13.4066]]
