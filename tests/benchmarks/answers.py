@@ -32,6 +32,7 @@ COMMANDS: Final = {
     "readme-run": "run readme.yaml --profile two-regions",
     "shop-run": "run shop.yaml --profile evidence-2026",
     "1-store": "run 1-store.yaml --profile evidence-2026",
+    "10-stores": "run 10-stores.yaml --profile evidence-2026",
     "improve": "improve mysql.yaml",
     "review": "review mysql.yaml --out review.html",
     "compare": "compare readme.yaml sentinel-3-hosts --profile two-regions",
@@ -45,7 +46,6 @@ COMMANDS: Final = {
 
 CURRENT_ONLY: Final = {
     "shop": "shop.yaml --profile evidence-2026",
-    "10-stores": "run 10-stores.yaml --profile evidence-2026",
     "100-hosts": "run 100-hosts.yaml --profile evidence-2026",
     "2-workers": f"{COMMANDS['shop-run']} --workers 2",
     "dask": f"{COMMANDS['shop-run']} --workers 2 --dask local",
