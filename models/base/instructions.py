@@ -19,7 +19,7 @@ from pathlib import PurePath
 from pkgutil import resolve_name
 from typing import TYPE_CHECKING, Any, ClassVar, Final, NamedTuple
 
-from sengu.models.base.files.places import Place, find_places, format_places
+from sengu.models.base.places import Place, find_places, format_places
 from sengu.sim.clock import NS_PER_S, parse_duration
 
 if TYPE_CHECKING:

@@ -7,7 +7,6 @@ from collections.abc import Iterable, Iterator, Mapping
 from pathlib import PurePath
 from typing import Any, ClassVar, Final
 
-from sengu.models.base.files.places import Place, find_places, format_places
 from sengu.models.base.instructions import (
     BlockChange,
     Path,
@@ -19,6 +18,7 @@ from sengu.models.base.instructions import (
     require,
     to_json_value,
 )
+from sengu.models.base.places import Place, find_places, format_places
 from sengu.models.consul.config import CONSUL_FILES
 from sengu.models.consul.config_services import registrations
 from sengu.models.consul.spec import RELEASES

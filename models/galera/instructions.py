@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import ClassVar, Final
 
-from sengu.models.base.files.places import Place, find_places
 from sengu.models.base.instructions import (
     BlockChange,
     Path,
@@ -14,6 +13,7 @@ from sengu.models.base.instructions import (
     read_duration,
     require,
 )
+from sengu.models.base.places import Place, find_places
 from sengu.models.galera.config import nodes, provider_option_name
 
 _MANUAL: Final = "https://galeracluster.com/library/documentation"

@@ -10,7 +10,6 @@ import shlex
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, ClassVar, Final
 
-from sengu.models.base.files.places import Place
 from sengu.models.base.instructions import (
     BlockChange,
     Path,
@@ -21,6 +20,7 @@ from sengu.models.base.instructions import (
     require,
     warn,
 )
+from sengu.models.base.places import Place
 from sengu.models.patroni.config import PATRONI_FILES
 from sengu.models.patroni.system import PATRONICTL
 from sengu.models.postgresql.instructions import PostgresqlRenderer

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, ClassVar, Final
 
 from sengu.models.base.files.hosts import host_aliases
 from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.base.files.places import Place, find_places
 from sengu.models.base.instructions import BlockChange, Path, Renderer, Step
+from sengu.models.base.places import Place, find_places
 from sengu.models.redis.versions import USES_REPLICA_TERM
 
 if TYPE_CHECKING:

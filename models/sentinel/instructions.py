@@ -14,9 +14,9 @@ from sengu.models.base.files.edits import (
 )
 from sengu.models.base.files.hosts import own_aliases
 from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.base.files.places import Place
 from sengu.models.base.files.sourced import as_name
 from sengu.models.base.instructions import BlockChange, Path, Renderer, Step, require, warn
+from sengu.models.base.places import Place
 from sengu.models.redis.instructions import MANUAL, format_login, list_server_files
 
 if TYPE_CHECKING:

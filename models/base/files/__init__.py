@@ -11,7 +11,6 @@ directives.py     the syntax tree of every configuration file
 formats/          a parser for each file format
 shell/            static evaluation of shell scripts
 placeholders.py   placeholders, and the tags of templates
-places.py         the places in files that decide an option
 programs.py       the interface that each system's reader implements
 options.py        mapping of a file's options to design keys, derived from the specs
 known_options.py  the options of a program that sengu may ignore without a warning
