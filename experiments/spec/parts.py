@@ -22,8 +22,6 @@ from sengu.models.base.system import PlacedProgram
 
 SHARED: Final = ""
 
-_RESTARTS_SHARED: Final = "restarts a shared program"
-
 _DESCRIPTIVE: Final = frozenset({"title", "description", "provenance"})
 _FLOATING: Final = ("keepalived", "vip_manager")
 _NOT_NAMED_BY_STORE: Final = ("applications", "haproxy", "scripts", *_FLOATING)
@@ -32,7 +30,7 @@ _COORDINATION: Final = (("etcd", "members"), ("kubernetes", "control-plane"), _C
 
 
 class SideEffects(NamedTuple):
-    """What an incident has changed, by name.
+    """The hosts, processes and data stores that an incident has changed, by name.
 
     Attributes:
         hosts: those that a program has powered off, as fencing and watchdogs do.
@@ -127,7 +125,7 @@ class DesignParts:
             if others := self._programs[program] - scope:
                 yield Coupling(others | {part}, "restarts another store's program")
             elif not self._programs[program] and not self._needs_whole_design(part):
-                yield Coupling(frozenset({part}), _RESTARTS_SHARED)
+                yield Coupling(frozenset({part}), "restarts a shared program")
 
     def touched_by(self, target: str) -> frozenset[str]:
         """Return the parts that a fault of a host, process, site or link touches.
@@ -222,7 +220,7 @@ class DesignParts:
     @cached_property
     def _with_neighbours(self) -> set[str]:
         """The parts that host or restart a program on which other stores may depend."""
-        restarting = (each.parts for each in self.couplings if each.reason == _RESTARTS_SHARED)
+        restarting = (each.parts for each in self.couplings if len(each.parts) == 1)
         return {*self._rename(frozenset().union(*restarting))} | {
             _owner(self._touched[target])
             for name, program in self._processes.items()
