@@ -86,7 +86,7 @@ class Remedy(NamedTuple):
 
     @property
     def warning(self) -> str:
-        """How the change can harm a healthy system, as sentences. Print it with the change."""
+        """The warnings that must be printed with the change, as sentences."""
         return describe_risks(self.steps)
 
     @property
@@ -154,7 +154,7 @@ class AnnualShare(NamedTuple):
 
     @property
     def per_year(self) -> float:
-        """How often the harm of the title occurs; for a severe one, brief ones do not count."""
+        """The annual frequency of the title's harm; a severe harm excludes brief incidents."""
         first = self.groups[0]
         alike = (group for group in self.groups if group.harm == first.harm)
         return sum(group.per_year for group in alike if group.is_severe >= first.is_severe)
@@ -301,7 +301,7 @@ class Finding(NamedTuple):
 
     @property
     def per_year(self) -> float | None:
-        """How often the harm occurs; None if the annual figures do not contain it."""
+        """The annual frequency of the harm; None if the annual figures do not contain it."""
         return self.annual.per_year if self.annual else None
 
     @property

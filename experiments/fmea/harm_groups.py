@@ -56,7 +56,7 @@ class HarmGroup(NamedTuple):
 
     @property
     def per_year(self) -> float:
-        """How often the harm occurs."""
+        """The annual frequency of the harm."""
         return sum(row.per_year for row in self.rows)
 
     def list_typical_rows(self) -> list[tuple[IncidentRow, float]]:

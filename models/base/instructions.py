@@ -200,7 +200,7 @@ class Renderer:
         return ""
 
     def steps(self, change: BlockChange) -> Iterator[Step]:
-        """Yield all steps of a change: warnings, members, options, and what is no option."""
+        """Yield all steps of a change: warnings, members, options, and other requirements."""
         for path, value in change.values.items():
             if value and path[-1] in self.warnings:
                 yield warn(self.warnings[path[-1]])
