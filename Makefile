@@ -29,8 +29,9 @@ demo: .venv/.sengu ## a first result: downtime, its cause and a fix
 	@$(BIN)/sengu demo
 
 # With the Agg backend, a notebook would not show the figures of pandas and pyplot.
+# In a container the user is often root; the server still needs its token, and listens on loopback only.
 notebooks: .venv/.lab ## open the notebooks in JupyterLab; its options: JUPYTER="--no-browser --port 8890"
-	@env -u MPLBACKEND PATH="$(CURDIR)/$(BIN):$$PATH" jupyter lab --ip 127.0.0.1 \
+	@env -u MPLBACKEND PATH="$(CURDIR)/$(BIN):$$PATH" jupyter lab --ip 127.0.0.1 --allow-root \
 		--LabApp.default_url=/lab/tree/notebooks/01-failure-distributions.ipynb $(JUPYTER)
 
 lint: .venv/.dev ## style, types and import contracts

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import ast
+import re
+from base64 import b64decode
 from pathlib import Path
 from typing import Any
+from xml.etree import ElementTree
 
 import nbformat
 import pytest
@@ -24,6 +27,10 @@ NAMES = [
     "10-repair",
 ]
 MAX_BYTES = 200_000
+
+SAFE_FORMATS = {"text/plain", "text/html", "text/markdown", "image/png", "stdout"}
+SAFE_TAGS = {"div", "p", "b", "small", "br", "img", "table", "thead", "tbody", "tr", "th", "td"}
+"""Output that JupyterLab shows in an untrusted notebook; see its ``apputils/src/sanitizer.ts``."""
 
 # Ignore Jupyter's own warnings from kernel start-up and shutdown.
 pytestmark = [
@@ -51,6 +58,30 @@ def get_output_data(output: Any) -> dict[str, str]:
     if output["output_type"] == "stream":
         return {output["name"]: output["text"]}
     return dict(output.get("data", {}))
+
+
+def find_unsafe_tags(html: str) -> set[str]:
+    # JupyterLab drops the style sheet of a pandas table, which looks right without it.
+    return {*re.findall(r"<(\w+)", html.replace("<style scoped>", ""))} - SAFE_TAGS
+
+
+@pytest.mark.parametrize("path", NOTEBOOKS, ids=NAMES)
+def test_saved_output_needs_no_trust(path: Path) -> None:
+    """In a fresh clone, JupyterLab would show a drawing as lines of garbled text."""
+    for outputs in get_cell_outputs(nbformat.read(path, as_version=4)):
+        for data in outputs:
+            assert {*data} <= SAFE_FORMATS
+            assert not find_unsafe_tags(data.get("text/html", ""))
+
+
+def test_a_design_is_displayed_as_an_image() -> None:
+    """The drawing in a user's notebook would be garbled for everybody who receives it."""
+    import sengu
+
+    html = sengu.design("deck-full")._repr_html_()
+    assert not find_unsafe_tags(html)
+    (image,) = re.findall(r'<img src="data:image/svg\+xml;base64,([^"]+)" alt="\w', html)
+    assert "MASTER" in ElementTree.fromstring(b64decode(image)).itertext()
 
 
 def test_no_notebook_is_missing() -> None:

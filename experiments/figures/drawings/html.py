@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from base64 import b64encode
 from functools import cache
 from typing import TYPE_CHECKING, Final
 
@@ -58,9 +59,17 @@ def svg(drawing: shapes.Drawing, scene: Scene | None = None) -> Markup:
 
 
 def drawing_html(heading: str, design: DesignSpec) -> str:
-    """Render a design's drawing with a heading and legend, for a notebook."""
-    template = make_environment().get_template("drawing.html")
-    return template.render(heading=heading, drawing=shapes.draw(design))
+    """Render a design's drawing with a heading and legend, for a notebook.
+
+    The drawing is an image, because JupyterLab strips inline SVG from an untrusted notebook.
+    """
+    template, drawing = make_environment().get_template("drawing.html"), shapes.draw(design)
+    return template.render(
+        heading=heading,
+        drawing=drawing,
+        image=b64encode(svg(drawing).strip().encode()).decode(),
+        description=shapes.describe(drawing, shapes.build_initial_scene(drawing)),
+    )
 
 
 def _fit(text: str, width: float, char_width: float = layout.CHAR_WIDTH) -> str:
