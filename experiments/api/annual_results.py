@@ -18,7 +18,11 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.named_values import NamedValues
 from sengu.experiments.results.statistics.interval import PROBABILITY, Interval
 from sengu.experiments.study.analysis.sweep import parse_numeric_values, swept_values
-from sengu.experiments.study.analysis.sweep_metrics import FALSE_REMOVALS, LOAD_METRICS
+from sengu.experiments.study.analysis.sweep_metrics import (
+    FAILOVER_OUTAGE,
+    FALSE_REMOVALS,
+    LOAD_METRICS,
+)
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -41,7 +45,7 @@ _OTHER_COLUMNS: Final = {
     "pages_per_year": "pages_per_year",
 }
 
-_OPTIONAL: Final = (DETECTION_TIME, FALSE_REMOVALS, *LOAD_METRICS)
+_OPTIONAL: Final = (DETECTION_TIME, FAILOVER_OUTAGE, FALSE_REMOVALS, *LOAD_METRICS)
 """The metrics that have a column only if they were measured."""
 
 

@@ -18,22 +18,26 @@ from sengu.experiments.figures.labels import (
 from sengu.experiments.figures.picture import NotDrawable, add_panel_below
 from sengu.experiments.figures.size import em, is_narrow
 from sengu.experiments.figures.style import figure_style, harm_colour, series_style
-from sengu.experiments.results.formatting import format_seconds
-from sengu.experiments.results.metrics import DETECTION_TIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.analysis.sweep import (
     group_into_lines,
     parse_numeric_values,
     swept_values,
 )
-from sengu.experiments.study.analysis.sweep_metrics import display_label, display_value
+from sengu.experiments.study.analysis.sweep_metrics import (
+    define_metrics,
+    name_with_unit,
+    to_display,
+)
 
 if TYPE_CHECKING:
     from matplotlib.artist import Artist
     from matplotlib.axes import Axes
 
     from sengu.experiments.results.metrics import Metric
+    from sengu.experiments.results.scale import Scale
     from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.study.analysis.sweep_changes import SweptPoints
 
 MARKERS: Final = "osD^vPX*"
 """The marker of each line. More lines than this would be indistinguishable."""
@@ -44,8 +48,7 @@ _LOG_FROM_RATIO: Final = 10.0
 _MAX_HEADROOM: Final = 2.0
 """Heuristic: the y-axis ends at this multiple of the largest mean, however wide an interval is."""
 
-_TIME_UNITS: Final = {("hours", 3600): 18_000, ("minutes", 60): 120, ("seconds", 1): 0}
-"""The units of a y-axis, each with the seconds from which it is used."""
+_UNIT_WORDS: Final = {"h": "hours", "min": "minutes", "s": "seconds"}
 
 _SHIFT_EMS: Final = 0.45
 """The horizontal offset between lines, which keeps their error bars apart."""
@@ -58,21 +61,15 @@ class CurveText(NamedTuple):
         title: the result.
         subject: what was simulated.
         names: each parameter in words.
-        current: each parameter's value in the unchanged design; empty if that is not a point.
     """
 
     title: str
     subject: str
     names: Mapping[str, str]
-    current: Mapping[str, str]
-
-    def mark_current(self, parameter: str, value: str) -> str:
-        """Return the value, with a remark if the design has it now."""
-        return value + " (current)" * (self.current.get(parameter) == value)
 
 
 def plot_curve(
-    summaries: Sequence[DesignSummary],
+    sweep: SweptPoints,
     ax: Axes,
     metrics: Sequence[Metric],
     x_parameter: str,
@@ -85,7 +82,7 @@ def plot_curve(
     Numbers and durations are placed to scale and joined; other values are spaced evenly.
 
     Args:
-        summaries: the points of a sweep.
+        sweep: the points to draw.
         ax: the axes to draw on, which are also returned.
         metrics: one metric, or two for a trade-off; the second is drawn in a panel below.
         x_parameter: the parameter on the x-axis.
@@ -94,28 +91,30 @@ def plot_curve(
 
     Raises NotDrawable if no point has a value for a metric, or there are too many lines.
     """
+    summaries = sweep.summaries
     lines = group_into_lines(summaries, x_parameter)
     _require_drawable(lines, metrics)
     with figure_style(em(ax)):
         panels = [ax, add_panel_below(ax)] if len(metrics) > 1 else [ax]
         texts = [*dict.fromkeys(swept_values(point.design)[x_parameter] for point in summaries)]
-        positions, is_numeric = _set_x_axis(panels, texts, x_parameter, text)
+        positions, is_numeric = _set_x_axis(panels, texts, sweep.current.get(x_parameter))
+        panels[-1].set_xlabel(text.names[x_parameter])
         values: list[Interval] = []
         drawn = []
         for panel, metric in zip(panels, metrics, strict=True):
             curves = [
                 {
-                    positions[swept_values(point.design)[x_parameter]]: value
+                    positions[swept_values(point.design)[x_parameter]]: to_display(value, metric)
                     for point in line
-                    if (value := display_value(point, metric)) is not None
+                    if (value := point.estimate(metric.number))
                 }
                 for line in lines
             ]
             panel_values = [value for curve in curves for value in curve.values()]
-            _set_y_axis(panel, panel_values, summaries[0], metric)
+            _set_y_axis(panel, panel_values, metric, sweep.fit_scale(metric))
             handles = _draw_lines(panel, curves, metric, is_joined=is_numeric)
             for handle, line in zip(handles, lines, strict=True):
-                handle.set_label(_legend_label(line[0], x_parameter, text))
+                handle.set_label(_legend_label(line[0], x_parameter, text, sweep.current))
             values += panel_values
             drawn.append((panel, curves, metric))
         finish_axis_labels(panels[-1])
@@ -123,10 +122,10 @@ def plot_curve(
             add_legend_below(panels[-1], handles)
         set_heading(ax, text.title, text.subject)
         method = f"{_footnote(values, panels)} Sample: {describe_summaries(summaries, seed)}."
-        set_footnote(panels[-1], f"{' '.join(_define_metrics(summaries[0], metrics))}\n{method}")
+        set_footnote(panels[-1], f"{' '.join(define_metrics(sweep, metrics))}\n{method}")
         apply_layout(ax)
         for panel, curves, metric in drawn:
-            _label_points(panel, curves, metric)
+            _label_points(panel, curves, metric, sweep.fit_scale(metric))
     return ax
 
 
@@ -137,12 +136,12 @@ def _require_drawable(lines: Sequence[Sequence[DesignSummary]], metrics: Sequenc
             f"{len(MARKERS)}. Select points with --design, or another axis with --by"
         )
     for metric in metrics:
-        if not any(display_value(point, metric) for line in lines for point in line):
+        if not any(point.estimate(metric.number) for line in lines for point in line):
             raise NotDrawable(f"no point of the sweep has a value for {metric.word}")
 
 
 def _set_x_axis(
-    panels: Sequence[Axes], texts: Sequence[str], parameter: str, wording: CurveText
+    panels: Sequence[Axes], texts: Sequence[str], current: str | None
 ) -> tuple[dict[str, float], bool]:
     """Set up the shared x-axis; return each value's position, and whether all are numbers."""
     ax = panels[-1]
@@ -152,37 +151,25 @@ def _set_x_axis(
     if is_numeric and 0 < _LOG_FROM_RATIO * min(positions) < max(positions):
         ax.set_xscale("log")
         ax.minorticks_off()
-    ticks = [wording.mark_current(parameter, text).replace(" (", "\n(") for text in texts]
+    ticks = [text + "\n(current)" * (text == current) for text in texts]
     ax.set_xticks(positions, [tick.replace(", ", ",\n") for tick in ticks])
     ax.tick_params(axis="x", labelsize=em(ax))
-    ax.set_xlabel(wording.names[parameter])
     for panel in panels:
         panel.update_datalim([(position, 0) for position in positions])
         panel.margins(x=0.06 if is_numeric else 0.5 / max(1, len(texts) - 1))
     return dict(zip(texts, positions, strict=True)), is_numeric
 
 
-def _set_y_axis(ax: Axes, values: Sequence[Interval], point: DesignSummary, metric: Metric) -> None:
+def _set_y_axis(ax: Axes, values: Sequence[Interval], metric: Metric, scale: Scale) -> None:
     from matplotlib.ticker import MaxNLocator
 
     largest = max(value.estimate for value in values)
     highest = max(largest, *(value.high or 0.0 for value in values))
     top = 1.25 * min(highest, _MAX_HEADROOM * largest or highest) or 1.0
-    scale = 1.0
-    if metric.unit_s:
-        longest_s = largest * metric.unit_s
-        unit, unit_s = next(pair for pair, from_s in _TIME_UNITS.items() if longest_s >= from_s)
-        scale = metric.unit_s / unit_s
-        label = display_label(point, metric).replace("\n", " ")
-        label = label.replace(f",{metric.unit}", f",\n{unit}")
-    elif metric == SPLIT_BRAIN_RISK:
-        label = "split-brain\nrisk, %"
-    else:
-        label = display_label(point, metric)
-    ticks = MaxNLocator(6, steps=[1, 2, 5, 10]).tick_values(0, top * scale)
-    ax.set_yticks([tick / scale for tick in ticks], [*map(format_tick, ticks)])
+    ticks = MaxNLocator(6, steps=[1, 2, 5, 10]).tick_values(0, top * scale.factor)
+    ax.set_yticks([tick / scale.factor for tick in ticks], [*map(format_tick, ticks)])
     ax.set_ylim(0, top)
-    ax.set_ylabel(label)
+    ax.set_ylabel(name_with_unit(metric, _UNIT_WORDS.get(scale.unit, scale.unit)))
     ax.grid(True, axis="y")
 
 
@@ -225,7 +212,9 @@ def _draw_lines(
     return handles
 
 
-def _label_points(ax: Axes, curves: Sequence[dict[float, Interval]], metric: Metric) -> None:
+def _label_points(
+    ax: Axes, curves: Sequence[dict[float, Interval]], metric: Metric, scale: Scale
+) -> None:
     """Print each estimate beyond its error bar, unless the labels would be crowded."""
     if len(curves) > 2:
         return
@@ -239,7 +228,7 @@ def _label_points(ax: Axes, curves: Sequence[dict[float, Interval]], metric: Met
             top = ax.get_ylim()[1]
             if value.needed or y > 0.9 * top or (is_below and y < 0.15 * top):
                 continue
-            text = metric.format(value.estimate) + " %" * (metric == SPLIT_BRAIN_RISK)
+            text = scale.text(value.estimate)
             label = ax.annotate(text if value.estimate else "none", (x, y),
                                 (0, (-0.4 if is_below else 0.4) * em(ax)), color=colour,
                                 textcoords="offset points", ha="center", weight="bold",
@@ -251,22 +240,14 @@ def _label_points(ax: Axes, curves: Sequence[dict[float, Interval]], metric: Met
             label.remove()
 
 
-def _legend_label(point: DesignSummary, x_parameter: str, text: CurveText) -> str:
+def _legend_label(
+    point: DesignSummary, x_parameter: str, text: CurveText, current: Mapping[str, str]
+) -> str:
     return ", ".join(
-        f"{text.names[key]}: {text.mark_current(key, value)}"
+        f"{text.names[key]}: {value}" + " (current)" * (current.get(key) == value)
         for key, value in swept_values(point.design).items()
         if key != x_parameter
     )
-
-
-def _define_metrics(point: DesignSummary, metrics: Sequence[Metric]) -> list[str]:
-    limit = format_seconds(point.long_split_brain_s)
-    definitions = {
-        DETECTION_TIME: "Detection time: from a master's failure until its failover begins.",
-        SPLIT_BRAIN: "Split brain: two masters accept writes.",
-        SPLIT_BRAIN_RISK: f"Risk: the chance that a {point.period} has a split brain over {limit}.",
-    }
-    return [definitions[metric] for metric in metrics if metric in definitions]
 
 
 def _is_rough(value: Interval) -> bool:

@@ -32,7 +32,6 @@ class PlotOptions:
         long_split_brain_s: the threshold of the split-brain risk.
         rows: the maximum number of rows of a timeline; None means eight.
         title, x_label, y_labels: replacements for the generated texts; one y label for each panel.
-        current: the point of a sweep that equals the unchanged design, if that is known.
         note: a remark below the title of a curve.
     """
 
@@ -46,7 +45,6 @@ class PlotOptions:
     title: str = ""
     x_label: str = ""
     y_labels: tuple[str, ...] = ()
-    current: str = ""
     note: str = ""
 
 

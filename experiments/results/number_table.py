@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.results.formatting import Formatter, short_number
@@ -16,6 +16,14 @@ if TYPE_CHECKING:
 
 ROUGH_NOTE: Final = f"Rough: based on fewer than {MIN_RELIABLE_EVENTS} events."
 """The caption line for a table that contains rough estimates."""
+
+TABLE_WIDTH: Final = 100
+_PADDING: Final = 3
+_CELL_WIDTHS: Final = range(29, 10, -2)
+"""The width of a table, the padding of a column, and the cell widths to try in turn."""
+
+_MAX_ROWS_WITH_INTERVALS: Final = 8
+"""Heuristic: with their intervals, more rows would not fit on one screen."""
 
 
 def number_table(title: str, heads: Iterable[str], caption: str | None = None) -> Table:
@@ -34,6 +42,43 @@ def number_table(title: str, heads: Iterable[str], caption: str | None = None) -
     for head in heads:
         table.add_column(head, justify="right")
     return table
+
+
+def fit_number_table(
+    title: str,
+    names: Sequence[str],
+    headings: Sequence[str],
+    build_rows: Callable[[int], list[list[str]]],
+    notes: Sequence[str],
+    *,
+    complete: bool = False,
+    max_width: int = TABLE_WIDTH,
+) -> Table:
+    """Return a table of `stacked_cell` rows, built for the widest cells that fit.
+
+    ``names`` are the heading of the first column, and the name of each row. Unless ``complete``, a
+    long table has no intervals.
+    """
+    has_intervals = complete or len(names) - 1 <= _MAX_ROWS_WITH_INTERVALS
+    for width in _CELL_WIDTHS:
+        rows = build_rows(width)
+        if not has_intervals:
+            rows = [[*map(_drop_interval, row)] for row in rows]
+        columns = [names, *zip(headings, *rows, strict=True)]
+        lines = ("\n".join(column).split("\n") for column in columns)
+        if 1 + sum(max(map(len, column)) + _PADDING for column in lines) <= max_width:
+            break
+    is_rough = any("rough" in cell for row in rows for cell in row)
+    caption = ["In brackets: 95 % CI." * has_intervals, *notes, ROUGH_NOTE * is_rough]
+    table = number_table(title, headings, " ".join(filter(None, caption)))
+    table.columns[0].header = names[0]
+    for name, row in zip(names[1:], rows, strict=True):
+        table.add_row(name, *row)
+    return table
+
+
+def _drop_interval(cell: str) -> str:
+    return cell.partition("\n(")[0] + " (rough)" * ("rough" in cell)
 
 
 def number_cell(value: Interval | None, unit: str = "", number: Formatter = short_number) -> str:

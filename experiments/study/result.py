@@ -9,6 +9,7 @@ from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
 from tempfile import mkdtemp
+from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.experiments.results.checksums import COMPLETE, digest
@@ -42,6 +43,7 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.analysis.annual_figures import AnnualFigures
     from sengu.experiments.study.analysis.whole_years import WholeYears
+    from sengu.experiments.study.failover_outages import FailoverOutages
     from sengu.experiments.study.plan import Study, StudyPoint
     from sengu.experiments.study.stopping import Stopping
 
@@ -71,11 +73,15 @@ class StudyResult:
         long_split_brain_s: the threshold of the split-brain risk in the figures; set it first.
         short_runs: a small study of the same points, which measures the load without whole years.
         effects: the table of a sensitivity analysis that was just run.
+        current: for a sweep that was just run, each parameter's unchanged value, if it is swept.
+        outages: the outage per failover of such a sweep.
     """
 
     long_split_brain_s = LONG_SPLIT_BRAIN_S
     short_runs: StudyResult | None = None
     effects: pd.DataFrame | None = None
+    current: Mapping[str, str] = MappingProxyType({})
+    outages: FailoverOutages | None = None
 
     def __init__(self, directory: Path, failed: int, scratch: Scratch | None = None) -> None:
         self.directory = directory

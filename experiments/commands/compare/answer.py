@@ -7,7 +7,7 @@ from dataclasses import asdict
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.annual_results import AnnualResults
-from sengu.experiments.api.arguments import ArgumentError, expose_to_python, read_choice
+from sengu.experiments.api.arguments import expose_to_python, read_choice
 from sengu.experiments.api.display import format_notes, format_paragraph
 from sengu.experiments.api.progress import emit
 from sengu.experiments.api.studies import derive_exit_status
@@ -231,8 +231,8 @@ class Comparison(AnnualResults):
     ) -> Picture:
         """Draw each design's paired difference from the best, with its confidence interval.
 
-        ``metric`` is downtime, split-brain or writes-lost. ``profile`` is required if there are
-        several. ``ax``, ``size`` and ``title`` are as in :meth:`sengu.Results.figure`.
+        ``metric`` is downtime, split-brain or writes-lost. ``profile`` selects one of several
+        profiles. ``ax``, ``size`` and ``title`` are as in :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.figures.differences import plot_differences
         from sengu.experiments.figures.labels import describe_summaries, relabel
@@ -241,19 +241,21 @@ class Comparison(AnnualResults):
         harms = {harm.word: harm for harm in HARM}
         harm = harms[read_choice("metric", metric, [*harms])]
         by_profile = {ranking.profile: ranking for ranking in self._shown if ranking.metric == harm}
-        if profile is None and len(by_profile) > 1:
-            raise ArgumentError("profile", f"choose {join_words([*map(repr, by_profile)], 'or')}")
-        profile = read_choice("profile", profile or next(iter(by_profile)), [*by_profile])
-        summaries = self._select_summaries(profile)
+        if profile is not None:
+            by_profile = {profile: by_profile[read_choice("profile", profile, [*by_profile])]}
+        summaries = [summary for name in by_profile for summary in self._select_summaries(name)]
         rivals = (
-            f"{ranking.standings[0].design} has the {ranking.metric.least}."
+            f"{ranking.standings[0].design} has the {ranking.metric.least}"
+            + (f" under {ranking.profile}." if len(by_profile) > 1 else ".")
             for ranking in self._shown
-            if ranking.profile == profile and ranking.metric in HARM and ranking.standings[1].sure
-            if ranking.standings[0].design != by_profile[profile].standings[0].design
+            if ranking.profile in by_profile
+            and ranking.metric in HARM
+            and ranking.standings[1].sure
+            if ranking.standings[0].design != by_profile[ranking.profile].standings[0].design
         )
         target = make_target(ax, size)
         drawn = plot_differences(
-            by_profile[profile],
+            [*by_profile.values()],
             target.axes(),
             sample=describe_summaries(summaries) if summaries else "",
             note=" ".join(rivals),
@@ -262,6 +264,16 @@ class Comparison(AnnualResults):
         if title:
             relabel([drawn], title, "", ())
         return to_picture(drawn, f"the differences in {harm.name} between the designs")
+
+    def _draw(self) -> Picture:
+        """Draw the figure of ``--figure``: the first harm that differs enough to matter."""
+        decisive = {
+            metric
+            for advice in self.recommendations.values()
+            for metrics in advice.decisive.values()
+            for metric in metrics
+        }
+        return self.figure(next((harm for harm in HARM if harm in decisive), HARM[0]).word)
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the single faults, then each profile's recommendation and headline metrics."""

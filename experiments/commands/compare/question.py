@@ -8,8 +8,8 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.argument_types import HORIZON, YEARS, Share
-from sengu.experiments.api.question import ViewOption, question
+from sengu.experiments.api.argument_types import HORIZON, YEARS, Output, Share
+from sengu.experiments.api.question import FileOption, ViewOption, question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
@@ -19,6 +19,11 @@ if TYPE_CHECKING:
 @question(
     examples=("sengu compare deck-redis deck-redis-never-moved --profile cloud-2015",),
     also=("diff", "rank"),
+    writes=(
+        FileOption(
+            "--figure FILE", "Draw the result: .png, .svg or .pdf.", "_draw", Output.PICTURE
+        ),
+    ),
     prints=(ViewOption("--all", "Print the paired differences in every metric.", "details"),),
 )
 def compare(

@@ -82,9 +82,9 @@ def plot(
         profile: draw only this profile.
         by: for waterfall, stage or cause. For curve, the parameter on the x-axis.
         metric: downtime, split-brain or writes-lost. heat adds worst-year, pages, false-failovers,
-            missed-failovers and needless-failovers. convergence adds availability and
-            recovery-debt. curve takes those of heat, split-brain-risk, overload, true-failovers,
-            false-removals, detection-time, busiest-share, peak-load or a JSON key; A,B draws two.
+            missed-failovers, needless-failovers; convergence adds availability, recovery-debt.
+            curve takes those of heat, split-brain-risk, overload, true-failovers, false-removals,
+            detection-time, failover-outage, busiest-share, peak-load or a JSON key; A,B draws two.
         rows: for timeline, the maximum number of rows. Default: 8.
         title: replace the generated title.
         xlabel: replace the label of the x-axis.

@@ -40,7 +40,15 @@ from sengu.experiments.commands.run.promises import (
     require_shares,
 )
 from sengu.experiments.figures.metrics_table import metrics_table
-from sengu.experiments.results.metrics import DOWNTIME, HARM_COLUMNS, SPLIT_BRAIN_RISK, WRITES_LOST
+from sengu.experiments.results.metrics import (
+    DETECTION_TIME,
+    DOWNTIME,
+    FAILOVERS_FALSE,
+    HARM_COLUMNS,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WRITES_LOST,
+)
 from sengu.experiments.results.statistics.interval import INCIDENT
 from sengu.experiments.results.summary import DesignSummary, summarise_stored
 from sengu.experiments.results.summary_table import render_summary, to_json
@@ -48,6 +56,7 @@ from sengu.experiments.results.tables import Tables
 from sengu.experiments.results.wording import STAGES, cause_label
 from sengu.experiments.study.analysis.assumed_rates import describe_study_rates
 from sengu.experiments.study.analysis.loads import read_balances, render_balances
+from sengu.experiments.study.analysis.metric_table import render_metrics
 from sengu.experiments.study.analysis.periods import (
     CHANCE_COLUMNS,
     NOT_STORED,
@@ -58,9 +67,10 @@ from sengu.experiments.study.analysis.periods import (
 )
 from sengu.experiments.study.analysis.promise import AT_MOST, PERIODS_A_YEAR, Promise
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
-from sengu.experiments.study.analysis.sweep import render_sweep, swept_values
+from sengu.experiments.study.analysis.sweep import swept_values
+from sengu.experiments.study.analysis.sweep_changes import SweptPoints
 from sengu.experiments.study.analysis.sweep_conclusion import conclude
-from sengu.experiments.study.analysis.sweep_metrics import read_sweep_points
+from sengu.experiments.study.analysis.sweep_metrics import FALSE_REMOVALS, read_sweep_points
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.execution import Execution, end_study
 from sengu.experiments.study.result import StudyResult, read_provenance
@@ -109,8 +119,6 @@ class Results(AnnualResults):
         notes: warnings about the designs and profiles, one sentence each.
     """
 
-    _current = ""
-
     def __init__(
         self,
         stored: StudyResult,
@@ -142,7 +150,7 @@ class Results(AnnualResults):
             raise AttributeError(f"results have no '{name}'{hint}", name=name, obj=self)
 
     def _list_points(self) -> list[DesignSummary]:
-        return self._points if self._is_sweep else self._stored.figures.summaries
+        return [*self._sweep.summaries] if self._is_sweep else self._stored.figures.summaries
 
     @property
     def frame(self) -> pd.DataFrame:
@@ -154,8 +162,8 @@ class Results(AnnualResults):
         failovers_needless_per_year; and pages_per_year. If the profile has uncertain rates,
         ``_rates_low`` and ``_rates_high`` also allow for them. A sweep has a column for each
         setting; a duration is text such as ``30s``, and in seconds in a column that ends in ``_s``.
-        Where measured: detection_time_s, false_removals_per_year and the load, such as
-        busiest_instance_percent.
+        Where measured: failover_outage_s, detection_time_s, false_removals_per_year and the load,
+        such as busiest_instance_percent.
         """
         return self._tabulate()
 
@@ -445,7 +453,7 @@ class Results(AnnualResults):
         rows = None if rows is None else read_integer("rows", rows, 1, 1000)
         selection = tuple(as_list(designs)), profile, by, metric, incident_id, threshold_s, rows
         labels = title, xlabel, tuple(as_list(ylabel))
-        options = PlotOptions(*selection, *labels, self._current, note)
+        options = PlotOptions(*selection, *labels, note)
         target = make_target(ax, size)
         return Picture(draw_figure(kind, self._stored, options, target), KINDS[kind].description)
 
@@ -462,13 +470,13 @@ class Results(AnnualResults):
         return len(points) > 1 and len(keys) > 1 and not others
 
     @cached_property
-    def _points(self) -> list[DesignSummary]:
-        return read_sweep_points(self._stored)
+    def _sweep(self) -> SweptPoints:
+        return SweptPoints.of(self._stored)
 
     @cached_property
     def conclusion(self) -> str:
         """One sentence on the significant effects in a sweep; empty if there are none."""
-        return conclude(self._stored.figures, self._points) if self._is_sweep else ""
+        return conclude(self._sweep) if self._is_sweep else ""
 
     def __repr__(self) -> str:
         summaries = self._stored.figures.summaries
@@ -631,19 +639,19 @@ class Summary(Renderable):
 
 
 class Overview(Summary):
-    """The main metrics with one row per design, as `sengu sweep` prints them."""
+    """The main metrics with one row per design, in the table of `sengu compare`."""
 
     def parts(self) -> Iterable[Table | str]:
-        tables: list[Table | str] = []
         points = self._list_rows()
+        optional = DETECTION_TIME, FALSE_REMOVALS
+        seen = (m for m in optional if any(float(p.estimate(m.number) or 0) for p in points))
+        metrics = DOWNTIME, *seen, FAILOVERS_FALSE, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
         for profile in dict.fromkeys(summary.profile for summary in points):
-            summaries = [summary for summary in points if summary.profile == profile]
-            runs = "/".join(
-                str(number) for number in sorted({summary.runs for summary in summaries})
-            )
-            unit = "incidents" if summaries[0].observation == INCIDENT else "runs"
-            tables.append(render_sweep(summaries, f"under {profile}, {runs} {unit} per point"))
-        return tables
+            rows = [summary for summary in points if summary.profile == profile]
+            runs = "/".join(map(str, sorted({row.runs for row in rows})))
+            unit = "incidents" if rows[0].observation == INCIDENT else "runs"
+            title = f"under {profile}, {runs} {unit} per point"
+            yield render_metrics(rows, metrics, title, ["", *(row.design for row in rows)])
 
     def _list_rows(self) -> list[DesignSummary]:
         return self.designs

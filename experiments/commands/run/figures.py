@@ -6,6 +6,7 @@ Each function reads the data that its figure needs, and delegates the drawing to
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
@@ -26,8 +27,10 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.sweep_metrics import LOAD_METRICS, SWEPT
+from sengu.experiments.study.analysis.sweep_changes import SweptPoints
+from sengu.experiments.study.analysis.sweep_metrics import FAILOVER_OUTAGE, LOAD_METRICS, SWEPT
 from sengu.experiments.study.decision import Decision
+from sengu.experiments.study.failover_outages import measure_failover_outages
 from sengu.experiments.study.precision import PRECISION_ESTIMATORS, Precision
 
 if TYPE_CHECKING:
@@ -172,17 +175,17 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.stored_study import describe_subject
     from sengu.experiments.study.analysis.sweep import swept_values
     from sengu.experiments.study.analysis.sweep_conclusion import format_conclusion_title
-    from sengu.experiments.study.analysis.sweep_metrics import read_sweep_points
 
-    metric_names = dict.fromkeys(
-        metric_name.strip() for metric_name in (study.choice.metric or "downtime").split(",")
-    )
+    current = study.result.current
+    metric_names = _split_metrics(study.choice.metric or "downtime")
     if not study.result.load_runs and {*metric_names} & {metric.word for metric in LOAD_METRICS}:
         study.whole_years()
     if {*metric_names} & ({*NUMBERS} - {*study.summaries[0].numbers}):
         study = study.whole_years()
-    selected = {(point.design, point.profile) for point in study.selected_summaries}
-    summaries = [p for p in read_sweep_points(study.result) if (p.design, p.profile) in selected]
+    if FAILOVER_OUTAGE.word in metric_names and not study.result.outages and study.result.study:
+        study.result.outages = measure_failover_outages(study.result.study, workers=1)
+    sweep, selected = SweptPoints.of(study.result), {p.point for p in study.selected_summaries}
+    summaries = [point for point in sweep.summaries if point.point in selected]
     varied = {tuple(swept_values(point.design)) for point in summaries}
     # A sweep has at least two points; a single design may merely have "=" in its name.
     is_single = len({point.design for point in study.summaries}) < 2
@@ -190,15 +193,27 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
         raise NotDrawable("a curve needs a sweep: sengu sweep DESIGN --vary PATH=V1,V2 --out DIR")
     x_parameter = read_choice("by", study.choice.by or names[0], names)
     numbers = {name for point in summaries for name in point.numbers}
-    if len(metric_names) > 2:
-        raise NotDrawable("a curve has one metric, or two for a trade-off")
     metrics = [_find_swept_metric(metric_name, numbers) for metric_name in metric_names]
-    figures, words = study.result.figures, name_swept(study.document, names)
-    title = reword_title(format_conclusion_title(figures, summaries, metrics, [x_parameter]), words)
-    current = swept_values(study.choice.current)
+    sweep, words = (
+        replace(sweep, summaries=summaries, current=current),
+        name_swept(study.document, names),
+    )
+    title = reword_title(format_conclusion_title(sweep, metrics, [x_parameter]), words)
     subject = ". ".join(filter(None, (describe_subject(study.document), study.choice.note)))
-    text = CurveText(title, subject, words, current)
-    return plot_curve(summaries, target.axes(), metrics, x_parameter, text, seed=study.seed)
+    text = CurveText(title, subject, words)
+    return plot_curve(sweep, target.axes(), metrics, x_parameter, text, seed=study.seed)
+
+
+def read_curve_metrics(text: str) -> list[Metric]:
+    """Parse the one or two metrics of a curve; raises ValueError if they are invalid."""
+    return [_find_swept_metric(name, ()) for name in _split_metrics(text)]
+
+
+def _split_metrics(text: str) -> list[str]:
+    names = [*dict.fromkeys(name.strip() for name in text.split(","))]
+    if len(names) > 2:
+        raise NotDrawable("a curve has one metric, or two for a trade-off")
+    return names
 
 
 def _find_swept_metric(metric_name: str, numbers: Collection[str]) -> Metric:
@@ -218,11 +233,9 @@ def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
 
     summaries, number = study.finished_summaries, _resolve_metric(study, "heat")
     metric = _find_swept_metric(number, [number])
-    figures, names = (
-        study.result.figures,
-        name_swept(study.document, swept_values(summaries[0].design)),
-    )
-    title = reword_title(format_conclusion_title(figures, summaries, [metric]), names)
+    sweep = replace(SweptPoints.of(study.result), summaries=summaries)
+    names = name_swept(study.document, swept_values(summaries[0].design))
+    title = reword_title(format_conclusion_title(sweep, [metric]), names)
     return plot_heat(
         summaries, target.axes(), title=title, metric=number, names=names, seed=study.seed
     )

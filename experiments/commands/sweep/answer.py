@@ -1,22 +1,31 @@
-"""The result of a sweep: a table, a conclusion, and notes on parameters that had no effect."""
+"""The result of a sweep: tables, a conclusion, and notes on parameters that had no effect."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from dataclasses import replace
+from dataclasses import asdict, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
 from sengu.experiments.api.arguments import ArgumentError, attribute_errors_to
-from sengu.experiments.api.designs import Design
+from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.display import format_notes
 from sengu.experiments.api.missing_operators import describe_missing_operators
 from sengu.experiments.api.planning import StudyRequest, build_varied_study, read_variations
 from sengu.experiments.api.progress import Notes
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.run.answer import Results
-from sengu.experiments.results.summary_table import to_json
+from sengu.experiments.commands.run.figures import read_curve_metrics
+from sengu.experiments.commands.sweep.tables import (
+    choose_columns,
+    list_changing_metrics,
+    render_differences,
+    render_levels,
+)
+from sengu.experiments.results.metrics import DOWNTIME, Metric
+from sengu.experiments.results.summary_table import replace_infinities, to_json
+from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.analysis.loads import (
     has_uneven_loads,
@@ -26,13 +35,22 @@ from sengu.experiments.study.analysis.loads import (
 )
 from sengu.experiments.study.analysis.no_effect import describe_ineffective
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
-from sengu.experiments.study.analysis.sweep import combinations, label, render_sweep
-from sengu.experiments.study.analysis.sweep_metrics import add_sweep_metrics
+from sengu.experiments.study.analysis.sweep import Variation, combinations, label, swept_values
+from sengu.experiments.study.analysis.sweep_conclusion import has_small_effect
+from sengu.experiments.study.analysis.sweep_metrics import (
+    FAILOVER_OUTAGE,
+    LOAD_METRICS,
+    add_sweep_metrics,
+)
 from sengu.experiments.study.execution import Execution
+from sengu.experiments.study.failover_outages import measure_failover_outages
+from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import YEAR_NS
 
 if TYPE_CHECKING:
     from rich.table import Table
+
+    from sengu.experiments.figures.picture import Picture
 
 
 def run_sweep(
@@ -44,9 +62,11 @@ def run_sweep(
     out: Path | str | None,
     *,
     force: bool,
+    metric: str | None = None,
 ) -> Sweep:
     """Run every combination of the varied values."""
     design, variations, notes = Design.of(base), read_variations(vary), Notes()
+    metrics = [] if metric is None else read_curve_metrics(metric)
     paths = [variation.path for variation in variations]
     for path in (setting.partition("=")[0].strip() for setting in request.settings):
         if path in paths:
@@ -60,17 +80,41 @@ def run_sweep(
     with attribute_errors_to("--vary", paths):
         study = build_varied_study(design, profile, points, request, notes.add)
     result = simulate_study(study, execution, out, request.long_split_brain_s, force=force)
-    if not result.has_years and has_uneven_loads(study.points, study.seed):
+    needs_loads = not {*metrics}.isdisjoint(LOAD_METRICS)
+    if not result.has_years and (needs_loads or has_uneven_loads(study.points, study.seed)):
         month = replace(study, horizon_ns=YEAR_NS // 12, life_runs=1, estimator="years")
         result.short_runs = simulate_study(month, execution)
+    if FAILOVER_OUTAGE in metrics or any(p.design != study.points[0].design for p in study.points):
+        result.outages = measure_failover_outages(study, execution.workers)
+    current = _find_current(design, Profile.of(profile), variations, request.settings)
+    names = zip(swept_values(points[0][0]), paths, strict=False)
+    result.current = {name: current[path] for name, path in names if path in current}
     for warning in describe_missing_operators(study, result):
         notes.add(warning)
     sweep = Sweep(result, notes)
-    sweep.base, sweep.paths = design.name, paths
-    if not request.settings and not any(path.startswith("profile.") for path in paths):
-        unchanged = (point.design_name for point in study.points if point.design == design.spec)
-        sweep._current = next(unchanged, "")
+    sweep.base, sweep.paths, sweep._metrics = design.name, paths, metrics
     return sweep
+
+
+def _find_current(
+    design: Design, profile: Profile, variations: Sequence[Variation], settings: Sequence[str]
+) -> dict[str, str]:
+    """Return, by path, the first value that changes neither the design nor the profile."""
+
+    def load(*changes: str) -> object:
+        for_design, for_profile = split_overrides([*settings, *changes])
+        try:
+            return Design.of(design, for_design).spec, Profile.of(profile, for_profile).spec
+        except SpecError:
+            return object()  # The value is valid only together with another varied value.
+
+    unchanged = load()
+    return {
+        variation.path: value
+        for variation in variations
+        for value in reversed(variation.values)
+        if load(f"{variation.path}={value}") == unchanged
+    }
 
 
 class Sweep(Results):
@@ -83,9 +127,10 @@ class Sweep(Results):
 
     base: str
     paths: Sequence[str]
+    _metrics: Sequence[Metric] = ()
 
     def parts(self) -> Iterable[Table | str]:
-        """Yield the table, the conclusion, and explanatory notes."""
+        """Yield the tables, the conclusion, and explanatory notes."""
         yield from self._build_parts(complete=False)
         yield from format_notes(self.notes)
 
@@ -97,11 +142,12 @@ class Sweep(Results):
         return self._build_parts(complete=True)
 
     def _build_parts(self, *, complete: bool) -> Iterable[Table | str]:
-        stored, summaries, points = self._stored, self._points, self._stored.points
+        stored, summaries, points = self._stored, self._sweep.summaries, self._stored.points
         figures, runs = stored.figures, max(summary.runs + summary.failed for summary in summaries)
         sample = "up to " * bool(figures.totals) + pluralise(runs, summaries[0].observation)
         title = f"{self.base} under {summaries[0].profile}, {sample} for each row"
-        yield render_sweep(summaries, title, complete=complete)
+        columns = choose_columns(self._sweep, self._metrics, complete=complete)
+        yield render_levels(self._sweep, columns, title, complete=complete)
         loads = stored.load_runs
         balances = (
             [] if loads is None else read_balances(loads.directory, loads.whole_years.summaries)
@@ -109,24 +155,49 @@ class Sweep(Results):
         ineffective = (
             describe_ineffective(figures, summaries, self.paths, points[0]) if points else []
         )
+        has_effect = len(ineffective) < len(self.paths)
+        if has_effect and len(summaries) > 1:
+            yield ""
+            yield render_differences(self._sweep, columns)
         if is_load_notable(balances):
             yield from render_balances(balances, points)
-        if len(ineffective) < len(self.paths):
+        if has_effect:
             yield f"Conclusion: {self.conclusion or self._describe_no_effect()}"
         yield from ineffective
         yield from describe_stuck_clients(stored)
         yield from stored.describe_methods()
 
     def _describe_no_effect(self) -> str:
-        if (figures := self._stored.figures).has_few_years:
+        figures = self._stored.figures
+        if figures.has_few_years:
             return "none, as the sample is too small; increase --years."
+        if has_small_effect(self._sweep):
+            return "the significant differences are too small to matter."
         advice = "" if figures.totals else "; increase --years to detect smaller ones"
         return f"no significant difference{advice}."
 
+    def _draw(self) -> Picture:
+        """Draw the figure of ``--figure``."""
+        metrics = self._metrics or [*dict.fromkeys((DOWNTIME, *list_changing_metrics(self._sweep)))]
+        return self.figure("curve", metric=",".join(metric.word for metric in metrics[:2]))
+
     def json(self) -> object:
-        """Return each point's metrics from whole years; its annual estimate is under ``annual``."""
-        years = self._stored.whole_years
+        """Return each point's metrics from whole years; its annual estimate is under ``annual``.
+
+        ``differences`` are the printed ones, from the point ``reference``.
+        """
+        years, sweep = self._stored.whole_years, self._sweep
         points = to_json(add_sweep_metrics(years, years.summaries))
         for point, estimated in zip(points, self._stored.figures.to_json(), strict=False):
             point["annual"] = estimated
+        reference = sweep.find_reference(sweep.summaries)
+        metrics = choose_columns(sweep, self._metrics, complete=True)
+        for point, summary in zip(points, sweep.summaries, strict=True):
+            changes = (
+                sweep.compare(m, reference, summary) for m in metrics if summary is not reference
+            )
+            gaps = {c.metric.number: replace_infinities(asdict(c.difference)) for c in changes if c}
+            point |= {"reference": reference.design, "differences": gaps}
+            if outage := summary.estimate(FAILOVER_OUTAGE.number):
+                point[FAILOVER_OUTAGE.number] = asdict(outage)
         return points

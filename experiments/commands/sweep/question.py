@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.argument_types import HORIZON, YEARS
-from sengu.experiments.api.question import ViewOption, question
+from sengu.experiments.api.argument_types import HORIZON, YEARS, Output
+from sengu.experiments.api.question import FileOption, ViewOption, question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
@@ -18,9 +18,15 @@ if TYPE_CHECKING:
     examples=(
         "sengu sweep deck-redis --profile cloud-2015 --vary "
         "sentinel.foo.down-after-milliseconds=1s,5s,30s,60s",
-        "sengu sweep deck-mysql --profile cloud-2015 --vary mysqlfailover.monitor.pings=1,3,10",
+        "sengu sweep deck-mysql --profile cloud-2015 --vary mysqlfailover.monitor.pings=1,3,10 "
+        "--figure pings.png",
     ),
-    typed={"vary": "--vary PATH=V1,V2,..."},
+    typed={"vary": "--vary PATH=V1,V2,...", "metric": "--metric NAME"},
+    writes=(
+        FileOption(
+            "--figure FILE", "Draw the result: .png, .svg or .pdf.", "_draw", Output.PICTURE
+        ),
+    ),
     prints=(ViewOption("--all", "Print every column, with its intervals.", "details"),),
 )
 def sweep(
@@ -38,17 +44,20 @@ def sweep(
     settings: Sequence[str] = (),
     long_split_brain: str = "60s",
     fresh_start: bool = False,
+    metric: str | None = None,
 ) -> Sweep:
     """Simulate several values of a setting, all with the same fault sequence.
 
-    Every combination is simulated. The output is a table and one conclusion. If the study is saved,
-    ``sengu plot curve`` draws any metric against a varied value.
+    Every combination is simulated. The output has the metrics of each, their paired differences
+    from the current value, and one conclusion.
 
     Args:
         design: a name from ``sengu list``, or a YAML file.
         profile: the failure profile.
         vary: a setting and its values: ``sentinel.foo.quorum=1,2,3``. For a setting of the
             profile, add a prefix: ``profile.people.crew=1,2``.
+        metric: the metric to draw, or two as A,B, named as for ``sengu plot curve``. The tables
+            then include them. Default: downtime, and the first other metric that changes.
         years: see :func:`run` for this and the remaining arguments, and for the errors.
     """
     from sengu.experiments.api.planning import StudyRequest
@@ -57,4 +66,5 @@ def sweep(
 
     request = StudyRequest(years, seed, horizon, settings, fresh_start, long_split_brain)
     execution = build_execution(workers, dask)
-    return run_sweep(design, profile, vary, request.choose_method(), execution, out, force=force)
+    request = request.choose_method()
+    return run_sweep(design, profile, vary, request, execution, out, force=force, metric=metric)

@@ -9,8 +9,8 @@ from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measured
 from sengu.experiments.commands.tune.search import Goal
 from sengu.experiments.commands.tune.timeouts import STEPS
-from sengu.experiments.commands.tune.waits import find_master_hosts
 from sengu.experiments.simulation.recording.failovers import SHORT_NS
+from sengu.experiments.simulation.trials.waits import find_master_hosts
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import to_seconds
 

@@ -19,7 +19,7 @@ from sengu.experiments.annual.estimate import YearlyTotal, rank_by_harm
 from sengu.experiments.annual.released import MeanYear, list_years
 from sengu.experiments.annual.sources import IncidentSource, list_sources
 from sengu.experiments.commands.tune.timeouts import Values
-from sengu.experiments.commands.tune.waits import measure_wait_s
+from sengu.experiments.simulation.trials.waits import measure_wait_s
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.assembly.design.design import DesignSpec

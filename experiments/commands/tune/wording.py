@@ -9,10 +9,10 @@ from sengu.experiments.api.annual_table import format_estimate, format_mean, for
 from sengu.experiments.commands.tune.choices import BEST, CURRENT, UnreachableRate
 from sengu.experiments.commands.tune.measuring import Measured
 from sengu.experiments.commands.tune.timeouts import TunableOption
-from sengu.experiments.commands.tune.waits import FAILURE_DURATION_S
 from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.results.formatting import format_rate, format_seconds
 from sengu.experiments.results.number_table import number_table
+from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
 from sengu.experiments.spec.phrases import join_words
 from sengu.models.assembly.instructions import spell_option
 

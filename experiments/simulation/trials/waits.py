@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 from statistics import fmean
@@ -33,16 +34,22 @@ def find_master_hosts(design: DesignSpec) -> list[str]:
 
 def measure_wait_s(design: DesignSpec, profile: ProfileSpec, seed: int, trial: int) -> float:
     """Return the outage after a master's host fails, averaged over all masters."""
-    hosts = find_master_hosts(design)
+    return fmean(measure_waits_s(design, profile, seed, trial, find_master_hosts(design)))
+
+
+def measure_waits_s(
+    design: DesignSpec, profile: ProfileSpec, seed: int, trial: int, hosts: Sequence[str]
+) -> list[float]:
+    """Return the outage after each of the hosts fails alone."""
     config = RunConfig("", design, "", profile, seed, trial)
     start = Resettable(partial(build_run, config, driven=True), once=len(hosts) == 1)
     streams = Streams(seed, trial)
-    return fmean(
+    return [
         _measure_outage_s(
             start.reset(), host, streams.stream("tuning", "death", host).between(0, REST_NS)
         )
         for host in hosts
-    )
+    ]
 
 
 def _measure_outage_s(run: DrivenWorld, host: str, at_ns: int) -> float:

@@ -5,10 +5,11 @@ model_figures.py       its implementation by the annual model; whole_years.py: b
 year_totals.py         the annual harm of each fault in whole years
 paired_comparison.py   designs ranked by their paired differences
 comparison_table.py    rankings for the terminal and as JSON
-metric_table.py        the compact table of `compare` and `sweep`
+metric_table.py        the compact table of `compare`
 pareto.py              the designs that no other design dominates
 sweep.py               one design, simulated with every combination of the varied values
 sweep_metrics.py       the metrics of a sweep, with detection time and load
+sweep_changes.py       the change of each metric from the current value
 sweep_conclusion.py    one sentence on the significant effects of a varied value
 no_effect.py           varied values that change nothing, and the reason
 stages.py              detection time, and clients stuck on the old master

@@ -1,13 +1,13 @@
-"""The compact table of `compare` and `sweep`: designs as rows, and metrics as columns."""
+"""The compact table of `compare`: designs as rows, and metrics as columns."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Sequence
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING
 
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
-from sengu.experiments.results.number_table import ROUGH_NOTE, number_table, stacked_cell
+from sengu.experiments.results.number_table import TABLE_WIDTH, fit_number_table, stacked_cell
 from sengu.experiments.results.wording import format_probability
 from sengu.experiments.spec.phrases import join_words
 
@@ -15,14 +15,6 @@ if TYPE_CHECKING:
     from rich.table import Table
 
     from sengu.experiments.results.summary import DesignSummary
-
-_WIDTH: Final = 100
-_PADDING: Final = 3
-_CELL_WIDTHS: Final = range(29, 10, -2)
-"""The width of the table, the padding of a column, and the cell widths to try in turn."""
-
-_MAX_ROWS_WITH_INTERVALS: Final = 8
-"""Heuristic: with their intervals, more rows would not fit on one screen."""
 
 
 def render_metrics(
@@ -33,10 +25,9 @@ def render_metrics(
     *,
     note: str = "",
     mark: Callable[[DesignSummary, Metric], str] = lambda summary, metric: "",
-    complete: bool = False,
-    max_width: int = _WIDTH,
+    max_width: int = TABLE_WIDTH,
 ) -> Table:
-    """Return the table. Unless ``complete``, it omits the metrics that are zero in every row.
+    """Return the table, without the metrics that are zero in every row.
 
     Args:
         summaries: one for each row.
@@ -45,36 +36,19 @@ def render_metrics(
         names: the heading of the first column, followed by the name of each row.
         note: a sentence for the caption.
         mark: returns the text that follows an estimate.
-        complete: show every column and every interval.
         max_width: intervals are wrapped until the table has at most this many characters a line.
     """
-    unseen = [m for m in metrics[1:] if not complete and not any(_is_seen(s, m) for s in summaries)]
+    unseen = [m for m in metrics[1:] if not any(_is_seen(s, m) for s in summaries)]
     columns = [metric for metric in metrics if metric not in unseen]
-    has_intervals = complete or len(summaries) <= _MAX_ROWS_WITH_INTERVALS
     headings = [_heading(summaries[0], metric) for metric in columns]
-    for width in _CELL_WIDTHS:
-        rows = [
-            [_cell(point, metric, mark(point, metric), width, has_intervals) for metric in columns]
-            for point in summaries
-        ]
-        if _total_width([names, *zip(headings, *rows, strict=True)]) <= max_width:
-            break
-    caption = [
-        "In brackets: 95 % CI." * has_intervals,
-        note,
-        ROUGH_NOTE * any("rough" in cell for row in rows for cell in row),
-        f"None seen: {join_words([_name(summaries[0], m) for m in unseen])}." if unseen else "",
-    ]
-    table = number_table(title, headings, " ".join(filter(None, caption)))
-    table.columns[0].header = names[0]
-    for name, row in zip(names[1:], rows, strict=True):
-        table.add_row(name, *row)
-    return table
+    notes = [note]
+    if unseen:
+        notes.append(f"None seen: {join_words([_name(summaries[0], m) for m in unseen])}.")
 
+    def build_rows(width: int) -> list[list[str]]:
+        return [[_cell(s, m, mark(s, m), width) for m in columns] for s in summaries]
 
-def _total_width(columns: Iterable[Iterable[str]]) -> int:
-    lines = ([line for cell in column for line in cell.split("\n")] for column in columns)
-    return 1 + sum(max(map(len, column)) + _PADDING for column in lines)
+    return fit_number_table(title, names, headings, build_rows, notes, max_width=max_width)
 
 
 def _is_seen(summary: DesignSummary, metric: Metric) -> bool:
@@ -96,12 +70,8 @@ def _heading(summary: DesignSummary, metric: Metric) -> str:
     return metric.name.replace(" ", "\n", 1)
 
 
-def _cell(summary: DesignSummary, metric: Metric, mark: str, width: int, has_interval: bool) -> str:
+def _cell(summary: DesignSummary, metric: Metric, mark: str, width: int) -> str:
     value = summary.estimate(metric.number)
     if metric == SPLIT_BRAIN_RISK:
-        text = format_probability(value, f"{mark}\n")
-    else:
-        text = stacked_cell(value, metric.format, mark, width)
-    if has_interval:
-        return text
-    return text.partition("\n(")[0] + " (rough)" * ("rough" in text)
+        return format_probability(value, f"{mark}\n")
+    return stacked_cell(value, metric.format, mark, width)

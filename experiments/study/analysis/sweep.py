@@ -10,24 +10,10 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import product
-from math import inf
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from sengu.experiments.results.metrics import (
-    DETECTION_TIME,
-    DOWNTIME,
-    FAILOVERS_FALSE,
-    SPLIT_BRAIN,
-    SPLIT_BRAIN_RISK,
-    WRITES_LOST,
-)
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.study.analysis.metric_table import render_metrics
-from sengu.experiments.study.analysis.sweep_metrics import FALSE_REMOVALS
 from sengu.sim.clock import NS_PER_S, parse_duration
-
-if TYPE_CHECKING:
-    from rich.table import Table
 
 MAX_POINTS: Final = 1000
 """The maximum number of combinations; more are probably a typo."""
@@ -137,25 +123,3 @@ def _shorten_path(path: Sequence[str], depth: int) -> str:
     if path[0] != "profile":
         return ".".join(path[-depth:])
     return ".".join(path[2 if path[1] == "faults" else 1 :])
-
-
-def render_sweep(
-    summaries: Sequence[DesignSummary], title: str, *, complete: bool = False
-) -> Table:
-    """Return one row for each point, with the detection time if it differs between points.
-
-    Unless ``complete``, metrics that were never observed are omitted.
-    """
-    times = [time for point in summaries if (time := point.estimate(DETECTION_TIME.number))]
-    highs = (time.high for time in times if time.high is not None)
-    has_detection = max((time.low or 0.0 for time in times), default=0) > min(highs, default=inf)
-    metrics = [DOWNTIME, *[DETECTION_TIME] * has_detection, FAILOVERS_FALSE]
-    removals = (point.estimate(FALSE_REMOVALS.number) for point in summaries)
-    metrics += [FALSE_REMOVALS] * any(mean and mean.estimate for mean in removals)
-    metrics += [SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST]
-    values = [swept_values(point.design) for point in summaries]
-    names = ["", *(point.design for point in summaries)]
-    if values[0] and len({tuple(point) for point in values}) == 1:
-        names = [",\n".join(values[0]), *(", ".join(point.values()) for point in values)]
-    note = "All rows use the same fault sequence."
-    return render_metrics(summaries, metrics, title, names, note=note, complete=complete)

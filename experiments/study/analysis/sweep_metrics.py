@@ -1,4 +1,4 @@
-"""The metrics of a sweep: the usual summary metrics, plus detection time and load."""
+"""The metrics of a sweep: the usual summary metrics, plus those of failovers and load."""
 
 from __future__ import annotations
 
@@ -6,26 +6,36 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import (
     DETECTION_TIME,
+    DOWNTIME,
     ESTIMATED,
+    FAILOVERS_FALSE,
+    FAILOVERS_TRUE,
+    SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
     WORST_YEAR,
+    WRITES_LOST,
     Metric,
 )
-from sengu.experiments.results.wording import risk_label
-from sengu.experiments.study.analysis.loads import read_balances
+from sengu.experiments.study.analysis.loads import mean_level, read_balances
 from sengu.experiments.study.analysis.stages import detection_times
 
 if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.study.analysis.sweep_changes import SweptPoints
     from sengu.experiments.study.analysis.whole_years import WholeYears
     from sengu.experiments.study.result import StudyResult
 
 FALSE_REMOVALS: Final = Metric(
     *("false_removals", "false removals/year", 1.0, "false_removals_per_year"),
     *("false-removals", "false removals"),
+)
+FAILOVER_OUTAGE: Final = Metric(
+    *("", "outage per failover, s", 1.0, "failover_outage_s"),
+    *("failover-outage", "the outage per failover", " s"),
 )
 BUSIEST_SHARE: Final = Metric(
     *("", "share of the busiest instance, %", 1.0, "busiest_instance_percent"),
@@ -43,16 +53,15 @@ OVERLOAD: Final = Metric(
 LOAD_METRICS: Final = (BUSIEST_SHARE, PEAK_LOAD, OVERLOAD)
 """The metrics that only whole years measure."""
 
-_AXIS_NAMES: Final = {
-    BUSIEST_SHARE: "busiest instance's share",
-    PEAK_LOAD: "peak load after a crash",
-    WORST_YEAR: "downtime in a p95 year",
-}
+_SHORT_NAMES: Final = {PEAK_LOAD: "peak load after a crash", WORST_YEAR: "downtime in a p95 year"}
 
-SWEPT: Final = (
-    *ESTIMATED,
-    *(SPLIT_BRAIN_RISK, WORST_YEAR, DETECTION_TIME, FALSE_REMOVALS, *LOAD_METRICS),
+CONCLUSION_METRICS: Final = (
+    *(DOWNTIME, SPLIT_BRAIN, FAILOVER_OUTAGE, DETECTION_TIME, FAILOVERS_FALSE, FAILOVERS_TRUE),
+    *(WRITES_LOST, SPLIT_BRAIN_RISK, FALSE_REMOVALS, *LOAD_METRICS),
 )
+"""The metrics of a conclusion, in the order in which they are mentioned."""
+
+SWEPT: Final = tuple(dict.fromkeys((*ESTIMATED, WORST_YEAR, *CONCLUSION_METRICS)))
 """The metrics that ``--metric`` accepts by name."""
 
 
@@ -78,32 +87,40 @@ def add_sweep_metrics(years: WholeYears, summaries: Sequence[DesignSummary]) -> 
     return [replace(s, numbers=s.numbers | added.get(s.point, {}) | s.numbers) for s in summaries]
 
 
-def display_value(summary: DesignSummary, metric: Metric) -> Interval | None:
-    """Return a point's value in the unit of `display_label`; the split-brain risk is in %."""
-    value = summary.estimate(metric.number)
-    if value is None or metric != SPLIT_BRAIN_RISK:
-        return value
-    low, high = (100 * (bound or 0.0) for bound in (value.low, value.high))
-    return replace(value, estimate=100 * value.estimate, low=low, high=high)
+def to_display(value: Interval, metric: Metric) -> Interval:
+    """Convert the split-brain risk to a percentage; other values are unchanged."""
+    return value.scaled(100) if metric == SPLIT_BRAIN_RISK else value
 
 
-def display_label(summary: DesignSummary, metric: Metric) -> str:
-    """Return the name and unit of a metric for an axis; a compound unit gets its own line."""
-    if metric == SPLIT_BRAIN_RISK:
-        risk = risk_label(summary.long_split_brain_s, summary.period)
-        return risk.replace(" >", "\n>") + ", %"
+def name_with_unit(metric: Metric, unit: str) -> str:
+    """Return the heading of a column or an axis, in two lines."""
     if metric.name == metric.number:
         return metric.title
-    name = _AXIS_NAMES.get(metric) or metric.name or metric.word
-    unit = f"{metric.unit}{' a year' * metric.number.endswith('_per_year')}".strip()
-    separator = "," * bool(metric.unit) + ("\n" if " " in unit else " ")
-    return f"{name}{separator}{unit}".rstrip()
+    name = _SHORT_NAMES.get(metric) or metric.name.removeprefix("the ") or metric.word
+    period = " a year" if metric.number.endswith("_per_year") else ""
+    if len(unit) == 1 and not period:
+        return "\n".join(name.rsplit(" ", 1)) + f", {unit}"
+    return f"{name},\n{unit}{period}" if unit else f"{name}\n{period.strip()}".rstrip()
+
+
+def define_metrics(sweep: SweptPoints, metrics: Sequence[Metric]) -> list[str]:
+    """Return a sentence on each of the metrics whose name does not explain it."""
+    point, host = sweep.summaries[0], sweep.outages.host if sweep.outages else ""
+    limit = format_seconds(point.long_split_brain_s)
+    definitions = {
+        DETECTION_TIME: "Detection time: from a master's failure until its failover begins.",
+        FAILOVER_OUTAGE: f"Outage per failover: when the master's host {host} dies in a trial.",
+        SPLIT_BRAIN: "Split brain: two masters accept writes.",
+        SPLIT_BRAIN_RISK: f"Risk: the chance that a {point.period} has a split brain over {limit}.",
+    }
+    return [definitions[metric] for metric in metrics if metric in definitions]
 
 
 def read_sweep_points(result: StudyResult) -> list[DesignSummary]:
-    """Return the headline summaries with the metrics of a sweep.
-
-    Only whole runs measure the load, so an annual estimate has it only if there are some.
-    """
+    """Return the headline summaries with the load and the outage per failover, if measured."""
     summaries, runs = result.figures.summaries, result.load_runs
-    return summaries if runs is None else add_sweep_metrics(runs.whole_years, summaries)
+    if runs is not None:
+        summaries = add_sweep_metrics(runs.whole_years, summaries)
+    outages = result.outages.seconds if result.outages else {}
+    added = {name: {FAILOVER_OUTAGE.number: mean_level(s, "trial")} for name, s in outages.items()}
+    return [replace(s, numbers=s.numbers | added.get(s.design, {})) for s in summaries]

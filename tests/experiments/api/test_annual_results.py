@@ -14,7 +14,6 @@ import pytest
 from matplotlib.figure import Figure
 
 import sengu
-from sengu.experiments.results.formatting import format_minutes
 from sengu.experiments.results.wording import STAGES
 from tests.support.few_trials import one_trial_each
 from tests.support.paths import ROOT
@@ -50,7 +49,7 @@ def test_the_frame_has_the_printed_figures(sweep: Any) -> None:
     frame = sweep.frame.set_index("design")
     for name, downtime in sweep.downtime.items():
         row = frame.loc[name]
-        assert format_minutes(row["downtime_min_per_year"]) in str(sweep)
+        assert f" {60 * row['downtime_min_per_year']:.1f} " in str(sweep)
         assert row["downtime_min_per_year_low"] == downtime.low < float(downtime)
         assert 1 - row["availability"] == pytest.approx(float(downtime) / 525_960, rel=0.01)
         assert row["split_brain_risk"] == float(sweep.split_brain_risk[name]) > 0
@@ -76,7 +75,7 @@ def test_a_sweep_has_a_column_for_the_detection_time() -> None:
 def test_every_result_gives_the_same_estimates(sweep: Any) -> None:
     """If this fails, `run`, `compare`, `sweep` and `faults` would disagree about one design."""
     comparison = sweep.compare()
-    assert comparison.by_design.equals(sweep.frame)
+    assert comparison.by_design.equals(sweep.frame.drop(columns="failover_outage_s"))
     assert comparison.frame["difference"].equals(comparison.frame["more_than_best"])
     assert comparison.conclusion in " ".join(str(comparison).split())
     design = sengu.design(DESIGN).set(TIMEOUT, "5s")

@@ -67,6 +67,14 @@ def test_downtime_is_split_by_stage_or_by_cause(study: Path, tmp_path: Path) -> 
 
 
 @pytest.mark.slow
+def test_a_saved_sweep_has_the_outage_per_failover(sweep: Path, tmp_path: Path) -> None:
+    """If this fails, `plot` lacks a metric that `sweep --figure` draws."""
+    file = tmp_path / "outage.svg"
+    words = ["plot", "curve", str(sweep), "--metric", "failover-outage", "--out", str(file)]
+    assert main(words) == 0
+    assert "outage per failover," in file.read_text(encoding="utf-8")
+
+
 def test_a_heat_map_shows_the_chosen_metric(sweep: Path, tmp_path: Path) -> None:
     """If this fails, the heat map of split brain would show downtime."""
     written = set()

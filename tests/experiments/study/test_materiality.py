@@ -49,3 +49,4 @@ def test_a_sweep_does_not_deny_a_significant_effect(boot, title):
     sweep = sengu.sweep(design, profile, {"hosts.a.boot": ["2min", boot]}, years=40, workers=1)
     axes = sweep.figure(metric="downtime").figure.axes[0]
     assert axes.get_title(loc="left").startswith(title)
+    assert "no significant" not in str(sweep)

@@ -16,8 +16,8 @@ from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.study.analysis.sweep_changes import SweptPoints
 from sengu.experiments.study.analysis.sweep_conclusion import (
-    _describe_levels,
     conclude,
     format_conclusion_title,
 )
@@ -55,22 +55,20 @@ def conclusion(
             for year, factor in enumerate(scatter)
         ]
     runs = pd.DataFrame(rows, columns=[*PAIRED_BY, DOWNTIME.column, SPLIT_BRAIN.column])
-    return conclude(given_years(runs, summaries), summaries, [DOWNTIME, SPLIT_BRAIN])
+    return conclude(SweptPoints(given_years(runs, summaries), summaries), [DOWNTIME, SPLIT_BRAIN])
 
 
 def test_a_trade_off_names_both_sides() -> None:
     """If this fails, a reader picks the value that lowers one harm and never sees the other."""
     assert conclusion([10, 20, 30], [900, 500, 100]) == (
-        "From x=1 to 3, split brain falls from 15 min to 1.7 min a year, but downtime rises from "
-        "10 min to 30 min a year."
+        "From x=1 to 3, split brain falls from 15.0 min to 1.7 min a year, but downtime rises "
+        "from 10.0 min to 30.0 min a year."
     )
 
 
-def test_levels_that_round_alike_are_given_as_a_change() -> None:
+def test_close_levels_have_enough_digits() -> None:
     """If this fails, a conclusion says that downtime rises from 16 min to 16 min."""
-    before, after = (mean([level - 0.1, level + 0.1] * 20) for level in (15.6, 16.4))
-    effect = SimpleNamespace(metric=DOWNTIME, before=before, after=after)
-    assert _describe_levels(effect) == "by 48 s a year"
+    assert "rises from 15.5 min to 16.4 min" in conclusion([15.5, 16.4], [5, 5])
 
 
 def test_a_minimum_in_the_middle_is_found() -> None:
@@ -93,11 +91,13 @@ def test_a_bound_for_one_parameter_holds_the_others_constant() -> None:
     figures: Any = SimpleNamespace(
         totals=True,
         has_few_years=False,
+        paired_years=lambda *_: None,
         difference=lambda _, one, other: Interval(
             *[minutes[one[0]] - minutes[other[0]]] * 3, "", 1, 1
         ),
     )
-    titles = [format_conclusion_title(figures, summaries, [DOWNTIME], [name]) for name in "xy"]
+    sweep = SweptPoints(figures, summaries)
+    titles = [format_conclusion_title(sweep, [DOWNTIME], [name]) for name in "xy"]
     assert titles == [
         "Downtime changes by under 2 % with x",
         "Downtime changes by under 4 % with y",
@@ -135,10 +135,9 @@ def test_an_effect_in_every_year_outweighs_the_allowance_for_unseen_outages() ->
         for year, value in enumerate(minutes)
     ]
     runs = pd.DataFrame(rows, columns=[*PAIRED_BY, DOWNTIME.column])
-    assert conclude(given_years(runs, summaries), summaries, [DOWNTIME]).endswith(
-        "a year (in 20 of 20 paired years)."
-    )
-    title = format_conclusion_title(given_years(runs, summaries), summaries, [DOWNTIME])
+    sweep = SweptPoints(given_years(runs, summaries), summaries)
+    assert conclude(sweep, [DOWNTIME]).endswith("a year (in 20 of 20 paired years).")
+    title = format_conclusion_title(sweep, [DOWNTIME])
     assert title == "Downtime rises 3-fold as x goes from 1s to 30s"
 
 
@@ -165,7 +164,8 @@ def test_detection_time_follows_the_retries(pings: sengu.Results) -> None:
         # At least one round of retries; at most the sleep, two rounds, and twice 3 s.
         round_s = row["pings"] * row["ping-wait"]
         assert round_s < row["estimate"] < 15 + 2 * round_s + 6
-    assert "detection time rises" in words(pings)
+    assert pings.conclusion.startswith("From pings=3 to 1 (with ping-wait=3s)")
+    assert "detection time falls" in words(pings)
     assert words(pings).count("Conclusion:") == 1
 
 
@@ -179,7 +179,7 @@ def test_a_curve_has_one_line_per_value_of_the_second_parameter(pings: sengu.Res
     assert ax.get_ylabel() == "detection time,\nseconds"
     lines = [line for line in ax.lines if line.get_gid() == "curve"]
     assert [line.get_label() for line in lines] == [
-        f"mysqlfailover ping wait: {n}s" for n in (1, 3)
+        f"mysqlfailover ping wait: {value}" for value in ("1s", "3s (current)")
     ]
     assert lines[1].get_xydata().tolist() == slow[["pings", "estimate"]].to_numpy().tolist()
     bars = [[*line.get_ydata()] for line in ax.lines if line.get_gid() == "interval"]

@@ -10,8 +10,8 @@ import pytest
 import sengu
 from sengu.experiments.api.configs import check_configs, check_design
 from sengu.experiments.commands.inject.answer import plan_trials
-from sengu.experiments.commands.tune.waits import find_master_hosts
 from sengu.experiments.simulation.trials.trial import run_trial
+from sengu.experiments.simulation.trials.waits import find_master_hosts
 from sengu.experiments.spec.configs.drafts.build import draft_yaml
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.rules.registry import RULES

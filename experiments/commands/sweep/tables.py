@@ -1,0 +1,144 @@
+"""The tables of a sweep: the metrics of each point, and their differences from the current one."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from functools import partial
+from math import isclose
+from typing import TYPE_CHECKING, Final
+
+from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK, Metric
+from sengu.experiments.results.number_table import fit_number_table, stacked_cell
+from sengu.experiments.results.scale import Scale
+from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
+from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.study.analysis.sweep import swept_values
+from sengu.experiments.study.analysis.sweep_metrics import (
+    CONCLUSION_METRICS,
+    FAILOVER_OUTAGE,
+    LOAD_METRICS,
+    define_metrics,
+    name_with_unit,
+    to_display,
+)
+
+if TYPE_CHECKING:
+    from rich.table import Table
+
+    from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.study.analysis.sweep_changes import SweptPoints
+
+_MAIN_METRICS: Final = (*HARM, SPLIT_BRAIN_RISK)
+"""The metrics that have a column whether or not they change."""
+
+
+def list_changing_metrics(sweep: SweptPoints) -> list[Metric]:
+    """Return the metrics in which some point differs from the current one enough to matter."""
+    reference = sweep.find_reference(sweep.summaries)
+    others = [point for point in sweep.summaries if point is not reference]
+    return [
+        metric
+        for metric in CONCLUSION_METRICS
+        if any((c := sweep.compare(metric, reference, point)) and c.matters for point in others)
+    ]
+
+
+def choose_columns(
+    sweep: SweptPoints, asked: Sequence[Metric] = (), *, complete: bool = False
+) -> list[Metric]:
+    """Return the main, changing and requested metrics, or all; the load has a table of its own."""
+    others = CONCLUSION_METRICS if complete else list_changing_metrics(sweep)
+    shown = {*_MAIN_METRICS, *asked, *({*others} - {*LOAD_METRICS})}
+    if sweep.outages and len(sweep.outages.seconds) < len(sweep.summaries):
+        shown.add(FAILOVER_OUTAGE)  # Some point does not recover.
+    return [
+        metric
+        for metric in dict.fromkeys((*CONCLUSION_METRICS, *asked))
+        if metric in shown and any(point.estimate(metric.number) for point in sweep.summaries)
+    ]
+
+
+def render_levels(
+    sweep: SweptPoints, metrics: Sequence[Metric], title: str, *, complete: bool = False
+) -> Table:
+    """Return a row for each point. Unless ``complete``, metrics that are always 0 are omitted."""
+    unseen = [] if complete else [metric for metric in metrics[1:] if not _is_seen(sweep, metric)]
+    columns = [metric for metric in metrics if metric not in unseen]
+    notes = define_metrics(sweep, [m for m in columns if m in (FAILOVER_OUTAGE, SPLIT_BRAIN_RISK)])
+    if unseen:
+        long = f"split brain over {format_seconds(sweep.summaries[0].long_split_brain_s)}"
+        names = [long if metric == SPLIT_BRAIN_RISK else metric.name for metric in unseen]
+        notes.append(f"None seen: {join_words(names)}.")
+    return _render(sweep, sweep.summaries, columns, _format_level, title, notes, complete)
+
+
+def render_differences(sweep: SweptPoints, metrics: Sequence[Metric]) -> Table:
+    """Return each other point's differences from the current one, or else from the first."""
+    reference = sweep.find_reference(sweep.summaries)
+    others = [point for point in sweep.summaries if point is not reference]
+    columns = [*metrics[:1], *(metric for metric in metrics[1:] if _is_seen(sweep, metric))]
+    notes = ["(!) Significant, and large enough to matter."] if list_changing_metrics(sweep) else []
+    for name in swept_values(reference.design):
+        if name not in sweep.current:
+            notes.append(f"The current {name} is not among the values, so the first is used.")
+    title = f"Paired difference from {reference.design}"
+    cell = partial(_format_difference, sweep, reference)
+    return _render(sweep, others, columns, cell, title, notes, complete=True)
+
+
+def _is_seen(sweep: SweptPoints, metric: Metric) -> bool:
+    return any(float(point.estimate(metric.number) or 0.0) for point in sweep.summaries)
+
+
+def _render(
+    sweep: SweptPoints,
+    points: Sequence[DesignSummary],
+    metrics: Sequence[Metric],
+    cell: Callable[[DesignSummary, Metric, Scale, int], str],
+    title: str,
+    notes: Sequence[str],
+    complete: bool,
+) -> Table:
+    scales = {metric: sweep.fit_scale(metric) for metric in metrics}
+    headings = [name_with_unit(metric, scale.unit) for metric, scale in scales.items()]
+    values = [swept_values(point.design) for point in points]
+    names = ["", *(point.design for point in points)]
+    if values[0] and len({tuple(point) for point in values}) == 1:
+        labels = (", ".join(v.values()) + " (current)" * (v == sweep.current) for v in values)
+        names = [",\n".join(values[0]), *labels]
+
+    def build_rows(width: int) -> list[list[str]]:
+        return [[cell(point, *column, width) for column in scales.items()] for point in points]
+
+    return fit_number_table(title, names, headings, build_rows, notes, complete=complete)
+
+
+def _format_level(point: DesignSummary, metric: Metric, scale: Scale, width: int) -> str:
+    if (value := point.estimate(metric.number)) is None:
+        limit = format_seconds(FAILURE_DURATION_S)
+        return f"can exceed\n{limit}" if metric == FAILOVER_OUTAGE else "-"
+    value = to_display(value, metric)
+    number = scale.refine(value.estimate or value.high or 0.0).number
+    if metric == SPLIT_BRAIN_RISK and not value.events:
+        return f"none seen\n(at most {number(value.high or 0.0)})"
+    return stacked_cell(value, number, width=width)
+
+
+def _format_difference(
+    sweep: SweptPoints,
+    reference: DesignSummary,
+    point: DesignSummary,
+    metric: Metric,
+    scale: Scale,
+    width: int,
+) -> str:
+    if (change := sweep.compare(metric, reference, point)) is None:
+        return "-"
+    if isclose(change.before.estimate, change.after.estimate):
+        return "0"
+    gap = replace(to_display(change.difference, metric), p_any_high=None)
+    largest = max(abs(end or 0.0) for end in (gap.low, gap.estimate, gap.high))
+    number = partial(scale.refine(largest).number, sign="+")
+    return stacked_cell(gap, number, " (!)" if change.matters else "", width)

@@ -1,0 +1,122 @@
+"""The change of each metric from the current value of a sweep, which tables and titles word."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING, NamedTuple
+
+from sengu.experiments.results.scale import Scale
+from sengu.experiments.results.statistics.differences import difference_of_means, subtract_paired
+from sengu.experiments.study.analysis.loads import mean_level
+from sengu.experiments.study.analysis.materiality import NOTABLE_S, is_material, judge_trials
+from sengu.experiments.study.analysis.sweep import group_into_lines, swept_values
+from sengu.experiments.study.analysis.sweep_metrics import (
+    FAILOVER_OUTAGE,
+    read_sweep_points,
+    to_display,
+)
+from sengu.experiments.study.analysis.verdict import SignTestCounts
+
+if TYPE_CHECKING:
+    from sengu.experiments.results.metrics import Metric
+    from sengu.experiments.results.statistics.interval import Interval
+    from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.study.analysis.annual_figures import AnnualFigures
+    from sengu.experiments.study.failover_outages import FailoverOutages
+    from sengu.experiments.study.result import StudyResult
+
+
+class Change(NamedTuple):
+    """One metric at two points; ``years`` is the sign test, if only that is significant."""
+
+    metric: Metric
+    before: Interval
+    after: Interval
+    difference: Interval
+    years: SignTestCounts | None = None
+
+    @property
+    def has_reliable_means(self) -> bool:
+        """Whether the sample is large enough to quote both means."""
+        return not (self.before.needed or self.after.needed)
+
+    @property
+    def is_significant(self) -> bool:
+        """Whether the difference or the sign test is significant."""
+        return bool(self.years) or (self.has_reliable_means and self.difference.is_significant)
+
+    @property
+    def matters(self) -> bool:
+        """Whether the change is significant, and large enough to matter."""
+        old, new = self.before.estimate, self.after.estimate
+        if self.metric == FAILOVER_OUTAGE:
+            return self.is_significant and judge_trials(old, new, NOTABLE_S) != "small"
+        return self.is_significant and is_material(self.metric, new - old, max(old, new))
+
+
+@dataclass(frozen=True)
+class SweptPoints:
+    """The points of a sweep; ``current`` has each parameter's unchanged value, if it is swept."""
+
+    figures: AnnualFigures
+    summaries: Sequence[DesignSummary]
+    current: Mapping[str, str] = field(default_factory=dict)
+    outages: FailoverOutages | None = None
+    _changes: dict[object, Change | None] = field(default_factory=dict, init=False)
+
+    @classmethod
+    def of(cls, result: StudyResult) -> SweptPoints:
+        """Return all points of a study."""
+        return cls(result.figures, read_sweep_points(result), {**result.current}, result.outages)
+
+    def find_reference(self, points: Sequence[DesignSummary]) -> DesignSummary:
+        """Return the first of the points that have the most current values."""
+        return max(points, key=lambda p: len(self.current.items() & swept_values(p.design).items()))
+
+    def list_lines(self, name: str) -> Iterator[tuple[DesignSummary, list[DesignSummary]]]:
+        """Yield the reference and the other points of each line, the current line first."""
+        lines = group_into_lines([point for point in self.summaries if point.runs], name)
+        overall = self.find_reference(self.summaries)
+        for line in sorted(lines, key=lambda line: overall not in line):
+            reference = self.find_reference(line)
+            yield reference, [point for point in line if point is not reference]
+
+    def fit_scale(self, metric: Metric) -> Scale:
+        """Return the scale for a metric's display values."""
+        values = (point.estimate(metric.number) for point in self.summaries)
+        return Scale.fit(metric, (to_display(value, metric).estimate for value in values if value))
+
+    def compare(self, metric: Metric, start: DesignSummary, end: DesignSummary) -> Change | None:
+        """Return the change of a metric; None if either point lacks it."""
+        if (key := (metric, start.point, end.point)) not in self._changes:
+            self._changes[key] = self._measure(metric, start, end)
+        return self._changes[key]
+
+    def _measure(self, metric: Metric, start: DesignSummary, end: DesignSummary) -> Change | None:
+        before, after = start.estimate(metric.number), end.estimate(metric.number)
+        if before is None or after is None:
+            return None
+        change = Change(metric, before, after, self._subtract(metric, start, end))
+        if change.is_significant or before.estimate == after.estimate:
+            return change
+        # The interval of whole years allows for a long outage that was not observed, so it can
+        # contain zero although every year moves the same way.
+        if not (values := self.figures.paired_years((start.point, end.point), metric)):
+            return change
+        gaps = subtract_paired(values[end.design], values[start.design])
+        years = SignTestCounts(int((gaps < 0).sum()), int((gaps > 0).sum()), gaps.size)
+        agrees = (years.more > years.less) == (after.estimate > before.estimate)
+        return change._replace(years=years) if agrees and years.is_significant(0.05) else change
+
+    def _subtract(self, metric: Metric, start: DesignSummary, end: DesignSummary) -> Interval:
+        if metric == FAILOVER_OUTAGE and self.outages:
+            seconds = self.outages.seconds
+            return mean_level(seconds[end.design] - seconds[start.design], "trial")
+        # Detection time and load have no paired estimate; the unpaired interval is wider.
+        means = (point.numbers[metric.number] for point in (end, start))
+        bounded = (
+            replace(m, high=m.high or 0.0, p_any_high=None) if m.p_any_high else m for m in means
+        )
+        paired = self.figures.difference(metric, end.point, start.point)
+        return paired or difference_of_means(*bounded)
