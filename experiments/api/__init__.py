@@ -17,6 +17,7 @@ design_input.py    the input of a command: a design or configuration files, and 
 profile_targets.py  fits one profile to designs with different sites and hosts
 prices.py          the cost of a host and of a minute of downtime
 provenance.py      reports the values that were read from files or assumed
+client_paths.py    how applications find their masters, as lines and as JSON rows
 evidence.py        the models that a result depends on, and their levels of evidence
 
 planning.py        builds a study from arguments

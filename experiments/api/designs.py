@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Generic, Self, TypeVar, cast
 
 from sengu.experiments.api.argument_types import Script
 from sengu.experiments.api.arguments import as_list, expose_to_python, to_builtin
+from sengu.experiments.api.client_paths import report_loose_ends
 from sengu.experiments.api.display import render_html_table
 from sengu.experiments.api.provenance import report_provenance
 from sengu.experiments.spec.catalogue import Document, find, is_path
@@ -193,6 +194,8 @@ class Design(Loaded[DesignSpec]):
         except _IsManifestError:
             design = super().of(cls._draft(str(source)), settings)
         report_provenance(design.spec.provenance if is_named else None)
+        if is_named and design.spec.provenance is None:
+            report_loose_ends(design)
         return design
 
     @property

@@ -16,15 +16,18 @@ if TYPE_CHECKING:
 
 def list_violations(design: DesignSpec, files: Deployment | None = None) -> list[Finding]:
     """Return the errors and warnings. A draft may have mended an error that its files have."""
+    from sengu.models.application.path_rules import no_client_uses_it
     from sengu.models.assembly.configs.from_design import design_to_deployments
     from sengu.models.assembly.configs.rules.registry import RULES
 
-    rules = [rule for rule in RULES if rule.level != "notice"]
+    # An unused part does no harm.
+    rules = [rule for rule in RULES if rule.level != "notice" and rule is not no_client_uses_it]
     deployments = design_to_deployments(design, lambda path: Mark("", 0, 0))
     return [
         finding
         for deployment in (*filter(None, [files]), *deployments)
         for finding in find(rules, deployment)
+        if finding.rule.level != "notice"
     ]
 
 

@@ -1,4 +1,4 @@
-"""Assumed values for the keys that a design leaves out.
+"""Assumed values for the keys that a design or a profile leaves out.
 
 REQUIRED has defaults for the keys that every design needs. TYPICAL has optional settings that most
 current deployments use. These apply only to a design that uses short forms or omits a required key;
@@ -12,6 +12,7 @@ import re
 from collections.abc import Mapping
 from typing import Any, Final, NamedTuple
 
+from sengu.experiments.spec.profile import PeopleSpec
 from sengu.models.application.block import ApplicationGroupSpec
 from sengu.models.application.clients import CLIENTS
 from sengu.models.application.spec import CallSpec, StoreUseSpec
@@ -219,11 +220,11 @@ def _default_services(context: BlockContext) -> Any:
                 uses_consul = resolver in ("consul", "system") and not proxied
                 is_static = name in context.block_at("hosts-file", "entries")
                 if uses_consul and not is_static and name in context.block_at(table):
-                    _add_service(services, name, str(use.get("lookup") or name))
+                    add_service(services, name, str(use.get("lookup") or name))
     return services or None
 
 
-def _add_service(services: dict[str, Any], name: str, lookup: str) -> None:
+def add_service(services: dict[str, Any], name: str, lookup: str) -> None:
     """Add the service ``name``, and any tag, if ``lookup`` is one of its names."""
     match = re.fullmatch(rf"(?:(.+)\.)?{re.escape(name)}\.service(\.[^.]+)?\.consul\.?", lookup)
     if match or lookup == name:
@@ -232,10 +233,11 @@ def _add_service(services: dict[str, Any], name: str, lookup: str) -> None:
             service["tags"].append(match[1])
 
 
-def _default_check(context: BlockContext, block: str, other: str) -> Any:
-    """Return a default check if the service's target is in ``block`` and ``other`` is not set."""
-    is_target = str(context.block.get("of")) in context.block_at(block)
-    return {} if is_target and other not in context.block else None
+def _default_check(context: BlockContext, key: str) -> Any:
+    """Give a service without a check an HTTP check for an application, and else a script."""
+    is_application = str(context.block.get("of")) in context.block_at("applications")
+    is_wanted = key == ("http-check" if is_application else "check")
+    return {} if is_wanted and not context.block.keys() & {"check", "http-check"} else None
 
 
 def _default_listen_sections(context: BlockContext) -> Any:
@@ -364,6 +366,12 @@ def _default_hosts_file(context: BlockContext) -> Any:
     return {} if is_needed and not has_discovery else None
 
 
+def _response_time(median: str, log_sd: float) -> Rule:
+    """Return the default rule for one of the operators' times in a profile."""
+    value = {"law": "lognormal", "median": median, "log-sd": log_sd}
+    return Rule(value, f"a median of {median}, as in evidence-2026")
+
+
 REQUIRED: Final[Rules] = {
     DesignSpec: {
         "title": Rule(_default_title),
@@ -389,8 +397,8 @@ REQUIRED: Final[Rules] = {
     ConsulSpec: {"services": Rule(_default_services)},
     ConsulServiceSpec: {
         "of": Rule(lambda context: context.name),
-        "check": Rule(lambda context: _default_check(context, "redis", "http-check")),
-        "http-check": Rule(lambda context: _default_check(context, "applications", "check")),
+        "check": Rule(lambda context: _default_check(context, "check")),
+        "http-check": Rule(lambda context: _default_check(context, "http-check")),
     },
     CheckSpec: {"name": Rule(lambda context: f"{context.path[-2]}-master")},
     HttpCheckSpec: {
@@ -423,6 +431,13 @@ REQUIRED: Final[Rules] = {
         **{key: _timeout_rule(key) for key in TIMEOUTS},
     },
     CallSpec: {**_CLIENT_PATH, "request-rate": Rule(RATE)},
+    PeopleSpec: {
+        "crew": Rule(1, "one person"),
+        "acknowledge": _response_time("5min", 0.7),
+        "fix": _response_time("44min", 1.45),
+        "restart": _response_time("3min", 0.7),
+        "manual-failover": _response_time("31.6min", 0.9),
+    },
 }
 """Defaults for required keys, by the spec of their block, in order of evaluation."""
 

@@ -17,6 +17,7 @@ from sengu.experiments.spec.assumptions import (
     typical_defaults,
 )
 from sengu.experiments.spec.nodes import Entry, MappingNode, Node, to_node, to_plain
+from sengu.experiments.spec.publishing import REASON, derive_publishing
 from sengu.experiments.spec.ranges import expand_ranges
 from sengu.experiments.spec.short_forms import expand_short_forms
 from sengu.models.assembly.design.unchecked import BlockContext, called_applications
@@ -61,11 +62,12 @@ def complete_document(
     expanded = expand_short_forms(document, model)
     design = to_plain(expanded)
     has_short_forms = design != to_plain(document)
+    derived = [Assumption(path, value, REASON) for path, value in derive_publishing(design)]
     assumptions = [*_fill_defaults(design, model, required_defaults)]
     if short is None:
-        short = has_short_forms or affects_results(assumptions)
+        short = has_short_forms or any(each.path != _TITLE_PATH for each in assumptions)
     assumptions += _fill_defaults(design, model, typical_defaults if short else placement_defaults)
-    return Completed(_add_values(expanded, design, expanded.mark), tuple(assumptions), short)
+    return Completed(_add_values(expanded, design, expanded.mark), (*derived, *assumptions), short)
 
 
 def _fill_defaults(
@@ -100,9 +102,9 @@ def _fill_defaults(
 
 
 def _add_values(node: Node, value: Any, mark: Mark) -> Any:
-    """Copy missing keys from ``value`` to the node, with the source position of their block."""
+    """Copy new values to the node. A missing key gets the source position of its block."""
     if not isinstance(node, MappingNode):
-        return node
+        return node if to_plain(node) == value else to_node(value, node.mark)
     entries = dict(node.entries)
     for key, inner in value.items():
         if key in entries:
@@ -111,11 +113,6 @@ def _add_values(node: Node, value: Any, mark: Mark) -> Any:
         else:
             entries[key] = Entry(mark, to_node(inner, mark))
     return MappingNode(entries, node.mark)
-
-
-def affects_results(assumptions: Iterable[Assumption]) -> bool:
-    """Return whether any of the assumptions can affect results."""
-    return any(assumption.path != _TITLE_PATH for assumption in assumptions)
 
 
 def assumption_comments(assumptions: Iterable[Assumption]) -> dict[Path, str]:

@@ -82,7 +82,9 @@ def describe_missing_keys(missing: Sequence[tuple[Place, str]]) -> str:
     candidates = (_example(place, key) for place, key in missing)
     examples = ", ".join(dict.fromkeys(example for example in candidates if example))
     keys = "missing key" if len(named) == 1 else "missing keys"
-    return f"{keys} {join_words(named)}{f'; for example {examples}' if examples else ''}"
+    hints = {model.missing_key_hint for place, _ in missing for model in spec_classes(place.shape)}
+    parts = (f"{keys} {join_words(named)}", examples and f"for example {examples}", *sorted(hints))
+    return "; ".join(filter(None, parts))
 
 
 def _example(place: Place, key: str) -> str:

@@ -33,6 +33,7 @@ from sengu.experiments.spec.nodes import (
 from sengu.experiments.spec.overrides import apply_override, override_mark, set_value
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.spec.positions import Place, key_mark, locate, root_place
+from sengu.experiments.spec.publishing import REASON
 from sengu.experiments.spec.ranges import expand_ranges
 from sengu.experiments.spec.short_forms import expand_short_forms
 from sengu.experiments.spec.yaml_document import parse_document
@@ -109,16 +110,15 @@ def override_value(
 ) -> MappingNode:
     """Return the document with one override applied.
 
-    If the override changes part of an assumed block, the rest of that block is preserved.
+    If the override changes part of an assumed block, the rest of that block is preserved. If it
+    changes a resolver, whatever published the client's name stays in the design.
     """
     expanded = expand_short_forms(expand_ranges(document, model), model)
-    for assumption in complete_document(document, model, short=short).assumptions:
-        if isinstance(assumption.value, dict) and override.startswith(
-            f"{'.'.join(assumption.path)}."
-        ):
-            expanded = set_value(
-                expanded, model, assumption.path, to_node(assumption.value, override_mark(override))
-            )
+    is_resolver = override.partition("=")[0].endswith(".resolver")
+    for path, value, reason in complete_document(document, model, short=short).assumptions:
+        is_parent = isinstance(value, dict) and override.startswith(f"{'.'.join(path)}.")
+        if is_parent or (is_resolver and reason == REASON and path[0] != "applications"):
+            expanded = set_value(expanded, model, path, to_node(value, override_mark(override)))
     return apply_override(expanded, model, override)
 
 

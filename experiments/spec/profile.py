@@ -310,7 +310,8 @@ class PlannedSpec(StrictModel):
 class PeopleSpec(StrictModel):
     """The on-call staff and their response times.
 
-    There are two crews of the same size: one repairs machines, the other fixes software.
+    There are two crews of the same size: one repairs machines, the other fixes software. With
+    `extends`, an omitted `crew`, `acknowledge`, `fix`, `restart` or `manual-failover` is inherited.
     """
 
     kind: ClassVar[str] = "people"

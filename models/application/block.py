@@ -104,17 +104,21 @@ def _check_lookup(
             raise FieldError((*place, "lookup"), message)
         return
     if use.resolver == "system" and design.names is None:
-        message = f"resolver 'system' needs a hosts-file entry for '{name}', or a names block"
-        raise FieldError((*place, "resolver"), message)
+        problem = f"resolver 'system' needs a hosts-file entry for '{name}', or a names block"
+        remedy = "for a hosts file that is generated from Consul, write consul-template"
+        raise FieldError((*place, "resolver"), f"{problem}; {remedy}")
     if use.haproxy is not None:
         _check_listen(design, (*place, "haproxy"), use.haproxy, name)
-    if use.resolver in ("consul", "system"):
-        if design.consul is None:
+    if use.resolver in ("consul", "system", "consul-template"):
+        # With a consul block, `consul-template` has been replaced by its long form.
+        if design.consul is None or use.resolver == "consul-template":
             message = f"resolver '{use.resolver}' needs a consul block, such as consul: [a, b, c]"
             raise FieldError((*place, "resolver"), message)
         if use.lookup is None and design.service_of(name) is None:
-            message = f"consul has no service for '{name}'; add one, or set 'lookup'"
-            raise FieldError((*place, "resolver"), message)
+            remedy = f"add {name}: {{}} to consul.services"
+            if name not in (*design.redis, *design.applications):
+                remedy = "only Redis and MySQL masters are published, so choose another resolver"
+            raise FieldError((*place, "resolver"), f"consul has no service for '{name}'; {remedy}")
 
 
 def _check_listen(design: DesignSpec, place: Place, listen: str, name: str) -> None:

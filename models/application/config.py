@@ -407,9 +407,18 @@ def _locate_pgbouncer(inventory: Inventory) -> None:
 
 
 def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
-    """Yield a ``pinned`` line for each client of a design that cannot follow a failover."""
-    for path, pin in () if store else find_design_pins(writer.design):
-        yield writer.config(APPLICATION_FILES, path, [writer.line(path, "pinned", *pin)])
+    """Yield a line for each loose end of a design, and each client that bypasses a failover."""
+    from sengu.models.application.loose_ends import find_unpublished_names, find_unused_parts
+
+    if store:
+        return
+    design = writer.design
+    origin = "drafted" if design.provenance else "written"
+    lines = [writer.line(path, "pinned", *pin) for path, pin in find_design_pins(design)]
+    for word, find in (("unpublished", find_unpublished_names), ("unused", find_unused_parts)):
+        lines += (writer.line(path, word, *texts, origin) for path, *texts in find(design))
+    if lines:
+        yield writer.config(APPLICATION_FILES, ["applications"], lines)
 
 
 PGBOUNCER: Final = ConfiguredProgram("PgBouncer", images="bouncer", block="pgbouncer")

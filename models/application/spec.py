@@ -2,10 +2,18 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
-from typing import Any, ClassVar, Final, Literal, get_args
+from typing import Annotated, Any, ClassVar, Final, Literal, get_args
 
-from pydantic import ConfigDict, Field, TypeAdapter, ValidationError, model_validator
+from pydantic import (
+    BeforeValidator,
+    ConfigDict,
+    Field,
+    TypeAdapter,
+    ValidationError,
+    model_validator,
+)
 
 from sengu.models.application.clients import CLIENTS, ClientName
 from sengu.models.application.http_clients import HTTP_CLIENTS, HttpClient, HttpClientName
@@ -17,14 +25,29 @@ from sengu.models.base.spec.base import (
     StrictModel,
     YesNo,
 )
-from sengu.models.base.spec.quantities import file_key
+from sengu.models.base.spec.quantities import file_key, format_value
 from sengu.sim.clock import FOREVER_NS, YEAR_NS, from_seconds
 from sengu.sim.grid import Grid, Growing, Regular
 
 VipProvider = Literal["keepalived", "vip-manager", "address"]
 """The programs that move a virtual IP between hosts. Each has its own design block."""
 
+
+def _explain_name_resolvers(value: object) -> object:
+    """Reject a guess at a resolver for names, whose closest spelling has another meaning."""
+    is_guess = isinstance(value, str) and re.search("hosts|dns|consul|template|names", value)
+    if is_guess and value not in get_args(Resolver):
+        raise ValueError(
+            f"unknown resolver {format_value(value)}; write consul-template for a hosts file that "
+            "is generated from Consul, system for a hand-written one, or consul for Consul's DNS"
+        )
+    return value
+
+
+_NAME_HINT: Final = BeforeValidator(_explain_name_resolvers)
+
 Resolver = Literal[
+    "consul-template",
     "consul",
     "system",
     "sentinel",
@@ -53,10 +76,10 @@ _SHORT_LIFETIME_NS: Final = from_seconds(1)
 
 Runtime = Literal["libc", "go", "jvm", "nginx", "pool"]
 
-_CACHED_RESOLVERS: Final = ("system", "endpoint")
+_CACHED_RESOLVERS: Final = ("consul-template", "system", "endpoint")
 """The resolvers whose answers a language runtime caches."""
 
-_NAME_RESOLVERS: Final = ("consul", "system")
+_NAME_RESOLVERS: Final = ("consul-template", "consul", "system")
 """The resolvers that return the addresses of an application's instances."""
 
 _ANY_CLIENT: Final = HttpClient()
@@ -120,9 +143,11 @@ class StoreUseSpec(StrictModel):
     short_form: ClassVar[tuple[str, ...] | None] = ("resolver",)
     model_config = ConfigDict(json_schema_extra=_require_client_or_timeouts)
     kind: ClassVar[str] = "store"
-    resolver: Resolver
-    """The method by which the client finds the master. `consul` queries the DNS of the local Consul
-    agent. `system` uses the C library's resolver, and needs `names` or `hosts-file`. `sentinel`
+    resolver: Annotated[Resolver, _NAME_HINT]
+    """The method by which the client finds the master. `consul-template` reads a hosts file that is
+    generated from Consul; it stands for `system`, and implies `names` and whatever publishes the
+    name. `consul` queries the DNS of the local Consul agent. `system` uses the C library's
+    resolver, and needs `names` or `hosts-file`. `sentinel`
     asks the Sentinels, and `cluster` the nodes of a `redis-cluster`. `router` and `proxysql`
     connect to the local `mysql-router` or `proxysql` instance if there is one, and otherwise to the
     first instance. `hosts` tries each server until one accepts writes, like libpq's
@@ -132,10 +157,10 @@ class StoreUseSpec(StrictModel):
     `endpoint` to the store's managed address. `fixed` always uses the initial master.
     """
     lookup: str | None = Field(default=None, pattern=r"^[A-Za-z0-9][A-Za-z0-9_.-]*$")
-    """The name to look up; required for MySQL. A plain name such as `shop-db-master` is
+    """The name to look up. A plain name such as `shop-db-master` is
     read from the hosts file; `shop-db-master.node.dc1.consul` and any name with a tag are resolved
     by Consul. With `keepalived`, `vip-manager` and `address`, this is the name of the virtual IP.
-    Default: the name of the store's service, or the only address
+    Default: the name of the store's service, MySQL's `published` name, or the only address
     """
     runtime: Runtime = "libc"
     """The language runtime, which determines how DNS answers are cached for the resolvers `system`
@@ -360,7 +385,9 @@ class CallSpec(StrictModel):
 
     kind: ClassVar[str] = "call"
     short_form: ClassVar[tuple[str, ...] | None] = ("resolver",)
-    resolver: Literal["consul", "system", "fixed", VipProvider]
+    resolver: Annotated[
+        Literal["consul-template", "consul", "system", "fixed", VipProvider], _NAME_HINT
+    ]
     """The method by which the caller finds the backends; the values are the same as for a store.
     `fixed` needs `haproxy`.
     """
@@ -479,6 +506,9 @@ class ApplicationSpec(StrictModel):
     """An application, its instances and its dependencies."""
 
     kind: ClassVar[str] = "application"
+    other_names: ClassVar[Mapping[str, str]] = {
+        "resolver": "each store and call has its own, as in stores: {db: consul-template}"
+    }
     instances: dict[Name, Name] = Field(min_length=1, examples=[["a", "b"]])
     """The hosts that run an instance. An application that is called by others can have only one
     instance per host.

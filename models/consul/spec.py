@@ -8,7 +8,7 @@ Values that follow from the version are properties, not options. Sources: ``comm
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal
+from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal, get_args
 
 from pydantic import BeforeValidator, Field, model_validator
 
@@ -51,6 +51,17 @@ _FIRST_RELEASE: Final = {
     "failures_before_critical": "1.7.0",
     "failures_before_warning": "1.11.0",
 }
+
+TEMPLATE_HINT: Final = (
+    "for a generated hosts file, give clients 'resolver: consul-template'; its options belong in "
+    "names.consul-template"
+)
+_INTERVAL_HINT: Final = (
+    "a service has check: {interval: 30s} for Redis, or http-check for an application"
+)
+
+HookScript = Literal["deregister-master-db.sh", "register-master-db.sh"]
+DEREGISTER_SCRIPT, REGISTER_SCRIPT = get_args(HookScript)
 
 Era = Literal["2015", "new"]
 Status = Literal["passing", "warning", "critical"]
@@ -258,12 +269,15 @@ class DnsConfigSpec(StrictModel):
 class ConsulServiceSpec(StrictModel):
     """A Consul service, registered identically on each host that runs an instance.
 
-    A Redis group or an application has at most one service. MySQL is published through
-    `external-nodes` and the mysqlfailover hooks instead.
+    A Redis group or an application has at most one service. MySQL's master is an external node
+    instead; see `published` in `mysql`.
     """
 
     kind: ClassVar[str] = "service"
     short_form: ClassVar[tuple[str, ...] | None] = ()
+    other_names: ClassVar[Mapping[str, str]] = dict.fromkeys(
+        ("interval", "check-interval"), _INTERVAL_HINT
+    )
     conflicting_keys: ClassVar[Mapping[str, tuple[str, ...]]] = {
         "check": ("http-check",),
         "http-check": ("check",),
@@ -332,6 +346,10 @@ class ConsulSpec(StrictModel):
         "bootstrap-expect": "all servers are assumed to have joined; remove this key",
         "retry-join": "all servers are assumed to have joined; remove this key",
         "leave-on-terminate": "the default is assumed (clients leave since 0.7); remove this key",
+        "consul-template": TEMPLATE_HINT,
+        "template": TEMPLATE_HINT,
+        "check-interval": _INTERVAL_HINT,
+        "dnsmasq": "it belongs in names",
         "performance": "put raft-multiplier directly in the consul block",
     }
     services: dict[Name, ConsulServiceSpec] = Field(default={})
@@ -435,7 +453,11 @@ class ConsulSpec(StrictModel):
             if service.of not in redis_groups and service.of not in design.applications:
                 choices = listed([*redis_groups, *design.applications])
                 problem = f"'{service.of}' is neither a redis group nor an application"
-                raise FieldError(of, f"{problem}; choose from {choices}")
+                remedy = f"set 'of' to one of {choices}"
+                if service.of in design.mysql:
+                    remedy = "remove this service, and give clients the resolver consul-template "
+                    remedy += "or consul: the failover's hooks then publish MySQL's master"
+                raise FieldError(of, f"{problem}; {remedy}")
             if (service.check is not None) != (service.of in redis_groups):
                 expected = "check (its script)" if service.of in redis_groups else "http-check"
                 raise FieldError(of, f"a service of '{service.of}' needs {expected}")

@@ -157,7 +157,8 @@ class MySqlSpec(StrictModel):
     """The hosts of the replicas."""
     published: HooksSpec | None = None
     """The Consul names that the scripts of mysqlfailover or Orchestrator move from a failed master
-    to the new one. They start on the master and the first replica. Needs `consul`.
+    to the new one. They start on the master and the first replica. Needs `consul`. A client with
+    `resolver: consul-template` implies this key, and the two scripts of mysqlfailover.
     """
     restart: SupervisorDelay = None
 
@@ -273,5 +274,6 @@ class MySqlSpec(StrictModel):
                 raise FieldError(
                     ("applications", application, "stores", name, "lookup"),
                     f"nothing registers the node '{node}' in Consul, so clients could never "
-                    f"reconnect; the registered names are {listed(sorted(registered))}",
+                    f"reconnect; the registered names are {listed(sorted(registered))}. "
+                    "Remove 'lookup', and sengu derives the name and the hooks that publish it",
                 )

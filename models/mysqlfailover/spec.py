@@ -32,6 +32,7 @@ from sengu.models.base.spec.base import (
 from sengu.models.base.spec.blocks import Place, listed, require_server
 from sengu.models.base.spec.remarks import warn_once
 from sengu.models.base.system import PlacedProgram
+from sengu.models.consul.spec import HookScript
 from sengu.models.mysqlfailover.system import MYSQLFAILOVER
 from sengu.sim.clock import NS_PER_S, from_seconds
 from sengu.sim.distributions import Fixed
@@ -61,8 +62,7 @@ def _require_minimum_interval(value_ns: int) -> int:
     return value_ns
 
 
-ConsulScript = Literal["deregister-master-db.sh", "register-master-db.sh"]
-_Action = Literal[Action, ConsulScript]
+_Action = Literal[Action, HookScript]
 _Hook = Annotated[_Action | tuple[_Action, ...] | None, actions_validator(get_args(_Action))]
 _Seconds = Annotated[PositiveDuration, AfterValidator(_require_whole_seconds)]
 _Interval = Annotated[_Seconds, AfterValidator(_require_minimum_interval)]
@@ -284,8 +284,10 @@ class MonitorSpec(MysqlFailoverSpec):
             for number, host in enumerate(getattr(self, key)):
                 require_server(host, watched.hosts, (*place, key, number))
         require_server(self.master, watched.hosts, (*place, "master"))
-        if self.actions & {*get_args(ConsulScript)} and watched.published is None:
-            raise FieldError(place, f"the scripts require the key 'published' in mysql '{self.of}'")
+        if self.actions & {*get_args(HookScript)} and watched.published is None:
+            problem = f"the scripts require the key 'published' in mysql '{self.of}'"
+            remedy = f"resolver: consul-template (/etc/hosts) or consul (DNS) for {self.of}"
+            raise FieldError(place, f"{problem}; it is derived if a client has {remedy}")
         for name, actions in self.hooks.items():
             check_actions(design, (*place, name), actions, self.of, (self.host,))
         check_abort(self.fencing, place, self.hooks["exec_before"], "exec-before")

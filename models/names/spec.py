@@ -26,6 +26,7 @@ class NamesSpec(StrictModel):
     """The distribution of names from Consul to the programs on each host."""
 
     kind: ClassVar[str] = "names"
+    short_form: ClassVar[tuple[str, ...] | None] = ("hosts",)
     hosts: tuple[Name, ...] | None = None
     """Hosts with consul-template and dnsmasq. Other hosts use name servers that cannot resolve the
     design's names. Default: all hosts

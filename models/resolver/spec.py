@@ -65,6 +65,10 @@ class HostsFileSpec(StrictModel):
     """
 
     kind: ClassVar[str] = "hosts-file"
+    missing_key_hint: ClassVar[str] = (
+        "for a file that is generated from Consul, remove this block, and give clients "
+        "'resolver: consul-template'"
+    )
     entries: dict[Name, Annotated[tuple[Name, ...], Field(min_length=1)]] = Field(
         min_length=1, examples=[{"api": ["a", "b"]}]
     )

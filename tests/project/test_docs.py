@@ -248,6 +248,7 @@ SHOP = (REFERENCE / "shop.yaml").read_text(encoding="utf-8")
 DESIGNS = {
     "shop.yaml": SHOP,
     "my-design.yaml": extract_yaml(DESIGNS_PAGE, "my-design.yaml"),
+    "generated-hosts.yaml": extract_yaml(DESIGNS_PAGE, "generated-hosts.yaml"),
     "first.yaml": extract_yaml(README, "my-design.yaml"),
     "smallest.yaml": extract_yaml(REFERENCE / "design.md", "design"),
 }
@@ -262,6 +263,7 @@ PROFILES = {
     [
         ("my-design.yaml", "my-profile.yaml"),
         ("first.yaml", "flaps.yaml"),
+        ("generated-hosts.yaml", "flaps.yaml"),
         ("shop.yaml", "flaps.yaml"),
         ("smallest.yaml", "flaps.yaml"),
     ],

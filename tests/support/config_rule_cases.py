@@ -689,6 +689,16 @@ CASES = {
         "the application connects only to db1, one server of shop",
         files(db=patroni(), proxy=haproxy(), application="URL=postgresql://proxy/shop"),
     ),
+    "no-client-uses-it": Case(
+        files(db=patroni(), proxy=haproxy(), application="URL=postgresql://192.0.2.11/shop"),
+        "the clients of shop bypass HAProxy",
+        files(db=patroni(), proxy=haproxy(), application="URL=postgresql://proxy/shop"),
+    ),
+    "name-not-published": Case(
+        files(consul=ROLE_CHECK.format("", ""), application="URL=redis://cart.service.consul"),
+        "cart.service.consul: no file registers the service cart",
+        files(consul=ROLE_CHECK.format("", ""), application="URL=redis://shop.service.consul"),
+    ),
     "takes-any-host": Case(
         files(application="url=jdbc:postgresql://db1,db2/shop?socketTimeout=30"),
         "2 hosts, targetServerType any (default)",

@@ -48,6 +48,7 @@ class Checked(Findings, Answer):
         designs: the description and the findings of each design or profile.
         strict: whether designs and notices also affect the exit code.
         directories: the directory arguments, which the suggested command repeats.
+        paths: how each application of the designs finds each of its dependencies.
     """
 
     def __init__(
@@ -59,12 +60,14 @@ class Checked(Findings, Answer):
         *,
         strict: bool,
         directories: Sequence[str] = (),
+        paths: Sequence[Mapping[str, object]] = (),
     ) -> None:
         super().__init__(
             [*findings, *(finding for _, group in designs.values() for finding in group)]
         )
         self._config_findings, self.deployment, self.designs = findings, deployment, designs
         self._clients, self.strict, self._directories = tuple(clients), strict, directories
+        self.paths = [*paths]
 
     def parts(self) -> Iterator[str]:
         yield from describe_deployment(self.deployment)
@@ -79,10 +82,11 @@ class Checked(Findings, Answer):
         return (Verbatim(format_github_annotation(finding)) for finding in self)
 
     def json(self) -> object:
+        document = {"findings": self.rows()} | ({"paths": self.paths} if self.paths else {})
         if not self.deployment.configs:
-            return {"findings": self.rows()}
+            return document
         unused = {"not_simulated": [*self.deployment.unread, *unused_options(self.deployment)]}
-        return {"findings": self.rows(), "read_as": summarise(self.deployment).json() | unused}
+        return document | {"read_as": summarise(self.deployment).json() | unused}
 
     def remarks(self) -> Iterator[str]:
         """Yield notes on unread files and unsimulated options, and suggest the next command."""
@@ -117,9 +121,11 @@ def check_files(
         *(error for error in file_set.skipped if error.file in {*named, URL}),
     ]
     designs: dict[str, tuple[str, Findings]] = {}
+    paths: list[Mapping[str, object]] = []
     for source in file_set.designs:
         try:
-            designs[source] = _check_design_file(source, ignore)
+            designs[source], rows = _check_design_file(source, ignore)
+            paths += rows
         except SpecError as error:
             if source in named or not isinstance(error, ForeignFileError):
                 errors.append(error)
@@ -136,7 +142,13 @@ def check_files(
     validate_placements(deployment)
     directories = files if all(Path(config).is_dir() for config in files) else ()
     answer = Checked(
-        config_findings, deployment, designs, clients, strict=strict, directories=directories
+        config_findings,
+        deployment,
+        designs,
+        clients,
+        strict=strict,
+        directories=directories,
+        paths=paths,
     )
     unknown = [error for error in errors if isinstance(error, ForeignFileError)]
     if len(unknown) < len(errors) or len(unknown) == len(files):
@@ -149,12 +161,17 @@ def check_files(
     return answer
 
 
-def _check_design_file(source: str, ignore: Iterable[str]) -> tuple[str, Findings]:
-    """Describe and check a design or profile; this loads the specs of all systems."""
+def _check_design_file(
+    source: str, ignore: Iterable[str]
+) -> tuple[tuple[str, Findings], Sequence[Mapping[str, object]]]:
+    """Describe and check a design or profile, and list its paths. This loads all specs."""
+    from sengu.experiments.api.client_paths import list_path_rows
     from sengu.experiments.commands.check.documents import describe_document
 
     description, design = describe_document(source)
-    return description, check_design(design, ignore) if design else Findings([])
+    if design is None:
+        return (description, Findings([])), []
+    return (description, check_design(design, ignore)), list_path_rows(design)
 
 
 def describe_deployment(deployment: Deployment) -> Iterator[str]:

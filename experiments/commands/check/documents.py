@@ -9,6 +9,7 @@ from dataclasses import replace
 from difflib import get_close_matches
 from typing import Final
 
+from sengu.experiments.api.client_paths import describe_paths
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.spec.catalogue import Document, find, is_path
 from sengu.experiments.spec.completion import format_assumptions
@@ -23,20 +24,30 @@ from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.spec.quantities import nearest
 from sengu.models.base.spec.shapes import known_keys
 
+_MAX_PATH_LINES: Final = 2
+"""Heuristic: the lines that the first screen has for the clients' paths."""
 
-def describe_document(source: str) -> tuple[str, Design | None]:
+
+def describe_document(source: str, *, brief: bool = False) -> tuple[str, Design | None]:
     """Return a description of a design or profile file, and the design (None for a profile).
 
-    Raises SpecError if the file is invalid.
+    ``brief`` limits the lines on the clients' paths. Raises SpecError if the file is invalid.
     """
     document = document_of(source)
     if kind_of(document) == "profile":
         profile = Profile(replace(document, kind="profile"))
-        return f"profile {profile.name}, {_describe_profile(profile.spec)}", None
+        summary = f"profile {profile.name}, {_describe_profile(profile.spec)}"
+        assumed = "; ".join(f"{'.'.join(path)}, {why}" for path, _, why in profile.assumptions)
+        return summary + f"\n    assumed: {assumed}" * bool(assumed), None
     design = Design(document).require_service()
     assumed = format_assumptions(design.assumptions)
     summary = f"design {document.name}, {_describe_design(design.spec)}"
     summary += f"\n    {design.read_as}" * bool(design.read_as)
+    paths = describe_paths(design)
+    if brief and len(paths) > _MAX_PATH_LINES:
+        more = f" (and {len(paths) - _MAX_PATH_LINES} more with --all)"
+        paths[_MAX_PATH_LINES - 1 :] = [paths[_MAX_PATH_LINES - 1] + more]
+    summary += "".join(f"\n    {line}" for line in paths)
     summary += f"\n    assumed: {assumed}" * bool(assumed)
     for safeguard in assumed_safeguards(design.spec, design.assumptions):
         summary += (

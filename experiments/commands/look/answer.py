@@ -12,12 +12,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.arguments import ArgumentError
-from sengu.experiments.api.configs import (
-    Findings,
-    check_configs,
-    check_design,
-    reject_unused_options,
-)
+from sengu.experiments.api.configs import check_configs, check_design, reject_unused_options
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.api.progress import emit, print_status
 from sengu.experiments.commands.check.answer import describe_deployment, describe_findings
@@ -29,6 +24,7 @@ from sengu.experiments.spec.configs.reports import (
     format_finding_headline,
     format_finding_lines,
 )
+from sengu.models.application.path_rules import LOOSE_END_RULES
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.base.files.errors import SpecError
 
@@ -114,20 +110,16 @@ def _check_files(deployment: Deployment, *, everything: bool) -> None:
 
 def _check_design(word: str, *, everything: bool) -> Design | None:
     """Print a file's description and rule violations; return its design, or None for a profile."""
-    description, design = describe_document(word)
+    description, design = describe_document(word, brief=not everything)
     emit(Verbatim(description))
     if design is None:
         print_status(f"to simulate it: sengu run DESIGN --profile {quote(word)}")
         return None
-    findings: Findings = check_design(design)
-    emit(
-        *map(
-            Verbatim,
-            map(format_finding_lines, findings)
-            if everything
-            else _truncate([*map(format_finding_headline, findings)]),
-        )
-    )
+    findings = check_design(design)
+    # A loose end means that another system is simulated than the user had in mind.
+    in_full = [each for each in findings if everything or each.rule.name in LOOSE_END_RULES]
+    headlines = [format_finding_headline(each) for each in findings if each not in in_full]
+    emit(*map(Verbatim, (*map(format_finding_lines, in_full), *_truncate(headlines))))
     return design
 
 

@@ -152,9 +152,7 @@ class Sweep(Results):
         balances = (
             [] if loads is None else read_balances(loads.directory, loads.whole_years.summaries)
         )
-        ineffective = (
-            describe_ineffective(figures, summaries, self.paths, points[0]) if points else []
-        )
+        ineffective = describe_ineffective(figures, summaries, self.paths, points) if points else []
         has_effect = len(ineffective) < len(self.paths)
         if has_effect and len(summaries) > 1:
             yield ""

@@ -85,22 +85,12 @@ class Directory:
         proxy: RoutingProxy = proxies.nearest_proxy(store.name, process.host.name)
         return proxy
 
-    def lookup_name(self, target: str, resolver: str, lookup: str | None) -> str:
-        """Return the name under which a store or an application is looked up."""
-        if lookup is not None:
-            return lookup
-        if resolver == "system" and self.design.has_hosts_entry(target):
-            return target
-        service = self.design.service_of(target)
-        assert service is not None and self.design.consul is not None
-        return self.design.consul.format_dns_name(service)
-
     def master_name(self, store: str, use: StoreUseSpec) -> str:
         """Return the name that an instance looks up to find the master of a store."""
         return (
             store
             if use.resolver == "endpoint"
-            else self.lookup_name(store, use.resolver, use.lookup)
+            else self.design.lookup_name(store, use.resolver, use.lookup)
         )
 
     def make_lookup(
@@ -308,7 +298,7 @@ class Directory:
                 self.proxies.nearest_section(call.haproxy, process.host.name),
                 self.applications[callee],
             )
-        name = self.lookup_name(callee, call.resolver, call.lookup)
+        name = self.design.lookup_name(callee, call.resolver, call.lookup)
         answer = self.make_lookup(call.resolver, name, process, call.runtime)
         by_host = {instance.process.host.name: instance for instance in self.applications[callee]}
 

@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import Any, Final
 
+from sengu.models.application.path_rules import LOOSE_END_RULES
 from sengu.models.base.files.findings import LEVELS, Finding
 
 _INDENT: Final = "    "
@@ -45,8 +46,9 @@ def format_finding_headline(finding: Finding) -> str:
 
 
 def format_finding_lines(finding: Finding) -> str:
-    """Format the headline, with the offending values below it."""
-    return f"{format_finding_headline(finding)}\n{_INDENT}{finding.breach.values}"
+    """Format the headline of a design's finding, with its values and any fix in a design's keys."""
+    fix = f". Write {finding.breach.instead}" * (finding.rule.name in LOOSE_END_RULES)
+    return f"{format_finding_headline(finding)}\n{_INDENT}{finding.breach.values}{fix}"
 
 
 def finding_to_row(finding: Finding) -> dict[str, Any]:

@@ -12,6 +12,7 @@ from sengu.experiments.spec.json_schema import describe_key
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.analysis.sweep import group_into_lines, swept_values
 from sengu.experiments.study.analysis.sweep_metrics import BUSIEST_SHARE
+from sengu.models.application.loose_ends import find_unread_part
 from sengu.models.assembly.design.design import DesignSpec
 
 if TYPE_CHECKING:
@@ -24,25 +25,24 @@ def describe_ineffective(
     figures: AnnualFigures,
     summaries: Sequence[DesignSummary],
     paths: Sequence[str],
-    point: StudyPoint,
+    points: Sequence[StudyPoint],
 ) -> list[str]:
-    """Return a note for each parameter whose values all give identical results.
+    """Return a note for each parameter that nothing reads, or whose values give identical results.
 
-    ``paths`` are the full keys, in the order in which they appear in the points' names. ``point``
-    is any of the points.
+    ``paths`` are the full keys, in the order in which they appear in the points' names.
     """
-    evidence = "every run is identical for all values"
+    evidence, notes = "every run is identical for all values", []
     if figures.totals:
-        evidence = f"no fault of {point.profile_name} exercises it"
-    return [
-        f"{name} has no effect here: {evidence}. "
-        f"{_describe_reason(path, summaries, point)}".rstrip()
-        for name, path in zip(swept_values(summaries[0].design), paths, strict=False)
-        if all(
-            len(line) > 1 and _have_equal_results(figures, line)
-            for line in group_into_lines(summaries, name)
-        )
-    ]
+        evidence = f"no fault of {points[0].profile_name} exercises it"
+    for name, path in zip(swept_values(summaries[0].design), paths, strict=False):
+        lines = group_into_lines(summaries, name)
+        unused = [find_unread_part(point.design, path) for point in points]
+        if all(unused) and (part := unused[0]):
+            notes.append(f"Nothing reads {name}: {part.problem}. Write {part.instead}.")
+        elif all(len(line) > 1 and _have_equal_results(figures, line) for line in lines):
+            reason = _describe_reason(path, summaries, points[0])
+            notes.append(f"{name} has no effect here: {evidence}. {reason}".rstrip())
+    return notes
 
 
 def _have_equal_results(figures: AnnualFigures, line: Sequence[DesignSummary]) -> bool:

@@ -17,7 +17,7 @@ from sengu.models.base.spec.base import Name, StrictModel
 from sengu.models.base.spec.cache import cache_per_design
 from sengu.models.base.system import PlacedProgram, System, qualified_name
 from sengu.models.cloudnative_pg.spec import CloudNativePgSpec
-from sengu.models.consul.spec import ConsulSpec
+from sengu.models.consul.spec import TEMPLATE_HINT, ConsulSpec
 from sengu.models.endpoint.spec import EndpointSpec
 from sengu.models.etcd.spec import EtcdSpec
 from sengu.models.galera.spec import GaleraSpec
@@ -58,6 +58,8 @@ class DesignSpec(StrictModel):
         "pxc": "galera",
         "percona-xtradb-cluster": "galera",
         "postgres": "postgresql",
+        "consul-template": TEMPLATE_HINT,
+        "dnsmasq": "it belongs in names",
         "valkey": "Valkey is not simulated; the closest is redis",
     }
     unknown_key_hint: ClassVar[str] = (
@@ -111,10 +113,10 @@ class DesignSpec(StrictModel):
     """The Consul cluster, with an agent on every host."""
     names: NamesSpec | None = None
     """The consul-template and dnsmasq processes that make Consul's names resolvable on the hosts.
-    They need a `consul` block.
+    They need a `consul` block. A client with `resolver: consul-template` implies them.
     """
     hosts_file: HostsFileSpec | None = None
-    """Static entries in `/etc/hosts`."""
+    """Hand-written entries in `/etc/hosts`."""
     haproxy: dict[Name, HaproxySpec] = Field(default={})
     """The HAProxy load balancers between the applications and their dependencies."""
     mysql_router: dict[Name, MySqlRouterSpec] = Field(default={})
@@ -235,6 +237,16 @@ class DesignSpec(StrictModel):
         """Return the Consul service under which a store or application is registered, if any."""
         services = self.consul.services if self.consul is not None else {}
         return next((service for service, spec in services.items() if spec.of == name), None)
+
+    def lookup_name(self, target: str, resolver: str, lookup: str | None) -> str:
+        """Return the name under which a store or an application is looked up."""
+        if lookup is not None:
+            return lookup
+        if resolver == "system" and self.has_hosts_entry(target):
+            return target
+        service = self.service_of(target)
+        assert service is not None and self.consul is not None
+        return self.consul.format_dns_name(service)
 
     @model_validator(mode="after")
     def _validate_consistency(self) -> DesignSpec:

@@ -25,7 +25,8 @@ class Breach(NamedTuple):
     """A violation of a rule: its position, the offending ``values``, and the fix (``instead``).
 
     ``source`` overrides the rule's source, if another document applies to this program.
-    ``may_start`` marks an exception to the rule's ``prevents_start``.
+    ``may_start`` marks an exception to the rule's ``prevents_start``. ``level`` overrides the
+    rule's level.
     """
 
     mark: Mark
@@ -33,6 +34,7 @@ class Breach(NamedTuple):
     instead: str
     source: str = ""
     may_start: bool = False
+    level: Level | None = None
 
 
 RuleCheck = Callable[["Deployment"], Iterator[Breach]]
@@ -115,7 +117,7 @@ def find(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
 
 def _run_rules(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
     findings = {
-        (rule.name, breach.values): Finding(rule, breach)
+        (rule.name, breach.values): Finding(replace(rule, level=breach.level or rule.level), breach)
         for rule in rules
         for breach in reversed([*rule.look(deployment)])
     }

@@ -73,6 +73,8 @@ class StrictModel(BaseModel):
     """Alternative spellings of keys, each mapped to the real key or to an explanation."""
     unknown_key_hint: ClassVar[str] = ""
     """The hint shown instead of the list of valid keys if an unknown key has no close match."""
+    missing_key_hint: ClassVar[str] = ""
+    """The hint shown if a required key is missing."""
     units: ClassVar[Mapping[str, str]] = {}
     """The keys that accept a bare number, each with the unit that the real program uses."""
     short_form: ClassVar[tuple[str, ...] | None] = None

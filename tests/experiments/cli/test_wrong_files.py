@@ -84,6 +84,7 @@ def test_all_files_are_checked(tmp_path: Path, capsys: pytest.CaptureFixture[str
     captured = capsys.readouterr()
     assert [line.split(",")[0] for line in captured.out.splitlines()] == [
         "ok: design aurora",
+        "    shop finds orders through the managed endpoint",
         "ok: profile cloud-2015",
     ]
     assert len(captured.err.splitlines()) == 2

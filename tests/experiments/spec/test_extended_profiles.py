@@ -66,3 +66,19 @@ def test_check_counts_inherited_faults(tmp_path: Path) -> None:
     (tmp_path / "ours.yaml").write_text(OWN.format(extends="own-rooms"), encoding="utf-8")
     own, base = (describe_document(word)[0] for word in (str(tmp_path / "ours.yaml"), "own-rooms"))
     assert own == base.replace("own-rooms", "ours")
+
+
+def test_omitted_people_values_are_those_of_the_default_profile() -> None:
+    """If this fails, an operator restarts a program in 100 ms, or unused values are required."""
+    faults = "faults: {crash: {fault: down, on: hosts, mtbf: 1y, mttr: 1h}}\n"
+    people = parse_profile(f"{faults}people: {{}}").spec.people
+    expected = Profile.of("evidence-2026").spec.people
+    assert people == expected.model_copy(update={"source": "assumed"})
+
+
+def test_omitted_people_values_are_inherited() -> None:
+    """If this fails, a profile that changes one response time loses the others of its base."""
+    people = parse_profile("extends: cloud-2015\npeople: {manual_failover: 1h}").spec.people
+    base = Profile.of("cloud-2015").spec.people
+    assert (people.fix, people.source) == (base.fix, "assumed")
+    assert people.manual_failover.mean_s == 3600

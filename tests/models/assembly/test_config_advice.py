@@ -11,6 +11,7 @@ import pytest
 
 from sengu.experiments.commands.tune.patch import PROGRAMS
 from sengu.models.application import config as connections
+from sengu.models.application import path_rules
 from sengu.models.application import rules as applications
 from sengu.models.assembly.configs.rules import registry
 from sengu.models.base.files.findings import Breach
@@ -23,7 +24,7 @@ from tests.validation.advice.tuned import TUNED, Tuned
 
 TABLE = TESTS / "fidelity" / "data" / "advice" / "trials.csv"
 ELSEWHERE = {applications.__name__, connections.__name__, cloudnative_pg.__name__}
-ELSEWHERE |= {kubernetes.__name__, vip_manager.__name__}
+ELSEWHERE |= {kubernetes.__name__, vip_manager.__name__, path_rules.__name__}
 """What these write goes to clients of a database, or to an operator, whose own examples have it."""
 
 

@@ -223,6 +223,7 @@ ELSEWHERE = {
     # test_failover_blockers.py
     *("protected-mode-refuses-peers", "same-sentinel-id", "hostname-not-resolved"),
     "command-renamed",
+    *("name-not-published", "no-client-uses-it"),  # test_loose_ends.py
     # test_draft_agreement.py
     *("role-check-only-warns", "replica-deregistered"),
     "promoted-slave-stays-read-only",  # test_design_findings.py

@@ -246,7 +246,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
             f"{STORES}.sessions={USE}consul}}",
         ),
     ),
-    ("consul has no service for 'shop-db'", (f"{STORES}.shop-db={USE}consul}}",)),
+    ("consul has no service for 'sessions'; add sessions: {}", ("consul.services={}",)),
     # Operators, and limits of durations.
     (
         "promote-by-hand needs on-call: yes",

@@ -13,7 +13,6 @@ mysql:
   shop:
     master: db1
     slaves: [db2]
-    published: {master-name: shop-master, slave-name: shop-slave}
 
 # As in the command line of mysqlfailover.
 mysqlfailover:
@@ -21,16 +20,19 @@ mysqlfailover:
     host: admin1
     daemon: yes
     interval: 15s
-    exec-before: deregister-master-db.sh  # the hooks move the name in Consul to the new master
-    exec-after: register-master-db.sh
 
 consul:
   servers: [db1, db2, admin1]
-  external-nodes: {shop-master: db1, shop-slave: db2}
 
 # Downtime is measured at an application that writes to MySQL, and finds the master through Consul.
 applications:
   app:
     instances: [app1, app2]
     stores:
-      shop: {write-rate: 50/s, connect-timeout: 1s, read-timeout: 5s, retry-interval: 1s}
+      shop:
+        # mysqlfailover's hooks move the name shop-master. For a generated /etc/hosts: consul-template
+        resolver: consul
+        write-rate: 50/s
+        connect-timeout: 1s
+        read-timeout: 5s
+        retry-interval: 1s

@@ -1,0 +1,69 @@
+"""Report how the applications of a design find their masters, and the design's loose ends."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Any
+
+from sengu.experiments.api.progress import print_status_once
+from sengu.experiments.spec.phrases import join_words
+from sengu.models.application.loose_ends import find_unpublished_names, find_unused_parts
+from sengu.models.application.routes import Route, list_routes
+from sengu.models.base.spec.remarks import warn_once
+
+if TYPE_CHECKING:
+    from sengu.experiments.api.designs import Design
+
+
+def _list_marked_routes(design: Design) -> Iterator[tuple[Route, bool]]:
+    """Yield each route, and whether sengu chose its resolver."""
+    assumed = {assumption.path for assumption in design.assumptions}
+    return ((route, (*route.path, "resolver") in assumed) for route in list_routes(design.spec))
+
+
+def describe_paths(design: Design) -> list[str]:
+    """Return a line for each application; stores and applications with one path are merged."""
+    groups: dict[str, dict[str, list[Route]]] = {}
+    for route, is_assumed in _list_marked_routes(design):
+        means = route.means + " (assumed)" * is_assumed
+        groups.setdefault(route.application, {}).setdefault(means, []).append(route)
+    applications: dict[str, list[str]] = {}
+    for name, routes in groups.items():
+        text = "; ".join(_format_clause(*item) for item in routes.items())
+        applications.setdefault(text, []).append(name)
+    return [
+        f"{join_words(names)} find{'s' * (len(names) == 1)} {text}"
+        for text, names in applications.items()
+    ]
+
+
+def _format_clause(means: str, routes: list[Route]) -> str:
+    names = [*dict.fromkeys(route.name for route in routes)]
+    named = means.format(f"{'s' * (len(names) > 1)} {join_words(names)}")
+    return f"{join_words([route.target for route in routes])} {named}"
+
+
+def list_path_rows(design: Design) -> list[dict[str, Any]]:
+    """Return each path as a dict, as ``sengu check --json`` prints it."""
+    return [
+        {
+            "design": design.name,
+            "application": route.application,
+            "target": route.target,
+            "resolver": route.use.resolver,
+            "name": route.name or None,
+            "haproxy": route.use.haproxy,
+            "assumed": is_assumed,
+            "text": f"{route.application} finds {_format_clause(route.means, [route])}",
+        }
+        for route, is_assumed in _list_marked_routes(design)
+    ]
+
+
+def report_loose_ends(design: Design) -> None:
+    """Warn of unpublished names and, if sengu chose a client's path, print what is bypassed."""
+    for path, problem, instead in find_unpublished_names(design.spec):
+        warn_once(str(design.error_at(path, f"{problem}. Write {instead}")))
+    if any(is_assumed for _, is_assumed in _list_marked_routes(design)):
+        for path, problem, instead in find_unused_parts(design.spec):
+            print_status_once(f"note: {design.error_at(path, f'{problem}. Write {instead}')}")

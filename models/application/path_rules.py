@@ -1,0 +1,104 @@
+"""Lint rules for the path from a client to a master: its names, proxies and virtual IPs."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Final
+
+from sengu.models.application.config import APPLICATION_FILES, list_writers
+from sengu.models.application.destinations import PROXY_BLOCKS, STORE_BLOCKS, find_destination
+from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.findings import Breach, Level, rule
+from sengu.models.base.files.hosts import host_of
+from sengu.models.base.files.placeholders import is_placeholder
+from sengu.models.consul.config import CONSUL_FILES, CONSUL_SCRIPTS
+from sengu.models.consul.config_services import registrations
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.models.base.files.groups import Group
+
+_CONSUL_DNS: Final = "https://github.com/hashicorp/consul/blob/v1.19.2/agent/dns.go"
+_CONSUL_NAME: Final = re.compile(r"(?:(.+)\.)?([\w-]+)\.(service|node)(?:\.[\w-]+)?\.consul\.?")
+"""A name in Consul's DNS: its tag, its service or node, and which of the two it is."""
+
+
+def _find_in_design(deployment: Deployment, word: str) -> Iterator[Breach]:
+    """Yield one kind of a design's loose ends; as notices if the design was drafted from files."""
+    for config in deployment.of(APPLICATION_FILES):
+        for line in config.root.each(word):
+            _, problem, instead, origin = line.words
+            level: Level | None = "notice" if origin == "drafted" else None
+            yield Breach(line.mark, problem, instead, level=level)
+
+
+@rule(
+    "error",
+    "Nothing publishes a name that clients look up",
+    happens="Clients cannot find the master once their connections close, or after a failover. For "
+    "configuration files this is a notice, because a file may be missing.",
+    source=_CONSUL_DNS,
+)
+def name_not_published(deployment: Deployment) -> Iterator[Breach]:
+    """Find names in Consul that no service definition, agent or script provides."""
+    yield from _find_in_design(deployment, "unpublished")
+    configs = deployment.of(CONSUL_FILES)
+    for kind in STORE_BLOCKS if configs else ():
+        if kind == "postgresql" and deployment.inventory.groups_of("patroni"):
+            continue  # Patroni registers its own service
+        calls = (line for file in deployment.of(CONSUL_SCRIPTS) for line in file.root.inside)
+        known = {
+            "service": {
+                registration.service.text("name") for registration in registrations(configs)
+            },
+            "node": {*deployment.inventory.hosts, *(line.value for line in calls)},
+        }
+        for connection in list_writers(deployment, kind):
+            for name in filter(None, map(_CONSUL_NAME.fullmatch, map(host_of, connection.hosts))):
+                if name[2] not in known[name[3]] and not any(map(is_placeholder, known[name[3]])):
+                    values = f"{name[0]}: no file registers the {name[3]} {name[2]}"
+                    instead = "a registered name, or pass the file that registers this one"
+                    yield Breach(connection.mark, values, instead, level="notice")
+
+
+@rule(
+    "warning",
+    "No client uses this name service, proxy or virtual IP",
+    happens="The clients take another path, so its settings and its failures do not affect them. "
+    "For configuration files this is a notice, because a client's file may be missing.",
+    source=_CONSUL_DNS,
+)
+def no_client_uses_it(deployment: Deployment) -> Iterator[Breach]:
+    """Find what leads to a master, although all known clients name its servers or Sentinels."""
+    yield from _find_in_design(deployment, "unused")
+    for kind, blocks in STORE_BLOCKS.items():
+        writers = list_writers(deployment, kind)
+        for store in deployment.inventory.groups_of(*blocks) if writers else ():
+            destinations = (find_destination(deployment.inventory, each, store) for each in writers)
+            if {destination.kind for destination in destinations} <= {"servers", "sentinels"}:
+                for title, mark in _list_fronts(deployment, kind, store):
+                    values = f"the clients of {store.name} bypass {title}"
+                    yield Breach(mark, values, "its address in the clients", level="notice")
+
+
+def _list_fronts(deployment: Deployment, kind: str, store: Group) -> Iterator[tuple[str, Mark]]:
+    """Yield the title and position of each proxy, virtual IP and Consul service of a store."""
+    inventory = deployment.inventory
+    blocks = {"mysql": {"mysql-router", "proxysql"}, "postgresql": {"vip-manager"}}.get(kind, set())
+    if not inventory.groups_of(*PROXY_BLOCKS):
+        for address in inventory.groups_of("keepalived"):
+            if address.known_hosts and {*address.known_hosts} <= {*store.hosts}:
+                blocks.add("keepalived")
+    for config in deployment.configs:
+        program = config.program
+        routes_to_store = program.block == "haproxy" and any(program.before(deployment, kind))
+        if config.root.inside and (program.block in blocks or routes_to_store):
+            yield program.name, config.root.inside[0].mark
+    for registration in registrations(deployment.of(CONSUL_FILES)) if kind == "redis" else ():
+        if registration.find_role_check(store.name):
+            yield f"the Consul service {registration.name}", registration.service.mark
+
+
+LOOSE_END_RULES: Final = (name_not_published.name, no_client_uses_it.name)
+"""The rules whose fixes, for a design, are written in the design's own keys."""

@@ -1,0 +1,91 @@
+"""The route by which each client of a design finds a master or a called application, in words."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Final, NamedTuple, get_args
+
+from sengu.models.application.spec import CallSpec, StoreUseSpec, VipProvider
+from sengu.models.consul.dns import Question, parse
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.design.design import DesignSpec
+
+_MEANS: Final = {
+    "sentinel": "by asking the Sentinels",
+    "cluster": "by asking the nodes of the cluster",
+    "router": "through MySQL Router",
+    "proxysql": "through ProxySQL",
+    "hosts": "by trying each server until one accepts writes",
+    "first-host": "at the first server that responds",
+    "endpoint": "through the managed endpoint",
+    "fixed": "at the fixed address of the first master",
+}
+_MOVERS: Final = {"keepalived": "keepalived", "vip-manager": "vip-manager", "address": "a script"}
+
+
+class Route(NamedTuple):
+    """One dependency of an application. ``key`` is ``stores`` or ``calls``."""
+
+    design: DesignSpec
+    application: str
+    key: str
+    target: str
+    use: StoreUseSpec | CallSpec
+
+    @property
+    def path(self) -> tuple[str, ...]:
+        """The path of the client's block in the design."""
+        return "applications", self.application, self.key, self.target
+
+    @property
+    def name(self) -> str:
+        """The name that the client looks up, or that of its virtual IP; otherwise empty."""
+        resolver, lookup = self.use.resolver, self.use.lookup
+        if resolver in get_args(VipProvider):
+            return lookup or next(iter(getattr(self.design, resolver.replace("-", "_"))))
+        is_by_name = resolver in ("consul", "system")
+        return self.design.lookup_name(self.target, resolver, lookup) if is_by_name else ""
+
+    @property
+    def is_hand_written(self) -> bool:
+        """Whether the name is a line of the hand-written hosts file."""
+        return self.use.resolver == "system" and self.design.has_hosts_entry(self.name)
+
+    @property
+    def question(self) -> Question | None:
+        """The service or node of Consul that the name refers to; None if Consul is not involved."""
+        consul, resolver = self.design.consul, self.use.resolver
+        if consul is None or resolver not in ("consul", "system") or self.is_hand_written:
+            return None
+        if resolver == "system" and ".consul" not in self.name:
+            return Question("node", self.name.lower())
+        return parse(self.name, consul.datacenter)
+
+    @property
+    def means(self) -> str:
+        """How the client finds its target. ``{}`` stands for "name" or "virtual IP", and `name`."""
+        resolver, question, consul = self.use.resolver, self.question, self.design.consul
+        if resolver in _MOVERS:
+            proxy = "HAProxy at " * bool(self.use.haproxy)
+            return f"through {proxy}the virtual IP{{}}, which {_MOVERS[resolver]} moves"
+        if self.use.haproxy:
+            return "through HAProxy, on its own host or else on the first"
+        if self.is_hand_written:
+            return "by the name{} in a hand-written /etc/hosts"
+        if question is None or consul is None:
+            is_ambiguous = resolver == "hosts" and consul is not None
+            return _MEANS[resolver] + ", without Consul or /etc/hosts" * is_ambiguous
+        if resolver == "consul":
+            return "by the name{} in Consul's DNS"
+        rendered = question.name, f"{question.name}.{question.kind}.{consul.datacenter}.consul"
+        if self.name.lower() in map(str.lower, rendered):
+            return "by the name{} in /etc/hosts, which consul-template writes"
+        return "by the name{} in Consul's DNS, through dnsmasq"
+
+
+def list_routes(design: DesignSpec) -> Iterator[Route]:
+    """Yield the dependencies of all applications, in the order of the file."""
+    for name, application in design.applications.items():
+        yield from (Route(design, name, "stores", *item) for item in application.stores.items())
+        yield from (Route(design, name, "calls", *item) for item in application.calls.items())
