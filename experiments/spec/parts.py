@@ -15,6 +15,7 @@ from contextlib import suppress
 from functools import cached_property
 from typing import Any, Final, NamedTuple
 
+from sengu.experiments.spec.symmetry import DESCRIPTIVE, count_references
 from sengu.models.assembly.design.checks import check_design
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.base import FieldError
@@ -22,7 +23,6 @@ from sengu.models.base.system import PlacedProgram
 
 SHARED: Final = ""
 
-_DESCRIPTIVE: Final = frozenset({"title", "description", "provenance"})
 _FLOATING: Final = ("keepalived", "vip_manager")
 _NOT_NAMED_BY_STORE: Final = ("applications", "haproxy", "scripts", *_FLOATING)
 _CONSUL_SERVERS: Final = ("consul", "servers")
@@ -154,7 +154,7 @@ class DesignParts:
         for program, parts in self._programs.items():
             owners[program.place[:2]] |= parts or {SHARED}
         changed = set[str]()
-        for key in type(design).model_fields.keys() - _DESCRIPTIVE:
+        for key in type(design).model_fields.keys() - DESCRIPTIVE:
             new, old = getattr(design, key), getattr(before, key)
             if new == old or (key == "hosts" and old.items() <= new.items()):
                 continue
@@ -284,9 +284,8 @@ def _keep(spec: Any, field: str, is_kept: Callable[[str, Any], bool]) -> Any:
 
 def _drop_idle_hosts(design: DesignSpec) -> DesignSpec:
     """Remove the hosts that nothing uses or names; every site keeps at least one."""
-    text = design.model_dump_json(exclude={"hosts"})
     used = {program.host for program in design.programs()}
-    used |= {name for name in design.hosts if f'"{name}"' in text}
+    used |= design.hosts.keys() & count_references(design).keys()
     for site in {*design.sites} - {design.hosts[name].site for name in used}:
         used.add(min(name for name, host in design.hosts.items() if host.site == site))
     smaller: DesignSpec = _keep(design, "hosts", lambda name, _: name in used)

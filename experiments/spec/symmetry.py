@@ -3,13 +3,48 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Final
 
+from pydantic import BaseModel
+
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.spec.cache import cache_per_design
 
 MANY_SHARDS: Final = 7
 """Heuristic: the number of shards from which symmetry reduction applies to a cluster."""
+
+DESCRIPTIVE: Final = frozenset({"title", "description", "provenance"})
+"""The keys of a design that have no effect on a simulation."""
+
+
+@cache_per_design
+def count_references(design: DesignSpec) -> Counter[str]:
+    """Count how often the blocks of a design refer to each host, store or application.
+
+    A name that a block defines, such as its own or that of an instance, is no reference.
+    """
+    references = Counter[str]()
+    for (key, *_), _, block in design.blocks():
+        if key == "applications":
+            references.update(block.instances.values())
+            references.update(_list_names(dict(block) | {"instances": None}, keys=False))
+        elif key != "hosts" and key not in DESCRIPTIVE:
+            references.update(_list_names(block))
+    return references
+
+
+def _list_names(value: object, *, keys: bool = True) -> Iterator[str]:
+    """Yield the text values within a block; ``redis@a`` counts as its host."""
+    if isinstance(value, str):
+        yield value.rpartition("@")[2]
+    elif isinstance(value, BaseModel):
+        yield from _list_names(dict(value), keys=False)
+    elif isinstance(value, Mapping):
+        yield from _list_names([*value.items()] if keys else [*value.values()])
+    elif isinstance(value, list | tuple | set | frozenset):
+        for item in value:
+            yield from _list_names(item)
 
 
 def host_roles(design: DesignSpec, *, by_site: bool = False) -> dict[str, int]:
@@ -19,7 +54,7 @@ def host_roles(design: DesignSpec, *, by_site: bool = False) -> dict[str, int]:
     differ (their masters, their replicas, the other hosts of their site). With ``by_site``, hosts
     at different sites always differ.
     """
-    text = design.model_dump_json(by_alias=True)
+    references = count_references(design)
     neighbours = {host: list[tuple[str, str]]() for host in design.hosts}
     runs = {host: list[tuple[str, str]]() for host in design.hosts}
     for program in design.programs():
@@ -32,7 +67,7 @@ def host_roles(design: DesignSpec, *, by_site: bool = False) -> dict[str, int]:
     for name, host in design.hosts.items():
         settings = host.model_dump_json(exclude=None if by_site else {"site"})
         # A host that the design mentions more often has its own options, such as a priority.
-        colours[name] = repr((settings, sorted(runs[name]), text.count(f'"{name}"')))
+        colours[name] = repr((settings, sorted(runs[name]), references[name]))
     roles, count = _number_colours(colours), 0
     while count < (count := len({*roles.values()})):
         at_site = defaultdict[str, Counter[int]](Counter)
@@ -63,7 +98,7 @@ class HostSymmetry:
         self._names: dict[str, list[str]] = {}
         if design.scripts:
             return
-        text, on_host = design.model_dump_json(by_alias=True), defaultdict(list)
+        references, on_host = count_references(design), defaultdict(list)
         for program in design.programs():
             on_host[program.host].append(program)
         sharded = {
@@ -74,7 +109,7 @@ class HostSymmetry:
         roles = host_roles(design, by_site=True) if sharded else {}
         firsts: dict[object, list[str]] = {}
         for host, programs in on_host.items():
-            if text.count(f'"{host}"') != len(programs) + 1 or f"@{host}" in text:
+            if references[host] != len(programs):
                 continue  # this host has its own options
             kind: object
             if all(program.place[0] == "applications" for program in programs):
@@ -92,6 +127,13 @@ class HostSymmetry:
     def representative(self, target: str) -> str:
         """Return the first target that is interchangeable with ``target``."""
         return self._first.get(target, target)
+
+    def list_classes(self) -> list[tuple[str, ...]]:
+        """Return each set of interchangeable hosts, with its representative first."""
+        classes = defaultdict[str, list[str]](list)
+        for host in self._names:
+            classes[self._first[host]].append(host)
+        return [tuple(hosts) for hosts in classes.values()]
 
     def name_mapping(self, simulated: str, host: str) -> dict[str, str]:
         """Map the host and store names of the ``simulated`` host to those of its twin ``host``."""
