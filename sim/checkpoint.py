@@ -64,7 +64,11 @@ class SnapshotError(TypeError):
 
 
 class Checkpoint:
-    """Snapshot of all mutable state reachable from a root object; may raise SnapshotError."""
+    """Snapshot of all mutable state reachable from a root object; may raise SnapshotError.
+
+    Attributes:
+        size: The number of objects that it covers.
+    """
 
     def __init__(self, root: object) -> None:
         self._empty: list[Any] = []
@@ -78,6 +82,7 @@ class Checkpoint:
         self._unassigned: list[tuple[object, str]] = []
         self._visited: dict[int, object] = {id(vars(builtins)): builtins}
         self._traverse(root)
+        self.size = len(self._visited)
         self._visited.clear()
         self._lengths = list(map(len, self._append_only))
 

@@ -18,7 +18,8 @@ cells.py         the incidents of one fault in one state
 overlaps.py      the correction for two faults at once
 sampling.py      quasi-random points, and the durations that they select
 batches.py       spreads incidents over workers, and remembers their outcomes
-incidents.py     simulates one incident; injector.py starts its fault
+incidents.py     simulates one incident; injector.py starts its fault; setup.py: its inputs
+weighting.py     moves an incident to a few weighted application hosts
 
 table.py         the simulated incidents as arrays; incident_rows.py: one by one
 model.py         how often each of them occurs, with the sampling error

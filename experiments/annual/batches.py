@@ -18,11 +18,11 @@ from sengu.experiments.annual.incidents import (
     NotIntegrable,
     Outcome,
     Outline,
-    Setup,
     read_outline,
     simulate,
 )
 from sengu.experiments.annual.routes import Subjects
+from sengu.experiments.annual.setup import Setup
 
 Steps = Generator[list[Incident], list[Outcome], None]
 """Work that yields a batch of incidents whenever it needs their outcomes to continue."""

@@ -184,6 +184,13 @@ class Cell:
         return min(rested_s, duration.mean_s + min(settling_s, 10 * duration.mean_s))
 
     @property
+    def undecided_s(self) -> float:
+        """The mean of `Outcome.undecided_s`; that of the probe without a sample."""
+        if self.points:
+            return float(self.weights @ [point.outcome.undecided_s for point in self.points])
+        return self.probe.undecided_s
+
+    @property
     def duration_error(self) -> Floats:
         """The error of the mean harm if that is proportional to the duration, as in the probe.
 

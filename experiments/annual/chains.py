@@ -17,8 +17,9 @@ import numpy as np
 from sengu.experiments.annual.batches import Steps, find_outline
 from sengu.experiments.annual.cells import Cell, Numbering
 from sengu.experiments.annual.harm import Columns, Floats
-from sengu.experiments.annual.incidents import History, Incident, NotIntegrable, Outcome, Setup
+from sengu.experiments.annual.incidents import History, Incident, NotIntegrable, Outcome
 from sengu.experiments.annual.routes import Goal, Move
+from sengu.experiments.annual.setup import Setup
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.annual.strata import Stratum
 from sengu.experiments.annual.table import CellSample
@@ -98,7 +99,7 @@ class Chain:
     def _choose_setup(self, whole: Setup, parts: DesignParts, name: str) -> Setup:
         """Return the part's smaller design, unless the profile names targets that it lacks."""
         if (design := parts.design_of(name)) is not whole.design:
-            setup = Setup(design, whole.profile, whole.seed)
+            setup = Setup(design, whole.profile, whole.seed, whole.unweighted)
             with suppress(ValueError):
                 names = find_outline(setup, self.subjects).sources
                 if all(source.name in names for source in self._sources.values()):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from functools import partial
-from hashlib import sha256
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -19,7 +18,9 @@ from sengu.experiments.annual.harm import (
 from sengu.experiments.annual.injector import count_boot_faults, inject
 from sengu.experiments.annual.routes import Goal, Subjects, pursue
 from sengu.experiments.annual.sampling import Injection
+from sengu.experiments.annual.setup import Setup
 from sengu.experiments.annual.sources import IncidentSource, read_sources
+from sengu.experiments.annual.weighting import Placement, find_weighting
 from sengu.experiments.simulation.recording.driven_world import (
     DrivenWorld,
     Resettable,
@@ -29,11 +30,11 @@ from sengu.experiments.simulation.recording.driven_world import (
 from sengu.experiments.simulation.recording.garbage import collect_after_run, collect_after_trial
 from sengu.experiments.simulation.recording.rest_state import RestState, read_rest_state
 from sengu.experiments.simulation.recording.side_effects import read_baseline
+from sengu.experiments.simulation.recording.weights import Weights
 from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.parts import SideEffects
-from sengu.experiments.spec.profile import DAY_NS, ProfileSpec
-from sengu.models.assembly.design.design import DesignSpec
-from sengu.sim.clock import FOREVER_NS, YEAR_NS, to_seconds
+from sengu.experiments.spec.profile import DAY_NS
+from sengu.sim.clock import FOREVER_NS, YEAR_NS, YEAR_S, to_seconds
 from sengu.sim.process_lock import exclusive
 
 _SETTLING_NS: Final = 7 * DAY_NS
@@ -55,8 +56,8 @@ _GAP_NS: Final = (DAY_NS, 13 * DAY_NS)
 _GRID_NS: Final = 30 * DAY_NS
 """A gap starts at the next multiple of this, so that similar designs meet the same timer phases."""
 
-_MAX_HOSTS: Final = 2500
-"""The hosts of all checkpoints that a process keeps; a world counts as ten more than it has."""
+_MAX_OBJECTS: Final = 2_000_000
+"""The objects in all worlds that a process keeps. Measured: each takes about 250 bytes."""
 
 _RESET_COST: Final = 20
 """Measured: restoring a checkpoint and reading the result take as long as this many events."""
@@ -64,21 +65,6 @@ _RESET_COST: Final = 20
 
 class NotIntegrable(Exception):
     """The annual figures cannot be derived from single incidents; the message says why."""
-
-
-class Setup:
-    """A design under a profile, with a seed. Equal setups share their worlds and outcomes."""
-
-    def __init__(self, design: DesignSpec, profile: ProfileSpec, seed: int) -> None:
-        self.design, self.profile, self.seed = design, profile, seed
-        text = f"{design.model_dump_json()} {profile.model_dump_json()} {seed}"
-        self._digest = sha256(text.encode()).digest()
-
-    def __eq__(self, other: object) -> bool:
-        return isinstance(other, Setup) and other._digest == self._digest
-
-    def __hash__(self) -> int:
-        return hash(self._digest)
 
 
 class History(NamedTuple):
@@ -117,6 +103,7 @@ class Outcome(NamedTuple):
         side_effects: the hosts, processes and data stores that it changed.
         boot_faults: the number of at-boot faults on the hosts that its fault booted.
         missed: the result of `pursue`. If the world missed its goals, nothing was simulated.
+        undecided_s: the time for which weighted hosts cannot tell whether the service is down.
     """
 
     harm: Floats
@@ -127,6 +114,7 @@ class Outcome(NamedTuple):
     side_effects: SideEffects = SideEffects()
     boot_faults: int = 0
     missed: frozenset[Subjects] = frozenset()
+    undecided_s: float = 0.0
 
 
 class Outline(NamedTuple):
@@ -140,26 +128,30 @@ class Outline(NamedTuple):
 class _Stage(NamedTuple):
     """A world at rest, the sources of its faults by name, and the result of `pursue`."""
 
-    run: Resettable[DrivenWorld]
+    run: Resettable[tuple[DrivenWorld, Weights | None]]
     sources: dict[str, IncidentSource]
     missed: frozenset[Subjects]
 
 
-_stages: dict[tuple[Setup, History], _Stage] = {}
+_stages: dict[tuple[Setup, History, bool], _Stage] = {}
 """The worlds of this process, the most recently used last."""
 
 
 @exclusive
 def read_outline(setup: Setup, subjects: Subjects) -> Outline:
     """Describe the world that the design file states. Raises ValueError for an unknown target."""
-    stage = _find_stage(setup, History(0))
-    world = stage.run.reset().world
-    return Outline(read_rest_state(world, subjects), frozenset(stage.sources), _write_rates(world))
+    weighting = find_weighting(setup)
+    stage = _find_stage(setup, History(0), is_weighted=weighting is not None)
+    world, names = stage.run.reset()[0].world, frozenset((weighting or stage).sources)
+    return Outline(read_rest_state(world, subjects), names, _write_rates(world))
 
 
 def _write_rates(world: World) -> dict[str, float]:
-    pools = world.service.pools
-    return {name: sum((pool.spec.write_rate for pool in pools[name]), 0.0) for name in world.stores}
+    rates = dict.fromkeys(world.stores, 0.0)
+    for instance in world.instances:
+        for pool in instance.pools:
+            rates[pool.store] += instance.weight * pool.spec.write_rate
+    return rates
 
 
 @exclusive
@@ -169,18 +161,24 @@ def simulate(incident: Incident) -> Outcome:
     Raises NotIntegrable if the design does not recover from a single fault. The harm of a pair
     counts for at most `_SETTLING_NS` after its faults: whole years would be too few to meet it.
     """
-    stage, second = _find_stage(incident.setup, incident.history), incident.second
+    second = incident.second
+    injections: tuple[Injection, ...] = (incident.first, second[1]) if second else (incident.first,)
+    placement = _place(incident.setup, injections)
+    stage = _find_stage(incident.setup, incident.history, is_weighted=placement is not None)
     if stage.missed:
         return Outcome(np.zeros(0), RestState((), ()), 0.0, 0.0, 0, missed=stage.missed)
-    run = stage.run.reset()
+    run, weights = stage.run.reset()
     collect_after_trial()
+    if weights and placement:
+        weights.assign(placement.blocks)
+        injections = placement.injections
     rested_ns, baseline = run.kernel.now, read_baseline(run.world)
     _wait(run, incident.first)
     start_ns, events, before = run.kernel.now, run.kernel.events, _harm_so_far(run)
-    armed = inject(run, stage.sources[incident.first.source], incident.first)
+    armed = inject(run, stage.sources[injections[0].source], injections[0])
     if second:
         run.kernel.run_until(start_ns + second[0])
-        inject(run, stage.sources[second[1].source], second[1])
+        inject(run, stage.sources[injections[1].source], injections[1])
     while run.world.board.active and (due_ns := run.kernel.next_due_ns()) is not None:
         if due_ns > start_ns + _MAX_FAULT_NS:
             raise NotIntegrable("some faults last for more than a century")
@@ -195,13 +193,16 @@ def simulate(incident: Incident) -> Outcome:
     harm[LONG] = count_long_split_brains(harm)
     if harm[LOST]:
         mark_data_loss(harm, _write_rates(run.world), to_seconds(start_ns - rested_ns))
-    state = read_rest_state(run.world, incident.subjects)
-    cost = _RESET_COST + run.kernel.events - events
-    duration_s, effects = (
+    return Outcome(
+        harm,
+        read_rest_state(run.world, incident.subjects),
         to_seconds(run.kernel.now - start_ns),
+        active_s,
+        _RESET_COST + run.kernel.events - events,
         baseline.find_side_effects(run.world),
+        count_boot_faults(armed),
+        undecided_s=_read_undecided_s(weights),
     )
-    return Outcome(harm, state, duration_s, active_s, cost, effects, count_boot_faults(armed))
 
 
 @exclusive
@@ -211,26 +212,46 @@ def release_worlds() -> None:
     collect_after_run()
 
 
-def _find_stage(setup: Setup, history: History) -> _Stage:
-    stage = _stages.pop((setup, history), None) or _build_stage(setup, history)
-    _stages[setup, history] = stage
+def _read_undecided_s(weights: Weights | None) -> float:
+    if weights is None:
+        return 0.0
+    return weights.read_undecided_s() if weights.have_recovered else YEAR_S
+
+
+def _place(setup: Setup, injections: tuple[Injection, ...]) -> Placement | None:
+    """Return the faults of an incident on weighted hosts; None if they need the full design."""
+    weighting = find_weighting(setup)
+    return weighting.place(injections) if weighting else None
+
+
+def _find_stage(setup: Setup, history: History, *, is_weighted: bool) -> _Stage:
+    key = setup, history, is_weighted
+    stage = _stages.pop(key, None) or _build_stage(setup, history, is_weighted=is_weighted)
+    _stages[key] = stage
     return stage
 
 
-def _build_stage(setup: Setup, history: History) -> _Stage:
-    while sum(len(kept.design.hosts) + 10 for kept, _ in _stages) > _MAX_HOSTS:
+def _build_stage(setup: Setup, history: History, *, is_weighted: bool) -> _Stage:
+    while sum(kept.run.size for kept in _stages.values()) > _MAX_OBJECTS:
         del _stages[next(iter(_stages))]
     sources: dict[str, IncidentSource] = {}
     missed: set[Subjects] = set()
+    weighting = find_weighting(setup) if is_weighted else None
+    design = weighting.fleet.design if weighting else setup.design
 
     def run_incident(run: DrivenWorld, injection: Injection) -> None:
-        _wait(run, injection)
-        inject(run, sources[injection.source], injection)
-        _run_to_rest(run)
+        # Only the state that it leaves matters, and `pursue` verifies that.
+        if weighting and (placement := weighting.place((injection,))):
+            (injection,) = placement.injections
+        if injection.source in sources:
+            _wait(run, injection)
+            inject(run, sources[injection.source], injection)
+            _run_to_rest(run)
 
-    def replay() -> DrivenWorld:
-        config = RunConfig("", setup.design, "", setup.profile, setup.seed, history.replication)
+    def replay() -> tuple[DrivenWorld, Weights | None]:
+        config = RunConfig("", design, "", setup.profile, setup.seed, history.replication)
         run = build_run(config, driven=True)
+        weights = Weights(run.world, weighting.fleet.blocks) if weighting else None
         sources.update((source.name, source) for source in read_sources(run.world, setup.profile))
         for store in run.world.stores.values():
             store.use_mean_lag()  # Rare long lags cause most of the loss, and a sample misses them.
@@ -238,7 +259,7 @@ def _build_stage(setup: Setup, history: History) -> _Stage:
         for injection in history.injections:
             run_incident(run, injection)
         missed.update(pursue(history.goals, run.world, partial(run_incident, run)))
-        return run
+        return run, weights
 
     return _Stage(Resettable(replay), sources, frozenset(missed))
 

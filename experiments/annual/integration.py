@@ -27,14 +27,16 @@ from sengu.experiments.annual.harm import (
     Floats,
     harm_names,
 )
-from sengu.experiments.annual.incidents import NotIntegrable, Setup
+from sengu.experiments.annual.incidents import NotIntegrable
 from sengu.experiments.annual.joint import JointStrata
 from sengu.experiments.annual.model import AnnualModel, pool_rates
 from sengu.experiments.annual.overlaps import Overlaps
+from sengu.experiments.annual.setup import Setup
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.annual.strata import Stratum
 from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
+from sengu.experiments.simulation.recording.weights import MAX_UNDECIDED
 from sengu.experiments.spec.parts import Coupling, DesignParts
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.symmetry import HostSymmetry
@@ -117,6 +119,7 @@ class Integration:
 
     Attributes:
         parts: the division of the design, with the couplings that have been observed.
+        setup: the whole design, with the causes for which weighted hosts have failed their check.
     """
 
     def __init__(
@@ -128,13 +131,9 @@ class Integration:
         map_over: MapTasks = map,
     ) -> None:
         self.sources, self._runner = sources, BatchRunner(map_over)
-        symmetry, firsts = HostSymmetry(design), dict[tuple[str, str], int]()
-        self._representatives = tuple(
-            firsts.setdefault((source.cause, symmetry.representative(source.target)), number)
-            for number, source in enumerate(sources)
-        )
-        self._whole = Setup(design, profile, seed)
-        self._stores = tuple(find_outline(self._whole, frozenset()).write_rates)
+        self._representatives = _choose_representatives(design, sources)
+        self.setup = Setup(design, profile, seed)
+        self._stores = tuple(find_outline(self.setup, frozenset()).write_rates)
         self._planned_cost = 0
         self._divide(DesignParts(design))
 
@@ -148,11 +147,11 @@ class Integration:
         # The state that an at-boot fault leaves counts with the fault before it.
         moving = {n: source for n, source in sources.items() if not (n in wide and source.follows)}
         self._chains = [
-            Chain(self._whole, parts, name, own, scopes)
+            Chain(self.setup, parts, name, own, scopes)
             for name in parts.names
             for own in [{n: source for n, source in moving.items() if name in scopes[n]}]
         ]
-        self._joint = JointStrata(self._whole, self._chains, wide)
+        self._joint = JointStrata(self.setup, self._chains, wide)
         self._overlaps: Overlaps | None = None
         self._refinement_cost = self._runner.cost = 0
 
@@ -175,7 +174,14 @@ class Integration:
         self._runner.on_progress = lambda: on_progress(min(1.0, self.cost / self._planned_cost))
         while True:
             try:
-                if not self._refine(effort, self._explore(effort)):
+                model = self._explore(effort)
+                if causes := self._find_undecided_causes(model):
+                    whole = self.setup
+                    self.setup = Setup(
+                        whole.design, whole.profile, whole.seed, whole.unweighted | causes
+                    )
+                    self._divide(self.parts)
+                elif not self._refine(effort, model):
                     return
             except _Coupled as error:
                 self._divide(self.parts.with_couplings(error.couplings))
@@ -263,6 +269,19 @@ class Integration:
         if couplings := {coupling for chain in self._chains for coupling in chain.couplings}:
             raise _Coupled(couplings)
 
+    def _find_undecided_causes(self, model: AnnualModel) -> frozenset[str]:
+        """Return the causes that need the full design, since weighted hosts disagree too long."""
+        excess_s = defaultdict[str, float](float)
+        for cell, sample in zip(self._cells(), model.table.cells, strict=True):
+            if not cell.moves_only:
+                allowed_s = MAX_UNDECIDED * float(sample.weights @ np.abs(sample.harms[:, DOWN]))
+                excess_s[cell.source.cause] += model.frequency_of(sample) * (
+                    cell.undecided_s - allowed_s
+                )
+        if sum(excess_s.values()) <= MAX_UNDECIDED * NEGLIGIBLE["down_s"]:
+            return frozenset()
+        return frozenset(cause for cause, seconds in excess_s.items() if seconds > 0)
+
     def _plan_overlaps(self, model: AnnualModel) -> Overlaps:
         """Return an empty sample of overlapping faults, in the states of the whole design."""
         shares = dict(zip(self._strata(), model.occupancy.tolist(), strict=True))
@@ -317,6 +336,16 @@ class Integration:
             variances = overlaps.size * terms.var(axis=0)
             variances[DOWN] += (overlaps.exposure_s / overlaps.size) ** 2
             yield _Candidate(variances, overlaps.refinement_cost, overlaps.refine)
+
+
+def _choose_representatives(design: DesignSpec, sources: list[IncidentSource]) -> tuple[int, ...]:
+    """Return the source that is simulated for each; it is on a representative host if any is."""
+    symmetry, chosen = HostSymmetry(design), dict[tuple[str, str], int]()
+    keys = [(source.cause, symmetry.representative(source.target)) for source in sources]
+    for number, key in enumerate(keys):
+        if key not in chosen or key[1] == sources[number].target:
+            chosen[key] = number
+    return tuple(chosen[key] for key in keys)
 
 
 def _find_scope(parts: DesignParts, source: IncidentSource) -> frozenset[str]:

@@ -18,10 +18,11 @@ from sengu.experiments.annual.batches import Steps, find_outline
 from sengu.experiments.annual.cells import Cell, Numbering
 from sengu.experiments.annual.chains import Chain
 from sengu.experiments.annual.harm import Columns, Floats, Ints
-from sengu.experiments.annual.incidents import History, Setup
+from sengu.experiments.annual.incidents import History
 from sengu.experiments.annual.model import AnnualModel
 from sengu.experiments.annual.routes import Goal
 from sengu.experiments.annual.sampling import PointSequence
+from sengu.experiments.annual.setup import Setup
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.annual.strata import Stratum
 from sengu.experiments.annual.table import CellSample

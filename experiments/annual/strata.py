@@ -6,9 +6,10 @@ from collections.abc import Generator, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
-from sengu.experiments.annual.incidents import History, Incident, Outcome, Setup
+from sengu.experiments.annual.incidents import History, Incident, Outcome
 from sengu.experiments.annual.routes import Subjects
 from sengu.experiments.annual.sampling import Injection
+from sengu.experiments.annual.setup import Setup
 from sengu.experiments.simulation.recording.rest_state import RestState
 
 _MIN_WORLDS: Final = 2

@@ -116,7 +116,7 @@ class IncidentTable:
     Attributes:
         stores: the names of the data stores, in the order of harm vectors.
         masters: the addresses of the masters in each state of each part.
-        representatives: for each source, the first source on an interchangeable host.
+        representatives: for each source, the source that is simulated in its place.
         cells: the incidents of the representative sources, sorted by state and source.
         overlaps: the pairs of faults.
         size: the number of simulated incidents, including probes.

@@ -10,11 +10,13 @@ from itertools import groupby
 from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.simulation.recording.side_effects import read_baseline
+from sengu.experiments.simulation.recording.weights import MAX_UNDECIDED, Weights
 from sengu.experiments.simulation.trials.causes import CauseRecorder, HarmKind
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.rejoining import list_reaped_checks
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
 from sengu.experiments.simulation.world.service_state import ServiceState
+from sengu.experiments.spec.fleet import Fleet
 from sengu.experiments.spec.parts import SideEffects
 from sengu.models.base.stores.cause import Cause
 from sengu.models.base.stores.stages import Stage
@@ -39,6 +41,9 @@ MASTERLESS: Final[tuple[Stage, ...]] = (
     "detect", "agree", "elect", "promote", "repair", "no-spare",
 )  # fmt: skip
 """The stages of an outage in which no server accepts writes."""
+
+_SMALL_UNDECIDED_S: Final = 1.0
+"""The table gives downtime in whole seconds, so less undecided time is accepted in any trial."""
 
 Interval = tuple[int, int]
 
@@ -81,6 +86,7 @@ class Consequences:
         extension_ns: how much longer than usual the trial ran, to include a slow recovery.
         new_masters: the host of each store's master at the end, if it has moved.
         side_effects: the hosts, processes and data stores that the trial changed.
+        is_decided: False if the trial had weighted hosts, and they failed their check.
     """
 
     unserved_s: float
@@ -103,6 +109,7 @@ class Consequences:
     extension_ns: int = field(default=0, compare=False, kw_only=True)
     new_masters: Mapping[str, str] = field(default_factory=dict, compare=False)
     side_effects: SideEffects = field(default_factory=SideEffects, compare=False, repr=False)
+    is_decided: bool = field(default=True, compare=False, repr=False, kw_only=True)
 
     @property
     def causes(self) -> dict[HarmKind, str]:
@@ -160,10 +167,14 @@ def simulate_consequences(config: TrialConfig, *, passes: bool) -> Consequences:
 
 
 class ConsequenceRecorder:
-    """A recorder of the `Consequences` of a trial."""
+    """A recorder of the `Consequences` of a trial; ``fleet`` is the source of its design."""
+
+    def __init__(self, fleet: Fleet | None = None) -> None:
+        self._fleet = fleet
 
     def attach(self, trial: Trial) -> None:
         """Start recording."""
+        self._weights = Weights(trial.world, self._fleet.blocks) if self._fleet else None
         service, self._baseline = trial.world.service, read_baseline(trial.world)
         checks = list_reaped_checks(trial.world)
         self._split = _ConditionMeter(
@@ -217,7 +228,15 @@ class ConsequenceRecorder:
             for users, start, end in self._unserved_history
             if end > trial.fault_ns
         ]
-        return _add_outage(without_outage, unserved, recovery)
+        result = _add_outage(without_outage, unserved, recovery)
+        if self._fleet is None or self._weights is None:
+            return result
+        allowed_s = max(MAX_UNDECIDED * result.unserved_s, _SMALL_UNDECIDED_S)
+        return replace(
+            result,
+            unserved=result.unserved._replace(hosts=self._fleet.expand(result.unserved.hosts)),
+            is_decided=self._weights.read_undecided_s() <= allowed_s,
+        )
 
     def _seconds_in(self, stages: tuple[Stage, ...]) -> float:
         return _seconds((start, end) for stage, start, end in self._stages if stage in stages)

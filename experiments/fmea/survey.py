@@ -17,11 +17,12 @@ from sengu.experiments.fmea.consequences import (
     UnservedUsers,
 )
 from sengu.experiments.fmea.failure_modes import FailureMode
-from sengu.experiments.fmea.symmetry import FaultScopes, equivalence_key
+from sengu.experiments.fmea.symmetry import FaultScopes, equivalence_key, find_fleet_for
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.simulation.trials.runner import TrialRunner
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig
+from sengu.experiments.spec.fleet import Fleet
 from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.experiments.study.worker_map import worker_map
 from sengu.experiments.study.workers import MapInOrder
@@ -377,17 +378,30 @@ def _batches(
 
 
 def run_batch(batch: TrialBatch) -> tuple[FailureMode, dict[int, Consequences]]:
-    """Return the batch's fault, and its consequences by seed."""
+    """Return the batch's fault, and its consequences by seed.
+
+    Weighted hosts stand in for a large class, unless their trials leave the downtime undecided.
+    """
     design, seeds, fault = batch
-    results = {}
-    for seed in seeds:
-        trials = (_run_trial(design, seed, fault, delay_ns) for delay_ns in fault.delays_ns)
-        results[seed] = max(trials, key=lambda trial: trial.severity)
-    return fault, results
+    if (fleet := find_fleet_for(design, fault)) is not None:
+        results = {seed: _run_trials(design, fleet, seed, fault) for seed in seeds}
+        if all(trial.is_decided for trial in results.values()):
+            return fault, results
+    return fault, {seed: _run_trials(design, None, seed, fault) for seed in seeds}
 
 
-def _run_trial(design: DesignSpec, seed: int, fault: FailureMode, delay_ns: int) -> Consequences:
-    runner, recorder = _RUNNERS.get(design, seed)
+def _run_trials(
+    design: DesignSpec, fleet: Fleet | None, seed: int, fault: FailureMode
+) -> Consequences:
+    """Return the worst of a fault's trials, one for each of its delays."""
+    runner, recorder = _RUNNERS.get(design, fleet, seed)
+    trials = (_run_trial(runner, recorder, fault, delay_ns) for delay_ns in fault.delays_ns)
+    return max(trials, key=lambda trial: (not trial.is_decided, trial.severity))
+
+
+def _run_trial(
+    runner: TrialRunner, recorder: ConsequenceRecorder, fault: FailureMode, delay_ns: int
+) -> Consequences:
     script = tuple(replace(command, at_ns=command.at_ns + delay_ns) for command in fault.script)
     trial = runner.run(script, _until_ns(fault))
     result = recorder.consequences(trial, passes=fault.passes)
@@ -415,19 +429,23 @@ class _RunnerCache:
     """A per-process LRU cache of up to `MAX_WORLDS` trial runners."""
 
     def __init__(self) -> None:
-        self._entries: list[tuple[DesignSpec, int, TrialRunner, ConsequenceRecorder]] = []
+        self._entries: list[tuple[object, TrialRunner, ConsequenceRecorder]] = []
 
-    def get(self, design: DesignSpec, seed: int) -> tuple[TrialRunner, ConsequenceRecorder]:
-        """Return a design's runner for a seed, built on first use."""
-        for index, (cached, cached_seed, _, _) in enumerate(self._entries):
-            if cached_seed == seed and (cached is design or cached == design):
-                _, _, runner, recorder = self._entries.pop(index)
+    def get(
+        self, design: DesignSpec, fleet: Fleet | None, seed: int
+    ) -> tuple[TrialRunner, ConsequenceRecorder]:
+        """Return the runner of a design or its fleet for a seed, built on first use."""
+        key = seed, fleet is None, design
+        for index, (cached, _, _) in enumerate(self._entries):
+            if cached == key:
+                _, runner, recorder = self._entries.pop(index)
                 break
         else:
             del self._entries[MAX_WORLDS - 1 :]
-            recorder = ConsequenceRecorder()
-            runner = TrialRunner(TrialConfig(design, (), 0, seed), recorder.attach)
-        self._entries.insert(0, (design, seed, runner, recorder))
+            recorder = ConsequenceRecorder(fleet)
+            config = TrialConfig(fleet.design if fleet else design, (), 0, seed)
+            runner = TrialRunner(config, recorder.attach)
+        self._entries.insert(0, (key, runner, recorder))
         return runner, recorder
 
     def clear(self) -> None:

@@ -8,6 +8,7 @@ from dataclasses import replace
 from sengu.experiments.fmea.failure_modes import FailureMode
 from sengu.experiments.simulation.trials.trial import no_faults
 from sengu.experiments.simulation.world.building import build_world
+from sengu.experiments.spec.fleet import Fleet, find_fleet
 from sengu.experiments.spec.parts import SHARED, DesignParts, SideEffects
 from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.models.assembly.design.design import DesignSpec
@@ -21,6 +22,17 @@ def equivalence_key(symmetry: HostSymmetry, fault: FailureMode) -> object:
         return fault  # a pair may hit two equivalent hosts, or one twice
     (command,) = fault.script
     return replace(command, target=symmetry.representative(command.target))
+
+
+def find_fleet_for(design: DesignSpec, fault: FailureMode) -> Fleet | None:
+    """Return a design's fleet if the fault hits each class as a whole, or its representative."""
+    fleet = find_fleet(design)
+    if fleet is None or any(
+        command.options.share or fleet.find_hosts(command.target) - fleet.representatives
+        for command in fault.script
+    ):
+        return None
+    return fleet
 
 
 class FaultScopes:

@@ -30,7 +30,7 @@ class Application(Entity):
     ``by_store``, ``calls``, ``callers`` and ``balancer`` are set when the world is built.
     ``by_store`` holds the pools of each store. A store has either a single pool, or one pool per
     shard; the shards get equal shares of the requests. ``balancer`` is None without a readiness
-    check.
+    check. ``weight`` is the number of interchangeable instances that this one stands for.
     """
 
     name: Final[str]
@@ -41,6 +41,7 @@ class Application(Entity):
     calls: tuple[Call, ...] = state(())
     callers: tuple[Call, ...] = state(())
     balancer: Balancer | None = state(None)
+    weight: int = state(1)
 
     def __init__(
         self,
@@ -93,7 +94,7 @@ class Application(Entity):
         is_internal = self.to_users is None and self.process.alive
         if is_internal and any(call.has_live_backend for call in self.callers):
             return sum(call.rate_to(self) for call in self.callers)
-        return float(self.is_reachable)
+        return float(self.weight if self.is_reachable else 0)
 
     @computed
     def success_share(self) -> float:

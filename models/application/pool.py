@@ -53,7 +53,7 @@ class Pool(Entity):
         held_ns: Returns how long the store blocks a request that arrives just before a planned
             swap.
         co_writers: Returns the servers that replicate the same writes as a given server.
-        load_factor: Returns the multiple of ``write-rate`` that the load balancer now causes.
+        load_factor: Returns the multiple of ``write-rate`` that the instance now sends.
         waited_for_silent: Whether the current attempt has already waited for unresponsive hosts.
     """
 

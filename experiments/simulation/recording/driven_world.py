@@ -131,6 +131,11 @@ class Resettable(Generic[T]):
                 self._checkpoint = Checkpoint(self._value)
                 freeze_reused_world()
 
+    @property
+    def size(self) -> int:
+        """The number of objects that are kept."""
+        return 0 if self._checkpoint is None else self._checkpoint.size
+
     def reset(self) -> T:
         """Restore or rebuild the object, and return it. Earlier return values become invalid."""
         value = self._value

@@ -9,8 +9,9 @@ from scipy.stats import poisson, weibull_min
 import sengu
 from sengu import SpecError
 from sengu.experiments.annual.batches import forget_outcomes
-from sengu.experiments.annual.incidents import History, Incident, Setup, simulate
+from sengu.experiments.annual.incidents import History, Incident, simulate
 from sengu.experiments.annual.sampling import Injection, PointSequence
+from sengu.experiments.annual.setup import Setup
 from sengu.experiments.api.annual_table import describe_method, format_estimate
 from sengu.experiments.results.statistics.markov_chain import occupancy, occupancy_gradient
 from sengu.experiments.simulation.recording import driven_world

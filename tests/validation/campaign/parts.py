@@ -8,7 +8,8 @@ from tests.validation.campaign.cases import Case, Disagreement, Figures
 from tests.validation.campaign.sampling import CONFIRMING_TRIALS, describe_difference
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.incidents import Incident, Setup
+    from sengu.experiments.annual.incidents import Incident
+    from sengu.experiments.annual.setup import Setup
 
 _CAUSES: Final = 5
 
@@ -19,8 +20,9 @@ def check_parts(case: Case) -> Figures:
     An incident whose side effects show a coupling is not compared, since the model then merges the
     parts. The imports are local, so that the other rows also run on releases without these modules.
     """
-    from sengu.experiments.annual.incidents import History, Incident, Setup, simulate
+    from sengu.experiments.annual.incidents import History, Incident, simulate
     from sengu.experiments.annual.sampling import select_probe
+    from sengu.experiments.annual.setup import Setup
     from sengu.experiments.annual.sources import list_sources
     from sengu.experiments.spec.parts import DesignParts
 

@@ -24,6 +24,7 @@ from tests.validation.campaign.paired import check_paired
 from tests.validation.campaign.parts import check_parts
 from tests.validation.campaign.restored import check_restored
 from tests.validation.campaign.symmetry import check_symmetry
+from tests.validation.campaign.weighted import check_weighted
 
 MAX_CPU_S: Final = 900.0
 """The CPU time after which a check is considered not to terminate."""
@@ -56,6 +57,7 @@ ROWS: Final[Mapping[str, Row]] = {
     "restored": Row(check_restored),
     "symmetry": Row(check_symmetry),
     "parts": Row(check_parts, stores=3, entangles=True),
+    "weighted": Row(check_weighted),
     "annual": Row(check_annual, designs=40, entangles=True),
     "paired": Row(check_paired, small_samples=True),
     "rewritten": Row(check_rewritten, small_samples=True),

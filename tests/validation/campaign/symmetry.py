@@ -33,8 +33,8 @@ def check_symmetry(case: Case) -> Figures:
     faults = [*one_of_each_kind(case, twins), *one_of_each_kind(case, reduced)]
     for fault in faults:
         pair = [*dict.fromkeys([simulated[fault], fault])]
-        if _find_difference(design, pair, case.seed, 1) and (
-            difference := _find_difference(design, pair, case.seed, CONFIRMING_TRIALS)
+        if find_difference(design, pair, case.seed, 1) and (
+            difference := find_difference(design, pair, case.seed, CONFIRMING_TRIALS)
         ):
             raise Disagreement("a skipped fault differs", difference)
     return {"trials": len(faults)}
@@ -66,7 +66,7 @@ def _add_twins(case: Case) -> Block:
     return design
 
 
-def _find_difference(
+def find_difference(
     design: DesignSpec, faults: Sequence[FailureMode], seed: int, trials: int
 ) -> str:
     """Describe how the survey's result for the last fault differs from its own trials, if so."""
