@@ -6,6 +6,7 @@ made required, or a changed default. `decided.json` lists accepted ones, below t
 
 from __future__ import annotations
 
+import ast
 import json
 import warnings
 from collections.abc import Iterable, Iterator, Mapping
@@ -19,6 +20,7 @@ from tests.compatibility import python_api
 from tests.compatibility.archive import snapshots
 from tests.compatibility.python_api import Parameters
 from tests.compatibility.samples import samples
+from tests.support.few_trials import one_trial_each
 
 POSITIONAL: Final = ("POSITIONAL_ONLY", "POSITIONAL_OR_KEYWORD")
 KEYWORD: Final = ("POSITIONAL_OR_KEYWORD", "KEYWORD_ONLY")
@@ -82,6 +84,7 @@ def in_names(old: Mapping[str, Any], new: Mapping[str, Any]) -> Iterator[str]:
                 yield f"{title}.{method}() is gone"
 
 
+@one_trial_each()
 def in_samples(releases: Path) -> list[str]:
     """Build the sample objects, and return the breaks in them for all releases."""
     warnings.simplefilter("ignore")  # sengu warns of the samples' few years
@@ -90,19 +93,19 @@ def in_samples(releases: Path) -> list[str]:
 
 
 class Evaluator:
-    """Evaluates expressions on the samples, and makes each call only once."""
+    """Evaluates expressions on the samples; each call, attribute and item only once."""
 
     def __init__(self, objects: dict[str, Any]) -> None:
         self._objects = objects
-        self._results: dict[str, Any] = {}
+        self._values: dict[str, Any] = {}
 
     def __call__(self, expression: str) -> Any:
-        head, bracket, tail = expression.rpartition(")")
-        if not bracket or tail.count("'") % 2:  # no call, or a bracket inside a key
-            return eval(expression, self._objects)
-        if head not in self._results:
-            self._results[head] = eval(f"{head})", self._objects)
-        return eval(f"result{tail}", {"result": self._results[head]})
+        if expression not in self._values:
+            head, node = None, ast.parse(expression, mode="eval").body
+            if isinstance(node, (ast.Attribute, ast.Subscript)):
+                head, node.value = self(ast.unparse(node.value)), ast.Name("head")
+            self._values[expression] = eval(ast.unparse(node), self._objects, {"head": head})
+        return self._values[expression]
 
 
 def in_objects(old: Mapping[str, Any], evaluate: Evaluator) -> Iterator[str]:

@@ -21,9 +21,9 @@ from tests.compatibility.runner import Output, run
 PROBES: Final = json.loads(Path(__file__).with_name("probes.json").read_bytes())
 
 
-def probe(arguments: str, releases: Path) -> Output:
+def probe(arguments: str, releases: Path, *, few_trials: bool = False) -> Output:
     """Run `sengu` with ``arguments`` beside the designs of the first release."""
-    return run(f"sengu {arguments}", releases / "0.1.0-1/designs")
+    return run(f"sengu {arguments}", releases / "0.1.0-1/designs", few_trials=few_trials)
 
 
 def flags() -> dict[str, list[dict[str, Any]]]:

@@ -15,11 +15,13 @@ import traceback
 import warnings
 from collections.abc import Callable
 from concurrent.futures import ProcessPoolExecutor
+from contextlib import nullcontext
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final, NamedTuple, TypeVar
 
 from tests.support.estimates import drop_estimates
+from tests.support.few_trials import one_trial_each
 
 T = TypeVar("T")
 
@@ -37,11 +39,12 @@ class Output(NamedTuple):
     text: str
 
 
-def run(command: str, directory: Path) -> Output:
+def run(command: str, directory: Path, *, few_trials: bool = False) -> Output:
     """Run a command line in ``directory``; the output is free of what depends on the machine."""
     with TemporaryDirectory() as scratch:
         streams = Path(scratch, "stdout"), Path(scratch, "stderr")
-        process = _CONTEXT.Process(target=_execute, args=(shlex.split(command), directory, streams))
+        arguments = shlex.split(command), directory, streams, few_trials
+        process = _CONTEXT.Process(target=_execute, args=arguments)
         process.start()
         process.join(TIMEOUT_S)
         if process.exitcode is None:
@@ -61,13 +64,16 @@ def call(function: Callable[..., T], *arguments: object) -> T:
         return pool.submit(function, *arguments).result()
 
 
-def _execute(words: list[str], directory: Path, streams: tuple[Path, Path]) -> None:
+def _execute(
+    words: list[str], directory: Path, streams: tuple[Path, Path], few_trials: bool
+) -> None:
     os.chdir(directory)
     for descriptor, stream in enumerate(streams, start=1):
         os.dup2(os.open(stream, os.O_WRONLY | os.O_CREAT), descriptor)
     sys.stdout, sys.stderr = (os.fdopen(fd, "w", encoding="utf-8", closefd=False) for fd in (1, 2))
     try:
-        _interpret(words)
+        with one_trial_each() if few_trials else nullcontext():
+            _interpret(words)
     except Exception:
         traceback.print_exc()
         sys.exit(1)

@@ -1,7 +1,7 @@
 """Sample objects as users have them, built through the public interface at fixed seeds.
 
 The snapshots refer to them by these names. Arguments are spelled as their release spelled them.
-Only names and types are compared, so the costly samples use few trials.
+Only names and types are compared, so callers build and read them with `one_trial_each`.
 """
 
 from __future__ import annotations
@@ -11,7 +11,6 @@ from pathlib import Path
 from typing import Any, Final
 
 import sengu
-from tests.support.few_trials import one_trial_each
 
 CALLS: Final = (
     "results.overview()",
@@ -47,6 +46,7 @@ CALLS: Final = (
 
 def samples(releases: Path) -> dict[str, Any]:
     """Build the samples of all releases from a working copy of their folders."""
+    annual_model = _annual_model(releases / "0.7.0")
     return {
         **_studies(releases / "0.1.0-1/designs"),
         **_fault_analysis(releases / "0.1.0-2", releases / "0.1.0-1/designs"),
@@ -55,7 +55,8 @@ def samples(releases: Path) -> dict[str, Any]:
         **_clusters(releases / "0.4.0"),
         **_chains_and_repositories(releases / "0.5.0"),
         **_service_lives(releases / "0.6.0"),
-        **_annual_model(releases / "0.7.0"),
+        **annual_model,
+        **_breakdowns(releases / "0.8.0", annual_model["annual"]),
     }
 
 
@@ -67,7 +68,6 @@ def _error_of(call: Callable[[], object]) -> Exception:
     raise AssertionError("the call was expected to fail")
 
 
-@one_trial_each()
 def _studies(designs: Path) -> dict[str, Any]:
     cache = sengu.design(designs / "shop-cache.yaml")
     whole = sengu.design(designs / "shop-whole.yaml")
@@ -99,7 +99,6 @@ def _studies(designs: Path) -> dict[str, Any]:
     }
 
 
-@one_trial_each()
 def _fault_analysis(release: Path, earlier_designs: Path) -> dict[str, Any]:
     shop = sengu.design(earlier_designs / "shop-cache.yaml")
     ledger = sengu.design(release / "designs/ledger.yaml")
@@ -132,6 +131,10 @@ def _scripts_and_tuning(release: Path) -> dict[str, Any]:
     ferry = sengu.design(release / "designs/ferry.yaml")
     coast = sengu.profile(release / "designs/our-coast.yaml")
     booth = sengu.design(release / "designs/booth.yaml", scripts=[release / "designs/keeper.py"])
+    # With few trials, `tune` finds no brief fault among those of a whole profile.
+    lasts = {"law": "uniform", "low": "30s", "high": "100s"}
+    pause = {"fault": "hang", "on": "hosts", "mtbf": "30d", "lasts": lasts}
+    pauses = sengu.profile({"faults": {"pause": pause}})
     ttls = {"patroni.bookings.ttl": ["20s", "60s"]}
     return {
         "short": ferry,
@@ -140,13 +143,12 @@ def _scripts_and_tuning(release: Path) -> dict[str, Any]:
         "script": booth.spec.scripts["keeper"],
         "scripted": sengu.inject(booth, "kill redis@left at 60s"),
         "sensitivity": sengu.sensitivity(ferry, profile=coast, vary=ttls, years=2, workers=1),
-        "tuning": sengu.tune(ferry, profile=coast, vary=["ttl=20s,40s"], workers=1),
+        "tuning": sengu.tune(ferry, profile=pauses, vary=["ttl=20s,40s"], workers=1),
         "resumed": sengu.resume(release / "studies/decided/results"),
         "URL": sengu.check("postgresql://192.0.2.61,192.0.2.62/shop", clients=["pgx"]),
     }
 
 
-@one_trial_each()
 def _operations(release: Path) -> dict[str, Any]:
     depot = sengu.design(release / "designs/depot.yaml")
     valley = sengu.profile(release / "designs/our-valley.yaml")
@@ -190,7 +192,6 @@ def _clusters(release: Path) -> dict[str, Any]:
     }
 
 
-@one_trial_each()
 def _chains_and_repositories(release: Path) -> dict[str, Any]:
     basket = sengu.design(release / "designs/basket.yaml")
     halls = sengu.profile(release / "designs/our-halls.yaml")
@@ -216,7 +217,6 @@ def _service_lives(release: Path) -> dict[str, Any]:
     }
 
 
-@one_trial_each()
 def _annual_model(release: Path) -> dict[str, Any]:
     lone, profile = sengu.design(release / "designs/lone.yaml"), release / "designs/two-faults.yaml"
     callers = sengu.design(release / "designs/callers.yaml").spec
@@ -236,4 +236,17 @@ def _annual_model(release: Path) -> dict[str, Any]:
         "annual_comparison": annual.compare().by_design,
         "annual_sweep": sengu.sweep(lone, profile, rates, workers=1).frame,
         "stored_risk": sengu.open_study(release / "studies/annual/results").split_brain_risk.high,
+    }
+
+
+def _breakdowns(release: Path, annual: sengu.Results) -> dict[str, Any]:
+    pair = sengu.design(release / "designs/pair.yaml").spec
+    return {
+        "readiness_check": pair.applications["shop"].readiness_check,
+        "dnsmasq": sengu.design(release / "designs/options.yaml").spec.names.dnsmasq,
+        "by_cause": annual.breakdown("cause"),
+        "by_stage": annual.breakdown("stage"),
+        "yearly_slo": annual.check_slo(0.9999, per="year").frame,
+        "differences": annual.compare().differences,
+        "of_two_stores": sengu.open_study(release / "studies/two-stores/results").frame,
     }

@@ -14,6 +14,7 @@ from tests.compatibility.command_line import PROBES, probe
 from tests.compatibility.outputs import parse
 from tests.compatibility.runner import call
 from tests.compatibility.samples import CALLS, samples
+from tests.support.few_trials import one_trial_each
 
 
 def write_snapshot(directory: Path) -> None:
@@ -26,6 +27,7 @@ def write_snapshot(directory: Path) -> None:
         (directory / name).write_text(_format(document) + "\n", encoding="utf-8")
 
 
+@one_trial_each()
 def _api(releases: Path) -> dict[str, Any]:
     objects = samples(releases)
     results = {expression: eval(expression, {"sengu": sengu, **objects}) for expression in CALLS}

@@ -101,7 +101,8 @@ def test_json_keeps_its_keys(name: str, releases: Path) -> None:
         outputs = expected_outputs(IN_TRANSCRIPTS[name])
         (output,) = (outputs[line] for line in outputs if line.startswith(f"sengu {name} "))
     else:
-        output = probe(PROBES["json"][name], releases)
+        # The keys of a study include causes, which a small sample may lack; those of faults do not.
+        output = probe(PROBES["json"][name], releases, few_trials=name.startswith("faults"))
     keys = command_line.json_keys(parse(output.text))
     assert_no_break(
         f"sengu {name} --json: {path}.{key} is gone"
