@@ -73,6 +73,7 @@ def test_one_quick_run_does_not_set_the_estimate(
     assert capsys.readouterr().err.startswith("sengu: 30 runs, about 1.6 min\n")
 
 
+@pytest.mark.usefixtures("few_trials")
 def test_terminal_shows_interim_faults(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

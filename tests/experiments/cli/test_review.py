@@ -136,10 +136,11 @@ def test_every_picture_has_alt_text(text: str) -> None:
     assert all(attrs["aria-label"] for attrs in drawings)
 
 
-def test_several_designs_get_a_recommendation(text: str) -> None:
-    """If this fails, the top of the page does not say which design to choose."""
-    title = read(text).words("h1")
-    assert re.match(r"Take “|A trade-off: “.* against |The simulation does not", title)
+def test_the_title_names_both_sides_of_a_trade_off(text: str) -> None:
+    """If this fails, the top of the page does not say what each design is better at."""
+    safer, faster = read(text).words("h1").split("; ")
+    assert safer.startswith("A trade-off: “deck-redis-never-moved” has less split-brain risk (")
+    assert re.match("“deck-redis” (has|may have) less downtime", faster)
     front = extract_main_text(text)
     assert front.count("downtime a year in a bad year (1 in 20) split-brain risk lost writes") == 1
     assert "deck-redis move-sentinels: yes deck-redis-never-moved move-sentinels: no" in front

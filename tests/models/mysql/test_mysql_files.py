@@ -183,6 +183,7 @@ def test_tune_does_not_edit_persisted_options() -> None:
         assert edit.wanted == "SET PERSIST group_replication_member_expel_timeout = 0"
 
 
+@pytest.mark.usefixtures("few_trials")
 def test_faults_takes_sites_and_prints_commands_that_run(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:

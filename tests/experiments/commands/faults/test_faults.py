@@ -165,6 +165,7 @@ def test_a_check_counts_what_is_worse_in_any_column(now: Consequences, reason: s
     assert [change.exceeds(60.0) for change in changed([before], [after])] == [reason]
 
 
+@pytest.mark.usefixtures("few_trials")
 def test_stale_connections_are_reported() -> None:
     """A successful failover would be blamed for the stale connections of a pool."""
 
