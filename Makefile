@@ -20,7 +20,8 @@ export OPENBLAS_NUM_THREADS := 1
 unexport PYTHONDONTWRITEBYTECODE
 
 .DELETE_ON_ERROR:
-.PHONY: help demo notebooks lint check test slow coverage validate campaign bench bench-peers docs clean
+.PHONY: help demo notebooks lint check test long tiers slow coverage validate campaign repetitions \
+	bench bench-peers docs clean
 
 help:
 	@sed -n 's/^\([a-z-]*\):.*## /\1|/p' Makefile | awk -F'|' '{ printf "make %-12s %s\n", $$1, $$2 }'
@@ -54,11 +55,19 @@ ALWAYS := tests/project/test_source.py tests/project/test_architecture.py tests/
 check: lint ## lint, and the tests of what changed since the main branch (2 minutes)
 	$(BIN)/pytest -m "not slow" $(ALWAYS) $$($(BIN)/python -m tests.support.nearest)
 
-test: lint ## lint, and all tests but the slow ones; CI runs it on every merge
-	$(BIN)/pytest -m "not slow" --durations=25 --durations-min=3
+test: .venv/.test ## the quick tests, and one small run of each command
+	$(BIN)/pytest -m "not slow and not long" --durations=10 --durations-min=3
 
-slow: .venv/.dev ## the slow tests; CI runs them every night (over an hour)
-	$(BIN)/pytest -m slow --durations=25
+long: .venv/.test ## the tests that take longer; CI runs test, lint and long on every merge
+	$(BIN)/pytest -m long --durations=25
+
+# The second pass finds the tests that were quick only because a long test had filled a cache.
+tiers: .venv/.test ## run the quick and the long tests, and rewrite tests/long_tests.txt from their times
+	$(BIN)/pytest -m "not slow" --record-tiers --cache-clear --durations=25
+	$(BIN)/pytest -m "not slow and not long" --record-tiers --durations=10
+
+slow: .venv/.test ## the slow tests; CI runs them every night
+	$(BIN)/pytest -m "slow and not campaign" --durations=25
 
 coverage: .venv/.dev ## branch coverage, written to htmlcov/; for a subset: TESTS=tests/sim
 	$(BIN)/coverage erase
@@ -73,8 +82,11 @@ validate: .venv/.dev ## models against measurements, and the coverage of confide
 	$(BIN)/python -m tests.validation
 	for name in $(INTERVALS); do $(BIN)/python -m tests.validation.coverage.$$name || exit; done
 
-campaign: .venv/.dev ## each shortcut against its slow path, on generated designs (hours); a part: CAMPAIGN="restored --designs 20"
+campaign: .venv/.dev $(if $(CAMPAIGN),,repetitions) ## each shortcut against its slow path, on generated designs (hours); a part: CAMPAIGN="restored --designs 20"
 	$(BIN)/python -m tests.validation.campaign $(CAMPAIGN)
+
+repetitions: .venv/.test ## the first part of the campaign: slow tests with their remaining seeds
+	$(BIN)/pytest -m campaign --durations=25
 
 BENCHMARKS := annual speed scaling size memory reading decisions answers
 
@@ -103,7 +115,12 @@ clean: ## remove .venv, caches and output
 	@$(BIN)/pip install -q --no-compile -c constraints.txt -e .
 	@touch $@
 
-.venv/.dev: .venv/.sengu
+.venv/.test: .venv/.sengu
+	@echo "Installing the test tools into .venv ..."
+	@$(BIN)/pip install -q --no-compile -c constraints.txt -e ".[test]"
+	@touch $@
+
+.venv/.dev: .venv/.test
 	@echo "Installing the development tools into .venv ..."
 	@$(BIN)/pip install -q --no-compile -c constraints.txt -e ".[dev]"
 	@touch $@

@@ -18,6 +18,8 @@ from sengu.sim.state import enforce_rules
 from tests.support.estimates import Command
 from tests.support.few_trials import one_trial_each
 
+pytest_plugins = ["tests.support.tiers"]
+
 # A background job inherits an ignored SIGINT, and tests that interrupt a study would hang.
 signal.signal(signal.SIGINT, signal.default_int_handler)
 # With any of these, typer and rich write colour codes into captured output.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from itertools import chain, repeat
 from typing import Any
 
 import pytest
@@ -13,6 +14,16 @@ def slow_unless(quick: Callable[[Any], bool], values: Iterable[Any]) -> list[Any
     return [
         pytest.param(value, marks=[] if quick(value) else [pytest.mark.slow]) for value in values
     ]
+
+
+def seeds_by_tier(seeds: Iterable[int], *, merge: int, nightly: int) -> list[Any]:
+    """Return seeds as test parameters: the first for every merge, the next for `make slow`.
+
+    Only the campaign runs the rest.
+    """
+    tiers = [[]] * merge + [[pytest.mark.slow]] * nightly
+    marks = chain(tiers, repeat([pytest.mark.slow, pytest.mark.campaign]))
+    return [pytest.param(seed, marks=next(marks)) for seed in seeds]
 
 
 def slow_if(condition: bool) -> Callable[[Any], Any]:

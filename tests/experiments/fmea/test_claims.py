@@ -7,15 +7,12 @@ from pathlib import Path
 import pytest
 
 from tests.support.claim_audit import Audit
+from tests.support.parameters import seeds_by_tier
 
-QUICK = (0, 2)
 DESIGNS = 100
 
 
-@pytest.mark.parametrize(
-    "seed",
-    [pytest.param(seed, marks=[pytest.mark.slow] * (seed not in QUICK)) for seed in range(DESIGNS)],
-)
+@pytest.mark.parametrize("seed", seeds_by_tier([0, 2, 1, *range(3, DESIGNS)], merge=2, nightly=4))
 @pytest.mark.usefixtures("few_trials")
 def test_no_claim_is_false(seed: int, tmp_path: Path) -> None:
     """Users would apply a fix that does not work, or that has a cost which nobody told them."""
@@ -23,16 +20,14 @@ def test_no_claim_is_false(seed: int, tmp_path: Path) -> None:
     assert [claim for claim in claims if not claim.is_true] == []
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", range(0, DESIGNS, 5))
+@pytest.mark.parametrize("seed", seeds_by_tier(range(0, DESIGNS, 5), merge=0, nightly=4))
 def test_no_claim_about_a_chain_is_false(seed: int, tmp_path: Path) -> None:
     """`faults --find` would print a chain that does not replay, or a fix that does not stop it."""
     claims = Audit(seed, tmp_path).run(Audit.check_chains)
     assert [claim for claim in claims if not claim.is_true] == []
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", range(1, DESIGNS, 13))
+@pytest.mark.parametrize("seed", seeds_by_tier(range(1, DESIGNS, 13), merge=0, nightly=3))
 def test_no_claim_about_an_improvement_is_false(seed: int, tmp_path: Path) -> None:
     """`improve` would recommend a change whose benefit was chance, or whose cost it omits."""
     claims = Audit(seed, tmp_path).run(Audit.check_improvements)

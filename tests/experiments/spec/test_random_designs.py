@@ -6,16 +6,14 @@ import pytest
 
 from sengu.experiments.api.designs import parse_design
 from sengu.models.base.files.errors import SpecError
-from tests.support.parameters import slow_unless
+from tests.support.parameters import seeds_by_tier
 from tests.support.random_designs import as_text, drawn
 from tests.validation.consistency.random_designs import trial
 
-DESIGNS, QUICK_DESIGNS, BATCH_SIZE = 60, 2, 2
+DESIGNS, BATCH_SIZE = 60, 2
 
 
-@pytest.mark.parametrize(
-    "first", slow_unless(lambda first: first < QUICK_DESIGNS, range(0, DESIGNS, BATCH_SIZE))
-)
+@pytest.mark.parametrize("first", seeds_by_tier(range(0, DESIGNS, BATCH_SIZE), merge=1, nightly=5))
 def test_random_designs_keep_the_invariants(first: int) -> None:
     """If this fails, a valid design would crash or misbehave; `sengu validate random-designs` tries
     more.
