@@ -1,34 +1,21 @@
-"""The figures of ``docs/talk.md``, copied from the executed notebooks of its experiments."""
+"""The figures of ``docs/talk.md``: those of its commands, and one from an executed notebook."""
 
 from __future__ import annotations
 
 import json
 from base64 import b64decode
-from pathlib import Path
 from typing import Final
 
-from docs.writers.markdown import LINK, ROOT
+from docs.writers import examples
+from docs.writers.markdown import ROOT
 
-PAGE: Final = ROOT / "docs/talk.md"
-
-
-def figures() -> dict[Path, bytes]:
-    """Return the page's images; each is the first figure in the notebook of the same name."""
-    targets = (link["target"] for link in LINK.finditer(PAGE.read_text(encoding="utf-8")))
-    images = [PAGE.parent / target for target in targets if target.endswith(".png")]
-    return {image: _extract_image(ROOT / "notebooks" / f"{image.stem}.ipynb") for image in images}
-
-
-def _extract_image(notebook: Path) -> bytes:
-    for cell in json.loads(notebook.read_text(encoding="utf-8"))["cells"]:
-        if ".figure(" in "".join(cell["source"]):
-            for output in cell.get("outputs", ()):
-                if "image/png" in output.get("data", ()):
-                    return b64decode("".join(output["data"]["image/png"]))
-    raise LookupError(f"{notebook} contains no figure; execute it first")
+_NOTEBOOKS: Final = ROOT / "notebooks"
 
 
 def write() -> None:
-    """Update the figures."""
-    for image, content in figures().items():
-        image.write_bytes(content)
+    """Run the page's commands, and copy the figure of the repair."""
+    examples.write(ROOT / "docs/talk.md", _NOTEBOOKS)
+    cells = json.loads((_NOTEBOOKS / "10-repair.ipynb").read_text(encoding="utf-8"))["cells"]
+    outputs = (output.get("data", {}) for cell in cells for output in cell.get("outputs", ()))
+    (image,) = (data["image/png"] for data in outputs if "image/png" in data)
+    (ROOT / "docs/images/10-repair.png").write_bytes(b64decode("".join(image)))

@@ -1,5 +1,7 @@
 """Execute the notebooks; ``python -m tests.support.notebook_execution`` saves their output.
 
+Paths of notebooks, as arguments, select some of them.
+
 `jupyter execute` cannot omit the execution timestamps of cells, so it would change a notebook on
 every run.
 """
@@ -7,6 +9,7 @@ every run.
 from __future__ import annotations
 
 import os
+import sys
 from pathlib import Path
 from typing import Any, Final
 
@@ -41,6 +44,6 @@ def execute_notebook(path: Path) -> Any:
 
 
 if __name__ == "__main__":
-    for notebook_path in NOTEBOOKS:
+    for notebook_path in [*map(Path, sys.argv[1:])] or NOTEBOOKS:
         nbformat.write(execute_notebook(notebook_path), notebook_path)
         print(notebook_path.name)
