@@ -1,6 +1,7 @@
 """The outage per failover at each point of a sweep, from trials in which a master's host dies.
 
 Failovers are rare, so a timer that doubles their outage can leave the annual downtime unchanged.
+The outage is a median, because a few split elections would decide a mean.
 """
 
 from __future__ import annotations
@@ -11,6 +12,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
+from sengu.experiments.results.statistics.differences import difference_of_means
+from sengu.experiments.results.statistics.quantiles import quantile
 from sengu.experiments.simulation.trials.trial import no_faults
 from sengu.experiments.simulation.trials.waits import (
     FAILURE_DURATION_S,
@@ -21,6 +24,7 @@ from sengu.experiments.study.worker_map import worker_map
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.harm import Floats
+    from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.study.plan import Study
     from sengu.models.assembly.design.design import DesignSpec
 
@@ -32,10 +36,23 @@ _MAX_OUTAGE_S: Final = 0.99 * FAILURE_DURATION_S
 
 
 class FailoverOutages(NamedTuple):
-    """A master's host, and the outages after its failure at each point that always recovers."""
+    """A master's host, and the outages after its failure at each point that usually recovers."""
 
     host: str
     seconds: Mapping[str, Floats]
+
+    def median(self, point: str) -> Interval:
+        """Return the outage per failover of a point, in seconds."""
+        return quantile(self.seconds[point], 0.5, period="trial")
+
+    def subtract(self, first: str, second: str) -> Interval:
+        """Return the paired difference of two points' medians.
+
+        Two sample medians are as correlated as the events that a trial exceeds them.
+        """
+        medians = [self.median(point) for point in (first, second)]
+        one, other = (self.seconds[p] > self.median(p).estimate for p in (first, second))
+        return difference_of_means(*medians, correlation=2 * float(np.mean(one == other)) - 1)
 
 
 def measure_failover_outages(study: Study, workers: int) -> FailoverOutages | None:
@@ -60,7 +77,7 @@ def measure_failover_outages(study: Study, workers: int) -> FailoverOutages | No
         host, is_equal = hosts[index], ratios[index] == 1
         outages_s = first_s[..., index] if is_equal else measure([host], _TRIALS)[..., 0]
     by_point = zip(designs, outages_s, strict=True)
-    return FailoverOutages(host, {name: s for name, s in by_point if s.max() < _MAX_OUTAGE_S})
+    return FailoverOutages(host, {name: s for name, s in by_point if np.median(s) < _MAX_OUTAGE_S})
 
 
 def _run_trials(

@@ -33,6 +33,9 @@ if TYPE_CHECKING:
 _MAIN_METRICS: Final = (*HARM, SPLIT_BRAIN_RISK)
 """The metrics that have a column whether or not they change."""
 
+_MAX_OTHERS: Final = 2
+"""The number of other columns that fit beside them."""
+
 
 def list_changing_metrics(sweep: SweptPoints) -> list[Metric]:
     """Return the metrics in which some point differs from the current one enough to matter."""
@@ -49,15 +52,14 @@ def choose_columns(
     sweep: SweptPoints, asked: Sequence[Metric] = (), *, complete: bool = False
 ) -> list[Metric]:
     """Return the main, changing and requested metrics, or all; the load has a table of its own."""
-    others = CONCLUSION_METRICS if complete else list_changing_metrics(sweep)
-    shown = {*_MAIN_METRICS, *asked, *({*others} - {*LOAD_METRICS})}
+    others = [*CONCLUSION_METRICS] if complete else list_changing_metrics(sweep)
     if sweep.outages and len(sweep.outages.seconds) < len(sweep.summaries):
-        shown.add(FAILOVER_OUTAGE)  # Some point does not recover.
-    return [
-        metric
-        for metric in dict.fromkeys((*CONCLUSION_METRICS, *asked))
-        if metric in shown and any(point.estimate(metric.number) for point in sweep.summaries)
-    ]
+        others.insert(0, FAILOVER_OUTAGE)  # Some point does not recover.
+    wanted = dict.fromkeys((*asked, *others))
+    extra = [metric for metric in wanted if metric not in (*_MAIN_METRICS, *LOAD_METRICS)]
+    loads = [metric for metric in asked if metric in LOAD_METRICS]
+    columns = *_MAIN_METRICS, *extra[: None if complete else _MAX_OTHERS], *loads
+    return [m for m in columns if any(point.estimate(m.number) for point in sweep.summaries)]
 
 
 def render_levels(
@@ -118,7 +120,7 @@ def _render(
 def _format_level(point: DesignSummary, metric: Metric, scale: Scale, width: int) -> str:
     if (value := point.estimate(metric.number)) is None:
         limit = format_seconds(FAILURE_DURATION_S)
-        return f"can exceed\n{limit}" if metric == FAILOVER_OUTAGE else "-"
+        return f"over {limit}" if metric == FAILOVER_OUTAGE else "-"
     value = to_display(value, metric)
     number = scale.refine(value.estimate or value.high or 0.0).number
     if metric == SPLIT_BRAIN_RISK and not value.events:

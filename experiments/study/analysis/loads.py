@@ -89,13 +89,13 @@ def _summarise_load_balance(summary: DesignSummary, rows: Any) -> Iterator[Balan
             summary.profile,
             application,
             dict(zip(instances, shares.mean(axis=0).tolist(), strict=True)),
-            mean_level(100.0 * shares.max(axis=1), summary.period, largest=100.0),
-            mean_level(peaks[peaks > 0], summary.period) if (peaks > 0).any() else None,
-            mean_level(overloads, summary.period),
+            _mean_level(100.0 * shares.max(axis=1), summary.period, largest=100.0),
+            _mean_level(peaks[peaks > 0], summary.period) if (peaks > 0).any() else None,
+            _mean_level(overloads, summary.period),
         )
 
 
-def mean_level(values: NDArray[np.float64], period: str, largest: float = math.inf) -> Interval:
+def _mean_level(values: NDArray[np.float64], period: str, largest: float = math.inf) -> Interval:
     """Estimate the mean of a quantity measured in every run; the estimate is never marked rough."""
     interval = replace(mean(values, period=period), thin=False)
     if interval.low is None and len(values) > 1:

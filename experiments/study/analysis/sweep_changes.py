@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.results.scale import Scale
 from sengu.experiments.results.statistics.differences import difference_of_means, subtract_paired
-from sengu.experiments.study.analysis.loads import mean_level
 from sengu.experiments.study.analysis.materiality import NOTABLE_S, is_material, judge_trials
 from sengu.experiments.study.analysis.sweep import group_into_lines, swept_values
 from sengu.experiments.study.analysis.sweep_metrics import (
@@ -111,8 +110,7 @@ class SweptPoints:
 
     def _subtract(self, metric: Metric, start: DesignSummary, end: DesignSummary) -> Interval:
         if metric == FAILOVER_OUTAGE and self.outages:
-            seconds = self.outages.seconds
-            return mean_level(seconds[end.design] - seconds[start.design], "trial")
+            return self.outages.subtract(end.design, start.design)
         # Detection time and load have no paired estimate; the unpaired interval is wider.
         means = (point.numbers[metric.number] for point in (end, start))
         bounded = (

@@ -19,7 +19,7 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
-from sengu.experiments.study.analysis.loads import mean_level, read_balances
+from sengu.experiments.study.analysis.loads import read_balances
 from sengu.experiments.study.analysis.stages import detection_times
 
 if TYPE_CHECKING:
@@ -56,8 +56,8 @@ LOAD_METRICS: Final = (BUSIEST_SHARE, PEAK_LOAD, OVERLOAD)
 _SHORT_NAMES: Final = {PEAK_LOAD: "peak load after a crash", WORST_YEAR: "downtime in a p95 year"}
 
 CONCLUSION_METRICS: Final = (
-    *(DOWNTIME, SPLIT_BRAIN, FAILOVER_OUTAGE, DETECTION_TIME, FAILOVERS_FALSE, FAILOVERS_TRUE),
-    *(WRITES_LOST, SPLIT_BRAIN_RISK, FALSE_REMOVALS, *LOAD_METRICS),
+    *(DOWNTIME, SPLIT_BRAIN, WRITES_LOST, FAILOVER_OUTAGE, FAILOVERS_FALSE, DETECTION_TIME),
+    *(SPLIT_BRAIN_RISK, FAILOVERS_TRUE, FALSE_REMOVALS, *LOAD_METRICS),
 )
 """The metrics of a conclusion, in the order in which they are mentioned."""
 
@@ -109,7 +109,7 @@ def define_metrics(sweep: SweptPoints, metrics: Sequence[Metric]) -> list[str]:
     limit = format_seconds(point.long_split_brain_s)
     definitions = {
         DETECTION_TIME: "Detection time: from a master's failure until its failover begins.",
-        FAILOVER_OUTAGE: f"Outage per failover: when the master's host {host} dies in a trial.",
+        FAILOVER_OUTAGE: f"Outage per failover: the median when the master's host {host} dies.",
         SPLIT_BRAIN: "Split brain: two masters accept writes.",
         SPLIT_BRAIN_RISK: f"Risk: the chance that a {point.period} has a split brain over {limit}.",
     }
@@ -121,6 +121,7 @@ def read_sweep_points(result: StudyResult) -> list[DesignSummary]:
     summaries, runs = result.figures.summaries, result.load_runs
     if runs is not None:
         summaries = add_sweep_metrics(runs.whole_years, summaries)
-    outages = result.outages.seconds if result.outages else {}
-    added = {name: {FAILOVER_OUTAGE.number: mean_level(s, "trial")} for name, s in outages.items()}
+    if not (outages := result.outages):
+        return summaries
+    added = {name: {FAILOVER_OUTAGE.number: outages.median(name)} for name in outages.seconds}
     return [replace(s, numbers=s.numbers | added.get(s.design, {})) for s in summaries]

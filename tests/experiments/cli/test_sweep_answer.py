@@ -102,7 +102,7 @@ def test_a_value_that_prevents_the_failover_is_shown() -> None:
     """If this fails, the length of a trial is passed off as the outage per failover."""
     sweep = sengu.sweep(SHOP, POWER, {"sentinel.shop.quorum": [2, 3]}, workers=1)
     assert sweep.frame["failover_outage_s"].isna().tolist() == [False, True]
-    assert "can exceed" in str(sweep)
+    assert "over 30 min" in str(sweep)
 
 
 @pytest.mark.parametrize("profiles", [["power.yaml"], ["power.yaml", "often.yaml"]])
