@@ -23,6 +23,7 @@ from sengu.models.application.destinations import (
     STORE_BLOCKS,
     find_design_pins,
     find_destination,
+    find_replica_service,
 )
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
@@ -303,10 +304,10 @@ def _route_client(draft: Draft, writers: list[Connection], store: Group) -> None
             break
     follows_primary = "sentinel" if store.name in draft.blocks.get("sentinel", ()) else "hosts"
     if kind == "consul":
-        reason = "its Consul registration is not simulated"
-        draft.guesses.append(
-            f"that {hosts[0]} ({origin}) follows the primary immediately ({reason})"
-        )
+        guesses, reason = draft.guesses, "its Consul registration is not simulated"
+        if find_replica_service(draft, connection, store):
+            guesses, reason = draft.uncertain, "in fact, replicas pass its check too"
+        guesses.append(f"that {hosts[0]} ({origin}) follows the primary immediately ({reason})")
     if kind in ("consul", "sentinels"):
         draft.stores[store.name] = {"resolver": Sourced(follows_primary, origin)}
     elif kind == "servers":
@@ -408,14 +409,14 @@ def _locate_pgbouncer(inventory: Inventory) -> None:
 
 def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield a line for each loose end of a design, and each client that bypasses a failover."""
-    from sengu.models.application.loose_ends import find_unpublished_names, find_unused_parts
+    from sengu.models.application.loose_ends import FINDERS
 
     if store:
         return
     design = writer.design
     origin = "drafted" if design.provenance else "written"
     lines = [writer.line(path, "pinned", *pin) for path, pin in find_design_pins(design)]
-    for word, find in (("unpublished", find_unpublished_names), ("unused", find_unused_parts)):
+    for word, find in FINDERS.items():
         lines += (writer.line(path, word, *texts, origin) for path, *texts in find(design))
     if lines:
         yield writer.config(APPLICATION_FILES, ["applications"], lines)

@@ -9,6 +9,8 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 from sengu.models.base.files.addresses import address_of
 from sengu.models.base.files.hosts import host_of
 from sengu.models.base.files.sourced import ASSUMED, as_name
+from sengu.models.consul.config import CONSUL_FILES
+from sengu.models.consul.config_services import Registration, find_service_with_replicas
 
 if TYPE_CHECKING:
     from sengu.models.application.config import Connection
@@ -68,6 +70,17 @@ def find_destination(inventory: Inventory, connection: Connection, store: Group)
     if services and is_direct and not (proxies and _PROXY_SERVICE.search(services[0])):
         return Destination("consul", tuple(services))
     return Destination("unknown", hosts)
+
+
+def find_replica_service(
+    inventory: Inventory, connection: Connection, store: Group
+) -> Registration | None:
+    """Return the Consul service through which a connection may reach a read-only replica."""
+    kind, names = find_destination(inventory, connection, store)
+    checks_role = connection.driver.role and connection.option(connection.driver.role[0])
+    if kind != "consul" or checks_role or store.block == "galera" or inventory.has_co_primaries:
+        return None
+    return find_service_with_replicas(inventory.deployment.of(CONSUL_FILES), names[0])
 
 
 def _strip_node_domain(name: str) -> str:

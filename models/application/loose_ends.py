@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, NamedTuple, get_args
+from typing import TYPE_CHECKING, Final, NamedTuple, get_args
 
 from sengu.models.application.routes import Route, list_routes
 from sengu.models.application.spec import StoreUseSpec, VipProvider
@@ -81,6 +81,16 @@ def _suggest_name(route: Route) -> str:
         return "another resolver, such as hosts; Consul publishes only Redis and MySQL masters"
     resolver = "consul" if route.use.resolver == "consul" else "consul-template"
     return f"resolver: {resolver} for {route.target}, without lookup; sengu derives the name"
+
+
+def find_names_of_replicas(design: DesignSpec) -> Iterator[LooseEnd]:
+    """Yield each service to which clients write, although replicas pass its check."""
+    asked = {route.question[:2] for route in list_routes(design) if route.question}
+    for name, service in design.consul.services.items() if design.consul else ():
+        is_ping = service.check is not None and service.check.script == "ping"
+        if is_ping and ("service", name) in asked and design.redis[service.of].replicas:
+            path = "consul", "services", name, "check", "script"
+            yield LooseEnd(path, f"the check of {name} only pings Redis", "script: role-only")
 
 
 def find_unused_parts(design: DesignSpec) -> Iterator[LooseEnd]:
@@ -185,3 +195,11 @@ def _unused_fronts(design: DesignSpec, routes: Sequence[Route]) -> _Unused:
                     f"{{resolver: {block}, lookup: {name}}} in the stores or calls of a client"
                 )
                 yield (block, name), f"the virtual IP {name}", instead
+
+
+FINDERS: Final = {
+    "unpublished": find_unpublished_names,
+    "replicas": find_names_of_replicas,
+    "unused": find_unused_parts,
+}
+"""The kinds of loose end, each with the function that finds them."""

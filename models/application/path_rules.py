@@ -2,34 +2,36 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.application.config import APPLICATION_FILES, list_writers
-from sengu.models.application.destinations import PROXY_BLOCKS, STORE_BLOCKS, find_destination
+from sengu.models.application.destinations import (
+    PROXY_BLOCKS,
+    STORE_BLOCKS,
+    find_destination,
+    find_replica_service,
+)
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.findings import Breach, Level, rule
 from sengu.models.base.files.hosts import host_of
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.consul.config import CONSUL_FILES, CONSUL_SCRIPTS
-from sengu.models.consul.config_services import registrations
+from sengu.models.consul.config_services import CONSUL_NAME, registrations
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.base.files.groups import Group
 
 _CONSUL_DNS: Final = "https://github.com/hashicorp/consul/blob/v1.19.2/agent/dns.go"
-_CONSUL_NAME: Final = re.compile(r"(?:(.+)\.)?([\w-]+)\.(service|node)(?:\.[\w-]+)?\.consul\.?")
-"""A name in Consul's DNS: its tag, its service or node, and which of the two it is."""
 
 
-def _find_in_design(deployment: Deployment, word: str) -> Iterator[Breach]:
-    """Yield one kind of a design's loose ends; as notices if the design was drafted from files."""
+def _find_in_design(deployment: Deployment, word: str, if_drafted: Level) -> Iterator[Breach]:
+    """Yield one kind of a design's loose ends; ``if_drafted`` is their level in a draft."""
     for config in deployment.of(APPLICATION_FILES):
         for line in config.root.each(word):
             _, problem, instead, origin = line.words
-            level: Level | None = "notice" if origin == "drafted" else None
+            level = if_drafted if origin == "drafted" else None
             yield Breach(line.mark, problem, instead, level=level)
 
 
@@ -42,7 +44,7 @@ def _find_in_design(deployment: Deployment, word: str) -> Iterator[Breach]:
 )
 def name_not_published(deployment: Deployment) -> Iterator[Breach]:
     """Find names in Consul that no service definition, agent or script provides."""
-    yield from _find_in_design(deployment, "unpublished")
+    yield from _find_in_design(deployment, "unpublished", "notice")
     configs = deployment.of(CONSUL_FILES)
     for kind in STORE_BLOCKS if configs else ():
         if kind == "postgresql" and deployment.inventory.groups_of("patroni"):
@@ -55,11 +57,30 @@ def name_not_published(deployment: Deployment) -> Iterator[Breach]:
             "node": {*deployment.inventory.hosts, *(line.value for line in calls)},
         }
         for connection in list_writers(deployment, kind):
-            for name in filter(None, map(_CONSUL_NAME.fullmatch, map(host_of, connection.hosts))):
+            for name in filter(None, map(CONSUL_NAME.fullmatch, map(host_of, connection.hosts))):
                 if name[2] not in known[name[3]] and not any(map(is_placeholder, known[name[3]])):
                     values = f"{name[0]}: no file registers the {name[3]} {name[2]}"
                     instead = "a registered name, or pass the file that registers this one"
                     yield Breach(connection.mark, values, instead, level="notice")
+
+
+@rule(
+    "error",
+    "Clients write to a Consul name that lists the replicas too",
+    happens="The service's check only tests that a server answers. A new connection may go to a "
+    "replica, which refuses every write, even when nothing has failed.",
+    source=_CONSUL_DNS,
+)
+def replicas_pass_the_check(deployment: Deployment) -> Iterator[Breach]:
+    """Find the services to which clients write, and whose checks are pings or TCP connections."""
+    yield from _find_in_design(deployment, "replicas", "error")
+    for kind, blocks in STORE_BLOCKS.items() if deployment.of(CONSUL_FILES) else ():
+        for store in deployment.inventory.groups_of(*blocks):
+            for connection in list_writers(deployment, kind) if len(store.hosts) > 1 else ():
+                if service := find_replica_service(deployment.inventory, connection, store):
+                    values = f"{service.name}: no check tests the role, and a client writes to it"
+                    instead = "a script check that exits with 2 unless the server is the master"
+                    yield Breach(service.checks[0].mark, values, instead)
 
 
 @rule(
@@ -71,7 +92,7 @@ def name_not_published(deployment: Deployment) -> Iterator[Breach]:
 )
 def no_client_uses_it(deployment: Deployment) -> Iterator[Breach]:
     """Find what leads to a master, although all known clients name its servers or Sentinels."""
-    yield from _find_in_design(deployment, "unused")
+    yield from _find_in_design(deployment, "unused", "notice")
     for kind, blocks in STORE_BLOCKS.items():
         writers = list_writers(deployment, kind)
         for store in deployment.inventory.groups_of(*blocks) if writers else ():
@@ -100,5 +121,9 @@ def _list_fronts(deployment: Deployment, kind: str, store: Group) -> Iterator[tu
             yield f"the Consul service {registration.name}", registration.service.mark
 
 
-LOOSE_END_RULES: Final = (name_not_published.name, no_client_uses_it.name)
+LOOSE_END_RULES: Final = (
+    name_not_published.name,
+    replicas_pass_the_check.name,
+    no_client_uses_it.name,
+)
 """The rules whose fixes, for a design, are written in the design's own keys."""

@@ -202,7 +202,7 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
         dns_config = writer.options(writer.design.consul.dns_config, dns_path, DNS)
         lines.append(writer.line(dns_path, "dns_config", inside=dns_config))
         for name, service in writer.design.consul.services.items():
-            if service.check is not None:
+            if service.check is not None and service.check.script != "ping":
                 lines.append(_write_service(writer, name, service.check))
         yield writer.config(CONSUL_FILES, ["consul"], lines)
         yield writer.unit("consul", writer.design.consul, ["consul"])

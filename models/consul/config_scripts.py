@@ -15,6 +15,11 @@ _ROLE: Final = re.compile(r"\b(?:role|info)\b", re.IGNORECASE)
 _COUNTS_MASTERS: Final = re.compile(r"\b(?:host|dig|nslookup) .*(?:>|-gt) *1\b", re.DOTALL)
 """The first condition of the talk's script (slide 47): DNS lists more than one master."""
 
+_PING: Final = re.compile(
+    r"(?:-cli|mysqladmin|mariadb-admin)\b.*\bping\b|pg_isready|\bnc .*-\w*z", re.I
+)
+_ROLE_HINT: Final = re.compile("role|info|master|primary|slave|replica|read.?only|recovery", re.I)
+
 _EXIT: Final = re.compile(r"\bexit[ (\"']*(\d{1,3}\b|\$\{?\w+)")
 _ENDS_WITH_TEST: Final = re.compile(
     r"(?:^|[|;&\n])[ \t]*(?:e?grep|test|\[\[?) [^|;&\n]*"
@@ -36,6 +41,11 @@ class CheckScript(NamedTuple):
         if not all(pattern.search(self.text) for pattern in (_CLIENT, _ROLE, MASTER)):
             return ""
         return "three-conditions" if _COUNTS_MASTERS.search(self.text) else "role-only"
+
+    @property
+    def is_ping(self) -> bool:
+        """Whether the script only tests that a server answers."""
+        return bool(_PING.search(self.text)) and not _ROLE_HINT.search(self.text)
 
     @property
     def exit_code(self) -> int | None:

@@ -13,7 +13,7 @@ from pathlib import PurePath
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.hosts import own_aliases
+from sengu.models.base.files.hosts import host_of, own_aliases
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.sourced import ASSUMED, Sourced, as_name
@@ -28,8 +28,12 @@ if TYPE_CHECKING:
 CHECK: Final = Options("consul.HttpCheckSpec", separator="_", exclude=("name", "id"))
 _SERVICE_TTL: Final = Options("consul.ConsulServiceSpec", separator="_", exclude=("of",))
 
+CONSUL_NAME: Final = re.compile(r"(?:(.+)\.)?([\w-]+)\.(service|node)(?:\.[\w-]+)?\.consul\.?")
+"""A name in Consul's DNS: its tag, its service or node, and which of the two it is."""
+
 _REPLICA: Final = re.compile("slave|replica", re.IGNORECASE)
 _REDIS: Final = re.compile("redis|valkey|6379", re.IGNORECASE)
+_NOT_REDIS: Final = re.compile("sentinel|26379|proxy|balancer", re.IGNORECASE)
 _DATA_STORE: Final = re.compile(
     r"redis|valkey|sentinel|mysql|maria|postgres|psql|pg_|patroni|etcd|\b(?:2?6379|3306|5432)\b",
     re.IGNORECASE,
@@ -69,6 +73,14 @@ class Registration(NamedTuple):
         commands = ((check, line) for check in self.checks for line in script_commands(check))
         return [(check, read_script(command)) for check, command in commands]
 
+    @property
+    def ignores_role(self) -> bool:
+        """Whether it has checks, and all of them only test that the server answers."""
+        pings = [check for check, script in self.scripts if script.is_ping]
+        return bool(self.checks) and all(
+            check in pings or check.last("tcp") for check in self.checks
+        )
+
     def find_role_check(self, store: str = "") -> tuple[Directive, CheckScript] | None:
         """Return the check that passes only on a Redis master, as its script or labels suggest."""
         if _REPLICA.search(self.labels) and not MASTER.search(self.labels):
@@ -88,6 +100,24 @@ def registrations(configs: Sequence[Config]) -> Iterator[Registration]:
                 yield Registration(config, service)
 
 
+def find_service_with_replicas(configs: Sequence[Config], address: str) -> Registration | None:
+    """Return the service behind a client's address, if its name lists replicas as well.
+
+    A lone definition is taken to be on every server, unless its name or tag says "master".
+    """
+    name = CONSUL_NAME.fullmatch(host_of(address))
+    if name is None or name[3] != "service":
+        return None
+    copies = [
+        registration
+        for registration in registrations(configs)
+        if registration.service.text("name") == name[2] and name[1] in (None, *registration.tags)
+    ]
+    is_movable = name[1] and any(is_enabled(c.service.last("enable_tag_override")) for c in copies)
+    is_shared = len(copies) > bool(MASTER.search(name[0])) and not is_movable
+    return copies[0] if is_shared and all(copy.ignores_role for copy in copies) else None
+
+
 def script_commands(root: Directive) -> Iterator[Directive]:
     """Yield the command of each script check in a section, as a single directive."""
     for section in root.everywhere():
@@ -102,7 +132,7 @@ def draft_services(
 
     If the files define neither a service nor a data store, a service called ``web`` is assumed.
     """
-    services: dict[str, Any] = {}
+    services = _draft_ping_service(draft, configs, dns_configs)
     definitions = [*registrations(configs)]
     for registration in definitions:
         name = registration.name
@@ -128,7 +158,25 @@ def draft_services(
         hosts = _instance_hosts(draft, "web", (), ())
         interval = {"interval": Sourced(PAGE["interval"], ASSUMED)}
         services["web"] = _build_application_service(draft, "web", hosts, ASSUMED, interval)
+        for name in dict.fromkeys(registration.name for registration in definitions):
+            draft.uncertain.append(f"a service web instead of {name}, whose servers have no file")
     return services
+
+
+def _draft_ping_service(
+    draft: Draft, configs: Sequence[Config], dns_configs: Sequence[Config]
+) -> dict[str, Any]:
+    """Return the service to which clients write, if every Redis server passes its check."""
+    addresses = (address for writer in draft.writers("redis") for address in writer.hosts)
+    found = filter(None, (find_service_with_replicas(configs, address) for address in addresses))
+    registration = next((each for each in found if not _NOT_REDIS.search(each.labels)), None)
+    if registration is None or not (store := _choose_store(draft, registration.name)):
+        return {}
+    name, check = registration.name, registration.checks[0]
+    origin = draft.origin(*(line for key in ("script", "args", "tcp") for line in check.each(key)))
+    options = _check_options(draft, check) | {"script": Sourced("ping", origin)}
+    service = _build_redis_service(draft, registration, store, options)
+    return {name: service | _service_ttl(draft, name, dns_configs)}
 
 
 def _check_options(draft: Draft, check: Directive) -> dict[str, Sourced]:
@@ -207,17 +255,29 @@ def _build_redis_master_service(
     draft: Draft, registration: Registration, services: dict[str, Any]
 ) -> tuple[Directive, dict[str, Any]] | None:
     """Return the check and the block of a service whose script passes only on the Redis master."""
-    service, stores = registration.service, draft.blocks.get("redis", {})
-    store = registration.name if registration.name in stores else next(iter(stores), "")
+    store = _choose_store(draft, registration.name)
     is_published = any(other["of"].value == store for other in services.values())
     if not store or is_published or (found := registration.find_role_check(store)) is None:
         return None
     check, script = found
-    if len(stores) > 1 and store != registration.name:
-        draft.guesses.append(f"that the service {registration.name} is {store}")
     options = _check_options(draft, check) | _describe_script(draft, script)
+    return check, _build_redis_service(draft, registration, store, options)
+
+
+def _choose_store(draft: Draft, name: str) -> str:
+    """Return the Redis group of a service: the one of the same name, or else the first."""
+    stores = draft.blocks.get("redis", {})
+    return name if name in stores else next(iter(stores), "")
+
+
+def _build_redis_service(
+    draft: Draft, registration: Registration, store: str, options: dict[str, Sourced]
+) -> dict[str, Any]:
+    service = registration.service
+    if len(draft.blocks["redis"]) > 1 and store != registration.name:
+        draft.guesses.append(f"that the service {registration.name} is {store}")
     tags = sorted(registration.tags, key=lambda tag: not MASTER.search(tag))  # the first is in DNS
-    return check, {
+    return {
         "of": Sourced(store, draft.origin(*service.each("name"))),
         **({"tags": Sourced(tags, draft.origin(*service.each("tags")))} if tags else {}),
         "check": {"name": f"{registration.name}-master", **options},

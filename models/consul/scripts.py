@@ -36,14 +36,15 @@ class RedisMasterCheck:
     hung Redis blocks the script until the agent's timeout.
 
     ``spec.script`` selects a variant: ``role-only`` omits condition 1, and ``yield`` fails if any
-    other host is listed. With ``spec.exit_code`` 1, each failure is a warning instead. ``resolve``
-    returns the answer of ``host`` for the tagged name.
+    other host is listed. ``ping`` passes on any Redis that answers. With ``spec.exit_code`` 1, each
+    failure is a warning instead. ``resolve`` returns the answer of ``host`` for the tagged name.
     """
 
     def __init__(
         self, spec: CheckSpec, host: str, resolve: Callable[[], DnsAnswer], probe: RoleProbe
     ) -> None:
         self.script = spec.script
+        self.passing_roles = ("master", "slave") if spec.script == "ping" else ("master",)
         self.failure = spec.failure_status
         self.host = host
         self.resolve = resolve
@@ -53,7 +54,7 @@ class RedisMasterCheck:
         """Return the outcome of a run that does its DNS lookup and role check now."""
         role = self.probe()
         # The script queries DNS first, but the answer is irrelevant for a replica or a dead Redis.
-        if role not in ("master", "hung") or self._fails_dns_condition():
+        if role not in (*self.passing_roles, "hung") or self._fails_dns_condition():
             return self.failure
         return "hung" if role == "hung" else "passing"
 
@@ -63,10 +64,10 @@ class RedisMasterCheck:
 
     def resumed_result(self) -> CheckStatus:
         """Return the result of the role check, for a run that was waiting for Redis."""
-        return "passing" if self.probe() == "master" else self.failure
+        return "passing" if self.probe() in self.passing_roles else self.failure
 
     def _fails_dns_condition(self) -> bool:
-        if self.script == "role-only":
+        if self.script in ("role-only", "ping"):
             return False
         addresses = self.resolve().addresses
         if self.script == "yield":

@@ -65,7 +65,7 @@ DEREGISTER_SCRIPT, REGISTER_SCRIPT = get_args(HookScript)
 
 Era = Literal["2015", "new"]
 Status = Literal["passing", "warning", "critical"]
-Script = Literal["three-conditions", "role-only", "yield"]
+Script = Literal["three-conditions", "role-only", "yield", "ping"]
 
 # The default timeout of a script check, in all versions.
 _SCRIPT_TIMEOUT_NS = from_seconds(30)
@@ -161,7 +161,7 @@ class CheckSpec(AnyCheckSpec):
     script: Script = "three-conditions"
     """When the check passes. `role-only`: Redis is a master. `three-conditions` (the talk's
     script): in addition, Consul lists at most one master. `yield`: in addition, Consul lists no
-    other host.
+    other host. `ping`: Redis answers, so replicas pass too.
     """
     script_run_time: Duration = from_seconds(0.1)
     """How long the script runs after its DNS lookup and role check; typically 0.05 to 0.2 s."""

@@ -29,6 +29,7 @@ from sengu.models.base.files.hosts import (
     host_of,
     is_address,
     is_generic_host,
+    is_local,
 )
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.placeholders import is_placeholder
@@ -159,7 +160,20 @@ def _locate(inventory: Inventory) -> None:
     ]
     bound = {address.host for address in _listen_addresses(deployment) if is_address(address.host)}
     assumed = sorted(bound) if len(bound) == len(files) else ()
-    inventory.locate_copies(HAPROXY_FILES, "proxy", assumed, store_files)
+    binds = [line for file in store_files for line in _list_binds(file, store_sections)]
+    is_loopback = bool(binds) and all(is_local(line.words[1]) for line in binds)
+    inventory.locate_copies(
+        HAPROXY_FILES, "proxy", assumed, store_files, binds_loopback=is_loopback
+    )
+
+
+def _list_binds(config: Config, sections: Sequence[Directive]) -> Iterator[Directive]:
+    """Yield the ``bind`` lines of these sections, and of the frontends that lead to them."""
+    names = {section.words[1] for section in sections}
+    for section in config.root.inside:
+        routes = (*section.each("default_backend"), *section.each("use_backend"))
+        if section in sections or any(names.intersection(line.words[1:2]) for line in routes):
+            yield from (line for line in section.each("bind") if line.value)
 
 
 def _add(draft: Draft) -> None:

@@ -10,7 +10,7 @@ from sengu.models.base.files.addresses import Address
 from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.formats.sections import read_ini
-from sengu.models.base.files.hosts import host_aliases
+from sengu.models.base.files.hosts import host_aliases, is_local
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.programs import ConfiguredProgram
@@ -58,7 +58,9 @@ def _locate(inventory: Inventory) -> None:
     roots = [config.root.inside for config in deployment.of(ROUTER_FILES)]
     is_routed = routed_groups(deployment) or not any(roots)
     if roots and is_routed and inventory.groups_of("group-replication"):
-        inventory.locate_copies(ROUTER_FILES, STORE)
+        routes = [section for root in roots for section in root if section.last("bind-port")]
+        is_loopback = bool(routes) and all(is_local(route.text("bind-address")) for route in routes)
+        inventory.locate_copies(ROUTER_FILES, STORE, binds_loopback=is_loopback)
 
 
 def _add(draft: Draft) -> None:

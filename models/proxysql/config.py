@@ -18,7 +18,7 @@ from sengu.models.base.files.edits import (
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.formats.hcl import read_hcl
 from sengu.models.base.files.groups import Group
-from sengu.models.base.files.hosts import HostAliases, host_aliases
+from sengu.models.base.files.hosts import HostAliases, host_aliases, is_local
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.programs import ConfiguredProgram
@@ -115,7 +115,10 @@ def _locate(inventory: Inventory) -> None:
     rows = (row for config in configs for row in config.root.each("proxysql_servers"))
     peers = [row for row in rows if _aliases(row).addresses]
     if not peers or any(config.instance and config.hosts for config in configs):
-        inventory.locate_copies(PROXYSQL_FILES, STORE)
+        texts = (config.root.text("mysql_variables", "interfaces") for config in configs)
+        interfaces = (interface for text in texts for interface in text.split(";"))
+        is_loopback = all(is_local(each) or each.startswith("/") for each in interfaces)
+        inventory.locate_copies(PROXYSQL_FILES, STORE, binds_loopback=is_loopback)
     else:
         hosts = (_aliases(row).addresses[0] for row in peers)
         inventory.add(Group("proxysql", inventory.members(hosts, inventory.origin(*peers)), STORE))

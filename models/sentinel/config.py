@@ -168,9 +168,10 @@ def _locate(inventory: Inventory) -> None:
 def _locate_sentinels(inventory: Inventory, monitored: MonitoredMaster, servers: list[str]) -> None:
     """Add the Sentinels of a master.
 
-    The number of Sentinels is certain only with Compose, Ansible, a chart or ``--place``.
-    Otherwise, if the files show fewer Sentinels than the quorum, more are assumed until the quorum
-    is a bare majority. The lint rules check only the known Sentinels.
+    The number of Sentinels is certain with Compose, Ansible, a chart or ``--place``, or if there
+    are several and each has its own address. Otherwise, if the files show fewer Sentinels than the
+    quorum, more are assumed until the quorum is a bare majority. The lint rules check only the
+    known Sentinels.
     """
     placed, files = inventory.placed_hosts("sentinel"), inventory.deployment.of(SENTINEL_FILES)
     machines, quorum = placed or _sentinel_machines(inventory, monitored), monitored.quorum or 2
@@ -178,7 +179,8 @@ def _locate_sentinels(inventory: Inventory, monitored: MonitoredMaster, servers:
     is_template = is_placeholder(monitored.monitor.words[3])
     has_peers = len(machines) > 1 and not is_template
     has_run = has_peers or bool(monitored.replicas) or any(map(_has_run, monitored.files))
-    missing = 2 * quorum - 1 - len(machines) if len(machines) < quorum and not is_declared else 0
+    is_counted = is_declared or (has_peers and all(machines))
+    missing = 2 * quorum - 1 - len(machines) if len(machines) < quorum and not is_counted else 0
     if missing and has_run:
         inventory.uncertain.append(
             f"{missing} more Sentinels than the {len(machines)} in the files (without them, the "
@@ -234,7 +236,7 @@ def _add(draft: Draft) -> None:
 
 
 def _add_sentinels(draft: Draft, monitored: MonitoredMaster) -> bool:
-    """Add the Sentinels of a master, and return whether they can fail over."""
+    """Add the Sentinels of a master, and return whether they are in the design."""
     key = "sentinel", monitored.name
     draft.start_failures.leave_out_members(draft.groups[key], monitored.files)
     group = draft.groups[key]
@@ -250,11 +252,11 @@ def _add_sentinels(draft: Draft, monitored: MonitoredMaster) -> bool:
         MASTER, (Directive(line.words[1:], line.mark) for line in monitored.lines)
     )
     if quorum.value > len(group.hosts):
-        # A single Compose service is often started with --scale.
-        guesses = draft.guesses if len(group.hosts) > 1 else draft.uncertain
-        reason = f"quorum {quorum.value} is above the number of Sentinels"
-        guesses.append(f"that an operator promotes a replica ({reason}, {quorum.origin})")
-        return False
+        reason = f"quorum {quorum.value} is above the number of Sentinels, {quorum.origin}"
+        if len(group.hosts) < 2:  # a single Compose service is often started with --scale
+            draft.uncertain.append(f"that an operator promotes a replica ({reason})")
+            return False
+        draft.guesses.append(f"that there are no other Sentinels ({reason})")
     if _is_blocked(draft, monitored):
         return False
     blocks = draft.blocks.setdefault("sentinel", {})

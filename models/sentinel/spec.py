@@ -102,7 +102,8 @@ class SentinelSpec(StrictModel):
                 place,
                 f"sentinel '{name}' has no redis group of the same name; known groups: {known}",
             )
-        if self.quorum > len(self.processes):
+        # A draft keeps the mistake of its files, to show what it costs.
+        if self.quorum > len(self.processes) and design.provenance is None:
             raise FieldError(
                 (*place, "quorum"),
                 f"quorum {self.quorum} of sentinel '{name}' exceeds the number of "

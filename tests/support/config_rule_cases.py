@@ -169,6 +169,7 @@ SERVICE = 'service {{ name = "web" check {{ http = "http://localhost" interval =
 ROLE_CHECK = (
     'service {{ name = "shop" check {{ script = "redis-cli role | grep -q master{}" {} }} }}'
 )
+PING_CHECK = 'service { name = "shop" check { script = "redis-cli ping" } }'
 DEREGISTERS = 'deregister_critical_service_after = "{}"'
 
 CASES = {
@@ -693,6 +694,19 @@ CASES = {
         files(db=patroni(), proxy=haproxy(), application="URL=postgresql://192.0.2.11/shop"),
         "the clients of shop bypass HAProxy",
         files(db=patroni(), proxy=haproxy(), application="URL=postgresql://proxy/shop"),
+    ),
+    "replicas-pass-the-check": Case(
+        files(
+            sentinel=SENTINEL_MONITOR,
+            consul=PING_CHECK,
+            application="URL=redis://shop.service.consul",
+        ),
+        "shop: no check tests the role, and a client writes to it",
+        files(
+            sentinel=SENTINEL_MONITOR,
+            consul=ROLE_CHECK.format("", ""),
+            application="URL=redis://shop.service.consul",
+        ),
     ),
     "name-not-published": Case(
         files(consul=ROLE_CHECK.format("", ""), application="URL=redis://cart.service.consul"),

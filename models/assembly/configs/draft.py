@@ -55,7 +55,7 @@ class Draft(Inventory):
         self.blocks: dict[str, dict[str, Any]] = {}
         self.stores: dict[str, dict[str, Any]] = {}
         self.services: dict[str, list[str]] = {}
-        self.client_hosts = self.placed_hosts("app")
+        self.client_hosts = self.placed_hosts("app") or self.sidecar_hosts
         self.service_resolvers: dict[str, dict[str, Any]] = {}
         self.left_out: dict[str, list[str]] = {}
         self.unfilled: list[str] = []

@@ -16,7 +16,7 @@ from itertools import count, islice
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, Self
 
-from sengu.models.application.config import Connection, connections
+from sengu.models.application.config import Connection, connections, list_writers
 from sengu.models.assembly.configs.host_assignment import (
     find_host_for_file,
     place_group,
@@ -37,7 +37,7 @@ from sengu.models.base.files.hosts import HostAliases, is_generic_host
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.servers import Server
-from sengu.models.base.files.sourced import ASSUMED, ASSUMED_HOSTS, MAX_HOSTS, as_name
+from sengu.models.base.files.sourced import ASSUMED, ASSUMED_HOSTS, MAX_HOSTS, PLACED, as_name
 from sengu.models.haproxy.config import HAPROXY_FILES
 from sengu.models.kubernetes.config import pod_sets, running_pods
 from sengu.models.kubernetes.pods import PodSet
@@ -65,6 +65,7 @@ class Inventory:
         has_co_primaries: whether several real servers accept writes, although the design has only
             one primary. A proxy without a role check would then send writes to a simulated replica,
             so the simulated clients bypass the proxy.
+        sidecar_hosts: the hosts of a proxy that binds to loopback, and therefore of its clients.
         used: the positions of the directives that were used.
         gaps: the parts of the input that were skipped or guessed, and affect the design.
         uncertain: guesses about the kind or size of a data store; ``guesses`` has all others.
@@ -90,6 +91,7 @@ class Inventory:
         self.shared: dict[str, Sequence[str]] = {}
         self.files: dict[str, str] = {}
         self.has_co_primaries = False
+        self.sidecar_hosts: list[str] = []
         self._located: set[str] = set()
         self.used: set[Mark] = set()
         self.gaps: list[Gap] = [*self.deployment.relevant_gaps]
@@ -241,12 +243,14 @@ class Inventory:
         name: str,
         assumed: Sequence[str] = (),
         files: Sequence[Config] = (),
+        *,
+        binds_loopback: bool = False,
     ) -> Group:
         """Add a program's instances, on hosts that are declared, inferred from paths, or assumed.
 
         By default, each copy of a file is assumed to be on a separate host. The exception is a
         single file in a deployment without scripts or declared hosts: that program is assumed to
-        run beside each application instance.
+        run beside each application instance. So does a proxy that ``binds_loopback``.
         """
         files = files or self.deployment.of(program)
         files = [config for config in files if config.instance and config.hosts] or files
@@ -263,8 +267,32 @@ class Inventory:
         names = Counter(re.sub(r"\d", "", Path(config.name).name) for config in files)
         copies = max(names.values(), default=1)  # files with other names are variants
         separate_hosts = [f"proxy{n}" for n in range(1, copies + 1) if is_set_up or copies > 1]
-        located = [*members.values()] or self.members(assumed or separate_hosts or ASSUMED_HOSTS)
-        return self.add(Group(program.block, located, name, title=program.name))
+        is_sidecar = binds_loopback and self._may_have_sidecar(files)
+        located = [*members.values()] or (self._locate_clients(files) if is_sidecar else [])
+        located = located or self.members(assumed or separate_hosts or ASSUMED_HOSTS)
+        group = self.add(Group(program.block, located, name, title=program.name))
+        self.sidecar_hosts = group.hosts if is_sidecar else self.sidecar_hosts
+        return group
+
+    def _may_have_sidecar(self, files: Sequence[Config]) -> bool:
+        """Return whether clients can use a proxy on loopback: not in containers, nor if remote."""
+        is_container = any(file.instance and file.instance.is_container for file in files)
+        clients = [*connections(self.deployment)]
+        return not is_container and not (clients and all(client.is_remote for client in clients))
+
+    def _locate_clients(self, files: Sequence[Config]) -> list[Member]:
+        """Return the application's hosts: as placed, or the directories of its proxies."""
+        if placed := self.placed_hosts("app"):
+            return [Member(host, PLACED) for host in dict.fromkeys(placed)]
+        clients = {Path(client.mark.source).parent for client in connections(self.deployment)}
+        hosts = {Path(file.name).parent: self.label(file.name) for file in files}
+        if (
+            len(hosts) < 2
+            or not hosts.keys() <= clients
+            or len({d.name for d in hosts}) < len(hosts)
+        ):
+            return self.members(ASSUMED_HOSTS)
+        return [Member(self.host(path.name, origin), origin) for path, origin in hosts.items()]
 
     def assumes(self, store: str) -> bool:
         """Return whether a data store must be assumed, because the files only connect to it."""
@@ -281,6 +309,10 @@ class Inventory:
     def connections(self, store: str) -> Iterator[Connection]:
         """Yield the connections of applications to a kind of data store."""
         return connections(self.deployment, store)
+
+    def writers(self, store: str) -> list[Connection]:
+        """Return the connections and host variables that may carry writes to a kind of store."""
+        return list_writers(self.deployment, store)
 
     def before(self, store: str) -> Iterator[Iterable[Server]]:
         """Yield the server list of each proxy or monitor in front of a kind of data store."""

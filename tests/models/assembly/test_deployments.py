@@ -406,7 +406,9 @@ def test_a_single_declared_sentinel_stays_single(tmp_path: Path) -> None:
 def test_sentinels_below_their_quorum(tmp_path: Path) -> None:
     """A chart's three Sentinels do not become seven, and a lone file keeps its failover."""
     chart = write(tmp_path / "chart", {"values.yaml": "sentinel: {enabled: true, quorum: 4}\n"})
-    assert "too-few-sentinels-left" in rules(chart) and not design_of(chart).sentinel
+    assert "too-few-sentinels-left" in rules(chart)
+    (sentinels,) = design_of(chart).sentinel.values()
+    assert (sentinels.quorum, len(sentinels.processes)) == (4, 3)
     assert len(programs(read_deployment([chart]))["Sentinel"].split()) == 3
     text = "sentinel monitor shop 192.0.2.11 6379 2\nsentinel myid 0a\n"
     design = design_of(write(tmp_path / "lone", {"sentinel.conf": text}))
