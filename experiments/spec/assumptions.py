@@ -206,7 +206,7 @@ def _monitor_version(context: BlockContext) -> str | None:
 # Consul, HAProxy and keepalived ---------------------------------------------------------------
 
 
-def _default_services(context: BlockContext) -> Any:
+def default_services(context: BlockContext) -> Any:
     """Register a service for each called application and each Redis that is resolved by Consul."""
     services: dict[str, Any] = {}
     for _, application in context.iter_blocks("applications"):
@@ -394,7 +394,7 @@ REQUIRED: Final[Rules] = {
         ),
         "slaves": Rule(_monitored_replicas),
     },
-    ConsulSpec: {"services": Rule(_default_services)},
+    ConsulSpec: {"services": Rule(default_services)},
     ConsulServiceSpec: {
         "of": Rule(lambda context: context.name),
         "check": Rule(lambda context: _default_check(context, "check")),

@@ -12,7 +12,7 @@ from collections.abc import Generator, Iterator
 from copy import deepcopy
 from typing import Any, Final
 
-from sengu.experiments.spec.assumptions import add_service
+from sengu.experiments.spec.assumptions import add_service, default_services
 from sengu.models.assembly.design.unchecked import Block, BlockContext, extract_names
 from sengu.models.base.fencing.names import list_actions
 from sengu.models.consul.spec import DEREGISTER_SCRIPT, REGISTER_SCRIPT, HooksSpec
@@ -94,12 +94,11 @@ def _datacenter(client: BlockContext) -> object:
 
 
 def _publish_service(client: BlockContext) -> Generator[tuple[Path, Any], None, str | None]:
-    """Yield a missing service, and return its name in the hosts file unless that is the default.
-
-    Without any ``services``, they are assumed later, together with those of other clients.
-    """
+    """Yield a missing service, and return its name in the hosts file unless that is the default."""
     target, services = client.name, dict[str, Any]()
-    if "services" in client.block_at("consul") and not client.has_service(target):
+    if "services" not in client.block_at("consul") and (assumed := default_services(client)):
+        yield ("consul", "services"), assumed  # with those of the clients that have other resolvers
+    if not client.has_service(target):
         add_service(services, target, str(client.block.get("lookup") or target))
         for name in services.keys() - client.block_at("consul", "services"):
             yield ("consul", "services", name), services[name]

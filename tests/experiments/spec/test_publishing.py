@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
@@ -10,6 +11,7 @@ import sengu
 from sengu.experiments.api.client_paths import describe_paths
 from sengu.experiments.api.designs import Design
 from sengu.models.application.loose_ends import find_unpublished_names, find_unused_parts
+from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.files.errors import SpecError
 from tests.support.short_trials import downtime_s, run_faults
 
@@ -166,3 +168,16 @@ def test_a_wrong_attempt_is_led_to_the_right_form(text: str, remedy: str) -> Non
         sengu.parse_design(text)
     assert remedy in str(caught.value)
     assert caught.value.line
+
+
+def test_each_proposed_change_means_the_same_as_for_the_long_form() -> None:
+    """If this fails, a fix for a short design is refused, or changes more than it says."""
+    short = sengu.parse_design(write())
+    long_form = sengu.parse_design(short.yaml)
+    proposals = ((propose, system) for system in SYSTEMS for propose in system.changes)
+    changes = [change for propose, system in proposals for change in propose(short.spec, system)]
+    wiring = [c for c in changes if re.search("resolver|exec-|mysql.db.master", str(c.settings))]
+    assert len(wiring) > 2
+    for change in wiring:
+        changed, expected = (Design.of(each, change.settings).spec for each in (short, long_form))
+        assert changed.model_dump(exclude={"hosts"}) == expected.model_dump(exclude={"hosts"})
