@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
+from functools import lru_cache
 from math import inf
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
@@ -11,7 +13,7 @@ from sengu.experiments.api.annual_table import HEADLINE, format_mean, formatter_
 from sengu.experiments.results.formatting import format_percent, format_seconds
 from sengu.experiments.results.metrics import WORST_YEAR
 from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.materiality import WEIGHTS_S
+from sengu.experiments.study.analysis.materiality import WEIGHTS_S, may_gain
 from sengu.experiments.study.analysis.recommendation import recommend_by_year
 
 if TYPE_CHECKING:
@@ -59,12 +61,23 @@ def describe_gain(harm: str, gain: float) -> str:
     return f"It saves up to {amount} {noun} a year on these faults."
 
 
+@lru_cache(maxsize=4)
+def _list_losses(before: YearlyTotal, after: YearlyTotal) -> tuple[str, ...]:
+    recommendation = recommend_by_year({"after": after, "before": before})
+    return tuple(_HARMS[metric] for metric in recommendation.decisive["before", "after"])
+
+
 class AnnualEffect(NamedTuple):
-    """The annual estimates of a design without and with a change; both are rough, or neither."""
+    """The annual estimates of a design without and with a change; both are rough, or neither.
+
+    ``expected`` is a harm that trials have shown to fall. Its gain is stated even if the estimates
+    alone are too imprecise to be sure of it.
+    """
 
     before: YearlyTotal
     after: YearlyTotal
     is_rough: bool = False
+    expected: str = ""
 
     def find_objection(self, added_hosts: int, known_gain_s: float = 0.0) -> Objection:
         """Return why a change is not worth making. Every command decides by this rule.
@@ -101,13 +114,12 @@ class AnnualEffect(NamedTuple):
     @property
     def gains(self) -> list[str]:
         """The harms that fall significantly, and by enough to matter."""
-        return AnnualEffect(self.after, self.before).losses
+        return [*_list_losses(self.after, self.before)]
 
     @property
     def losses(self) -> list[str]:
         """The harms that rise significantly, and by enough to matter."""
-        recommendation = recommend_by_year({"after": self.after, "before": self.before})
-        return [_HARMS[metric] for metric in recommendation.decisive["before", "after"]]
+        return [*_list_losses(self.before, self.after)]
 
     @property
     def is_harmful(self) -> bool:
@@ -119,7 +131,10 @@ class AnnualEffect(NamedTuple):
     @property
     def balance(self) -> str:
         """Any gains and losses as a clause: with both figures, or the change if rough."""
-        gains, losses = self._describe(self.gains, "falls"), self._describe(self.losses, "rises")
+        falling = self.gains
+        if self.expected and may_gain(self.expected, self.before, self.after):
+            falling.append(self.expected)
+        gains, losses = self._describe(falling, "fall"), self._describe(self.losses, "rise")
         if "long_split_brains" in self.losses:
             risks = (format_percent(year.risk().estimate) for year in (self.before, self.after))
             losses = losses or "the split-brain risk rises from {} to {}".format(*risks)
@@ -157,14 +172,15 @@ class AnnualEffect(NamedTuple):
         return after - before > max((FAR_WORSE - 1) * before, NEGLIGIBLE.get(harm, 0.0))
 
     def _describe(self, harms: list[str], verb: str) -> str:
-        return join_words(
-            [
-                f"{label} {verb.removesuffix('s' * label.endswith('s'))} "
-                f"{self._describe_amount(harm)}"
-                for harm, label in HEADLINE.items()
-                if harm in harms
-            ]
-        )
+        """Describe the change of some harms; those that change alike share a clause."""
+        labels = defaultdict[str, list[str]](list)
+        for harm in (harm for harm in HEADLINE if harm in harms):
+            labels[self._describe_amount(harm)].append(HEADLINE[harm])
+        clauses = []
+        for amount, names in labels.items():
+            is_plural = len(names) > 1 or names[0].endswith("s")
+            clauses.append(f"{join_words(names)} {verb}{'' if is_plural else 's'} {amount}")
+        return join_words(clauses)
 
     def _describe_amount(self, harm: str) -> str:
         if not self.is_rough:

@@ -6,8 +6,10 @@ They come from the systems' own proposals, and from the options of its programs 
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import reduce
+from itertools import filterfalse
 from typing import TYPE_CHECKING
 
 from sengu.experiments.fmea.options import list_option_blocks
@@ -93,12 +95,12 @@ def add_joint_changes(changes: Sequence[ProposedChange]) -> Iterator[ProposedCha
 
     Users wait for every service that they need, so the fix of only one client may gain nothing.
     """
-    alike: dict[object, list[ProposedChange]] = {}
-    for change in changes:
-        options = tuple(setting.partition("=")[0].rpartition(".")[2] for setting in change.settings)
-        key = change.settings[0].partition(".")[0], options[0]
-        alike.setdefault(change if changes_topology(change) else key, []).append(change)
-    joint = {group[0]: join_compatible(group) for group in alike.values()}
+    alike = defaultdict[object, dict[str, "ProposedChange"]](dict)
+    for change in filterfalse(changes_topology, changes):
+        path = change.settings[0].partition("=")[0]
+        alike[path.partition(".")[0], path.rpartition(".")[2]].setdefault(path, change)
+    groups = ([*group.values()] for group in alike.values())
+    joint = {group[0]: join_compatible(group) for group in groups}
     for change in changes:
         yield from dict.fromkeys((change, joint.get(change, change)))
 

@@ -87,19 +87,25 @@ class Regression(NamedTuple):
     """A fault that a change makes worse.
 
     Attributes:
-        mode: the fault in the changed design.
+        outcome, placement: its trials in the changed design, and where the master is.
         when, effect: the fault and its effect after the change, as clauses.
         is_serious: its harm has become lasting or total, or it loses much more data.
-        harm: the harm that has grown; None if only redundancy is lost.
+        harm: the harm that has grown.
         is_rare: the fault is rare under the evaluator's profile.
     """
 
-    mode: FailureMode
+    outcome: FaultOutcome
+    placement: Placement
     when: str
     effect: str
     is_serious: bool
-    harm: HarmKind | None = None
-    is_rare: bool = False
+    harm: HarmKind
+    is_rare: bool
+
+    @property
+    def mode(self) -> FailureMode:
+        """The fault in the changed design."""
+        return self.outcome.mode
 
     @property
     def fault(self) -> str:
@@ -107,9 +113,9 @@ class Regression(NamedTuple):
         return self.mode.name
 
     @property
-    def priority(self) -> tuple[bool, bool]:
-        """A sort key that puts serious regressions first, and of those the frequent ones."""
-        return not self.is_serious, self.is_rare
+    def priority(self) -> tuple[bool, ...]:
+        """A sort key that puts serious regressions first, and of those the frequent accidents."""
+        return not self.is_serious, self.is_rare, self.mode.fault.kind in OPERATIONS
 
     @property
     def text(self) -> str:
@@ -368,7 +374,7 @@ class FixEvaluator:
         pairs = [(old and earlier[old], now[new]) for new, old in suspects.items()]
         pairs.sort(key=lambda pair: pair[1].severity, reverse=True)
         rates = FaultRates(changed, self.profile)
-        regressions = (_find_regression(*pair, changed, rates) for pair in pairs)
+        regressions = (_find_regression(*pair, placement, changed, rates) for pair in pairs)
         is_erratic = any(
             len({trial.serving == "by a person" for trial in after.trials}) > 1
             and before.service != "by a person"
@@ -457,15 +463,18 @@ def _may_be_worse(before: FaultOutcome | None, after: FaultOutcome) -> bool:
 
 
 def _find_regression(
-    before: FaultOutcome | None, after: FaultOutcome, design: DesignSpec, rates: FaultRates
+    before: FaultOutcome | None,
+    after: FaultOutcome,
+    placement: Placement,
+    design: DesignSpec,
+    rates: FaultRates,
 ) -> Regression | None:
     """Return the most serious way in which a fault has become worse, if there is one."""
-    old, new = fault_row(before), fault_row(after)
-    if harm := worsened_harm(before, after):
-        effect = describe_effect(after, harm)
-    elif new.requires_operator and not old.requires_operator:
-        effect = describe_effect(after, "lost redundancy")
-    else:
+    needs_operator = fault_row(after).requires_operator > fault_row(before).requires_operator
+    if not (
+        harm := worsened_harm(before, after) or ("lost redundancy" if needs_operator else None)
+    ):
         return None
-    when, is_rare = describe_fault(after, design), rates.is_rare(after.mode.fault)
-    return Regression(after.mode, when, effect, is_serious(before, after), harm, is_rare)
+    when, effect = describe_fault(after, design), describe_effect(after, harm)
+    is_rare = rates.is_rare(after.mode.fault)
+    return Regression(after, placement, when, effect, is_serious(before, after), harm, is_rare)

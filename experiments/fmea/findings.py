@@ -109,7 +109,7 @@ class Remedy(NamedTuple):
             self.remains and f"It still happens when {self.remains}.",
             NO_RATE * self.is_unrated,
             "It also helps against other faults." * (self.is_unrated and has_gains),
-            self.gain * (not has_gains),
+            "" if self.annual and self.annual.balance else self.gain,
             self.annual.text if self.annual else "",
             self.cost and f"Cost: {self.cost}.",
             self.change.note and f"Note: {self.change.note}.",
@@ -175,11 +175,16 @@ class AnnualShare(NamedTuple):
         return self.amounts.get(harm, 0.0) / (self.totals[harm] or 1.0)
 
     @property
+    def share(self) -> str:
+        """Its share of the figure for its harm: ``62 % of the downtime``."""
+        harm = self.groups[0].harm
+        return describe_shares({harm: self.share_of(harm)})
+
+    @property
     def text(self) -> str:
-        """Its share of the figure for its harm: ``62 % of the downtime, 75 min a year``."""
+        """Its `share`, the amount, and what they include besides the incidents of the title."""
         harm, amount = next(iter(self.amounts.items()))
-        share = describe_shares({harm: self.share_of(harm)})
-        text = f"{share}, {formatter_for(ANNUAL_HARMS[harm])(amount)} a year"
+        text = f"{self.share}, {formatter_for(ANNUAL_HARMS[harm])(amount)} a year"
         if any(
             group.is_severe < self.groups[0].is_severe
             for group in self.groups

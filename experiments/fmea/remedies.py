@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from itertools import islice
+from itertools import groupby, islice
 from math import inf
+from operator import itemgetter
 from statistics import fmean
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -12,85 +13,46 @@ from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fmea.annual_effect import describe_gain, is_negligible
 from sengu.experiments.fmea.attribution import find_responsible_options, verify_options
-from sengu.experiments.fmea.candidates import (
-    are_disjoint,
-    changes_topology,
-    measure_change,
-    needs_hardware,
-)
-from sengu.experiments.fmea.changes import (
-    ENOUGH,
-    is_reduced,
-    is_serious,
-    measure_trials,
-    worsened_harm,
-)
-from sengu.experiments.fmea.clauses import (
-    describe_effect,
-    describe_fault,
-    describe_outage,
-)
+from sengu.experiments.fmea.candidates import changes_topology, measure_change, needs_hardware
+from sengu.experiments.fmea.changes import is_reduced, is_serious, measure_trials, worsened_harm
+from sengu.experiments.fmea.clauses import describe_effect, describe_fault, describe_outage
 from sengu.experiments.fmea.consequences import LONG_S
-from sengu.experiments.fmea.evaluator import (
-    FixEvaluator,
-    Scenario,
-)
-from sengu.experiments.fmea.failure_modes import FailureMode
-from sengu.experiments.fmea.findings import (
-    Finding,
-    Remedy,
-    harms_of,
-    weaknesses_of,
-)
+from sengu.experiments.fmea.evaluator import FixEvaluator, Regression, Scenario
+from sengu.experiments.fmea.findings import Finding, Remedy, describe_harm, harms_of, weaknesses_of
 from sengu.experiments.fmea.screening import (
     TARGETED_HARMS,
     addresses_cause,
+    extend,
+    join_earlier,
     list_candidates,
     list_moves,
     list_regressions,
-    propose_companions,
-    propose_completions,
-    propose_pairs,
     replay_worst,
     select_helpful,
 )
-from sengu.experiments.fmea.wording import LONG, fault_row
+from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.materiality import MANY_WRITES, WEIGHTS_S
-from sengu.models.base.changes import combine
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.models.base.system import ProposedChange
 
-MAX_COMPANIONS: Final = 2
+MAX_ADDITIONS: Final = 2
 """Heuristic: the further changes that may be needed to make one change safe."""
 
 MAJOR_S: Final = 300.0
 """Heuristic: the fix of a shorter outage must have no serious cost."""
 
 
-class _Demerits(NamedTuple):
+class _Drawbacks(NamedTuple):
     """The drawbacks of a remedy, the most important first; remedies are ranked by them."""
 
-    is_last_resort: bool
-    has_serious_cost: bool
-    outage_still_lasts: bool
-    ignores_cause: bool
-    other_outage_lasts: bool
-    has_price: bool
-    is_slow: bool
+    is_moved: bool
     is_partial: bool
+    has_serious_cost: bool
     misses_faults: bool
-    opens_split_brain: bool
-    serious_costs: int
-    size: tuple[int, bool, int]
-
-    @property
-    def essentials(self) -> tuple[object, ...]:
-        """The drawbacks that annual figures can miss, since some faults have no rate."""
-        return self[: self._fields.index("has_price") + 1]
 
 
 def complete_findings(
@@ -147,239 +109,175 @@ def verify_cause(finding: Finding, evaluator: FixEvaluator) -> Finding:
 def find_remedy(
     finding: Finding, evaluator: FixEvaluator, preferred: Sequence[ProposedChange] = ()
 ) -> Remedy | None:
-    """Return the best remedy that is worth making, or else the best with its objection.
-
-    `_Demerits` ranks them. Two changes are combined if no single change helps, or if the best one
-    causes a split brain or leaves a long outage.
-    """
-    contest = _Contest(finding, evaluator)
-    if not (best := contest.enter(preferred)) or not contest.is_flawless(best):
-        best = contest.enter(list_candidates(finding, evaluator))
-    singles = [*dict.fromkeys((*preferred, *list_candidates(finding, evaluator)))]
-    best = best or contest.enter(propose_pairs(finding, evaluator, singles, preferred))
-    if best and contest.demerits[best].is_partial:
-        best = contest.enter(propose_completions(finding, evaluator, best.change, singles))
-    for risky in dict.fromkeys(filter(None, (best, contest.find_best_if_fenced()))):
-        for fault in _new_splits(risky)[:1]:
-            contest.enter(propose_companions(risky.change, fault, "split brain", evaluator))
-    fenced = next(iter(contest.rank()), None)
-    first = best if fenced and _new_splits(fenced) else fenced
-    rejected = []
-    for remedy in map(contest.judge, sorted(contest.rank(), key=lambda remedy: remedy != first)):
+    """Return the best remedy that is worth making, or else the best with its objection."""
+    search, rejected = RemedySearch(finding, evaluator, preferred), None
+    for remedy in map(search.judge, search):
         if not remedy.objection:
             return remedy
-        rejected.append(remedy)
-    is_unsafe = rejected and rejected[0].objection == "harmful"
-    safe = _make_safe(rejected[0], finding, evaluator, preferred) if is_unsafe else None
-    return safe or next(iter((*rejected, *contest.moves)), None)
+        rejected = rejected or remedy
+    return rejected
 
 
-def _make_safe(
-    remedy: Remedy, finding: Finding, evaluator: FixEvaluator, preferred: Sequence[ProposedChange]
-) -> Remedy | None:
-    """Extend a harmful remedy until it is worth making; None if that fails.
+class RemedySearch:
+    """The remedies of one finding, the best first; each is simulated when it is needed.
 
-    It is joined with the fix of an earlier finding, or else with changes that each prevent its
-    most frequent regression: automatic failover may need fencing, which needs hosts of its own.
+    ``preferred`` are the fixes of earlier findings.
     """
 
-    def judge_best(changes: Iterable[ProposedChange]) -> Remedy | None:
-        contest = _Contest(finding, evaluator)
-        best = contest.enter(changes)
-        return best and contest.judge(best)
+    def __init__(
+        self, finding: Finding, evaluator: FixEvaluator, preferred: Sequence[ProposedChange] = ()
+    ) -> None:
+        self._finding, self._evaluator, self._preferred = finding, evaluator, preferred
 
-    change = remedy.change
-    both = judge_best(combine(each, change) for each in preferred if are_disjoint(each, change))
-    if both and not both.objection:
-        return both
-    for _ in range(MAX_COMPANIONS):
-        rated = (cost for cost in remedy.regressions if evaluator.rates.covers(cost.mode.fault))
-        cost = max(rated, key=lambda cost: evaluator.rates.per_year(cost.mode.fault), default=None)
-        if cost is None or cost.harm is None:
-            break
-        companions = propose_companions(remedy.change, cost.mode, cost.harm, evaluator)
-        if not (both := judge_best(islice(companions, 1))) or not both.objection:
-            return both
-        remedy = both
-    return None
+    def __iter__(self) -> Iterator[Remedy]:
+        finding, evaluator = self._finding, self._evaluator
+        candidates = sorted(list_candidates(finding, evaluator), key=self._measure_cost)
+        changes = dict.fromkeys((*self._preferred, *candidates))
+        helpful = select_helpful(finding, evaluator, changes, self._preferred)
+        flawed = list[tuple[_Drawbacks, Remedy]]()
+        for _, group in groupby(islice(helpful, evaluator.budget.evaluated), self._classify):
+            for remedy in map(self._evaluate_safely, group):
+                if (drawbacks := self._find_drawbacks(remedy)) and any(drawbacks):
+                    flawed.append((drawbacks, remedy))
+                elif drawbacks:
+                    yield remedy
+            # A remedy that ends the harm is preferred to any of a costlier class.
+            flawed.sort(key=itemgetter(0))
+            while flawed and not flawed[0][0].is_partial:
+                yield flawed.pop(0)[1]
+        yield from (remedy for _, remedy in flawed)
 
-
-class _Contest:
-    """The remedies that were evaluated for one finding, with their demerits.
-
-    ``moves`` are the changes that only move the weakness to another host, site or link.
-    """
-
-    def __init__(self, finding: Finding, evaluator: FixEvaluator) -> None:
-        self._finding, self._evaluator = finding, evaluator
-        is_covered = any(evaluator.rates.covers(each.mode.fault) for each in finding.outcomes)
-        self._is_unrated = not (finding.annual or is_covered)
-        self.demerits: dict[Remedy, _Demerits] = {}
-        self.moves: list[Remedy] = []
-
-    def enter(self, changes: Iterable[ProposedChange]) -> Remedy | None:
-        """Evaluate the most promising of some changes, and return the best remedy so far.
-
-        The search ends at the first flawless change that no later one could outrank: one that has
-        no price, and needs no other topology.
-        """
-        deferred, evaluated, limit = list["ProposedChange"](), 0, self._evaluator.budget.evaluated
-        for change in islice(select_helpful(self._finding, self._evaluator, changes), limit + 1):
-            if change.price or changes_topology(change) or self._is_hardware_fence(change):
-                deferred.append(change)
-                continue
-            evaluated += 1
-            if self._enter_one(change) or evaluated == limit:
-                return next(iter(self.rank()), None)
-        deferred.sort(
-            key=lambda change: (
-                not addresses_cause(self._finding, change.settings),
-                bool(change.price),
-                measure_change(change),
-            ),
-        )
-        for change in deferred[: limit - evaluated]:
-            if self._enter_one(change):
-                break
-        return next(iter(self.rank()), None)
-
-    def _is_hardware_fence(self, change: ProposedChange) -> bool:
-        """Return whether a change ends a split brain with hardware, where a setting may do."""
-        return self._finding.harm == "split brain" and needs_hardware(change)
-
-    def _enter_one(self, change: ProposedChange) -> bool:
-        """Evaluate a change, and return whether it is flawless."""
-        known = (remedy for remedy in self.demerits if remedy.change == change)
-        remedy = next(known, None) or self._evaluate(change)
-        return remedy is not None and self.is_flawless(remedy)
-
-    def rank(self) -> list[Remedy]:
-        """Return the remedies, the best first.
-
-        Of those that tie for first place, one that removes far less of the harm falls behind.
-        """
-        ranked = sorted(self.demerits, key=self.demerits.__getitem__)
-        classes = [self.demerits[remedy].essentials for remedy in ranked]
-        tied = ranked[: classes.count(classes[0])] if ranked else []
-        gains = {remedy: self._measure_gain(remedy) for remedy in tied}
-        tied.sort(key=lambda remedy: gains[remedy] < ENOUGH * max(gains.values()))
-        return [*tied, *ranked[len(tied) :]]
-
-    def find_best_if_fenced(self) -> Remedy | None:
-        """Return the remedy that would be the best if it had no serious cost."""
-        return min(self.demerits, key=lambda remedy: self.demerits[remedy][2:], default=None)
+    def _evaluate_safely(self, change: ProposedChange) -> Remedy:
+        """Evaluate a change; if it can split the brain, extend it by one that prevents that."""
+        remedy = _evaluate(self._finding, change, self._evaluator)
+        if moves := list_moves(self._finding, self._evaluator, change):
+            return remedy._replace(regressions=moves, objection="moved")
+        losses = _list_new_losses(remedy)
+        safer = self._prevent(losses[0], remedy) if losses else None
+        return safer if safer and len(_list_new_losses(safer)) < len(losses) else remedy
 
     def judge(self, remedy: Remedy) -> Remedy:
         """Add the annual effect to a remedy, and the objection to it if there is one.
 
-        Without a rate, the gain is unknown. It then justifies a new host only if the harm lasts.
+        A harmful remedy is extended until it is worth making, if possible: automatic failover may
+        need fencing, which needs hosts of its own.
         """
+        if remedy.objection:
+            return remedy
+        rates = self._evaluator.rates
+        judged = extended = self._add_annual_effect(remedy)
+        for _ in range(MAX_ADDITIONS if judged.objection == "harmful" else 0):
+            costs = [cost for cost in extended.regressions if rates.covers(cost.mode.fault)]
+            cost = max(costs, key=lambda cost: rates.per_year(cost.mode.fault), default=None)
+            if not (safer := self._prevent(cost, extended)):
+                break
+            if not (extended := self._add_annual_effect(safer)).objection:
+                return extended
+        return judged
+
+    def _prevent(self, cost: Regression | None, remedy: Remedy) -> Remedy | None:
+        """Extend a remedy by the fix of one of its regressions, or else by an earlier fix."""
         finding, evaluator = self._finding, self._evaluator
+        changes: Iterable[ProposedChange] = join_earlier(remedy.change, self._preferred)
+        if cost:
+            gap = describe_harm(cost.outcome, cost.harm, evaluator.design.spec, cost.placement)
+            changes = extend(remedy.change, gap, evaluator, self._preferred)
+        both = next(select_helpful(finding, evaluator, changes), None)
+        return both and _evaluate(finding, both, evaluator)
+
+    def _classify(self, change: ProposedChange) -> int:
+        """Return the class of a change: a setting, one with a price or new parts, or a fence."""
+        if self._finding.harm == "split brain" and needs_hardware(change):
+            return 2
+        return int(bool(change.price) or changes_topology(change))
+
+    def _measure_cost(self, change: ProposedChange) -> tuple[object, ...]:
+        """Return a sort key: the settings first, in their order, and then the smallest change."""
+        if not (kind := self._classify(change)):
+            return ()
+        ignores_cause = not addresses_cause(self._finding, change.settings)
+        return kind, ignores_cause, bool(change.price), measure_change(change)
+
+    def _find_drawbacks(self, remedy: Remedy) -> _Drawbacks | None:
+        """Return None if a remedy has a serious cost, and the harm is minor or still lasts."""
+        finding, after = self._finding, _replay(self._finding, remedy.change, self._evaluator)
+        costs = [regression for regression in remedy.regressions if regression.is_serious]
+        is_worse = is_serious(finding.outcome, after)
+        outage_lasts = finding.harm == "outage" and not fault_row(after).worst.is_brief
+        is_long = finding.is_lasting or (finding.harm == "outage" and finding.amount >= MAJOR_S)
+        is_minor = not is_long and finding.outcome.writes_lost < MANY_WRITES
+        if (costs or is_worse) and (is_minor or outage_lasts) and not remedy.objection:
+            return None
+        return _Drawbacks(
+            is_moved=bool(remedy.objection),
+            is_partial=outage_lasts or bool(remedy.objection or _list_new_losses(remedy)),
+            has_serious_cost=is_worse or not all(cost.is_rare for cost in costs),
+            misses_faults=bool(remedy.remains),
+        )
+
+    def _add_annual_effect(self, remedy: Remedy) -> Remedy:
+        """Without a rate, the gain is unknown. It justifies a new host only if the harm lasts."""
+        finding, evaluator, design = self._finding, self._evaluator, self._evaluator.design.spec
         changed = evaluator.build(Scenario(remedy.change.settings))
         assert changed is not None
-        hosts = len(list_paid_hosts(changed)) - len(list_paid_hosts(evaluator.design.spec))
-        gain_s, harm = 0.0, TARGETED_HARMS[finding.harm][0]
-        if finding.annual:
-            gain_s = self._measure_gain(remedy) * finding.annual.weighted_s
-            gain_s = 0.0 if is_negligible(harm, gain_s) and finding.inherent else gain_s
-        elif not self._is_unrated:
-            gain_s = WEIGHTS_S[harm] * NEGLIGIBLE[harm]  # too rare for the sample, but real
-        elif finding.is_lasting or hosts <= 0:
-            gain_s = inf
-        if splits_without_faults(evaluator.design.spec):
+        if splits_without_faults(design):
             return remedy  # It has no annual figures.
         if splits_without_faults(changed):
             return remedy._replace(objection="harmful")
-        annual = evaluator.annual_effect(remedy.change)
-        objection = annual.find_objection(hosts, gain_s)
-        gain = ""
-        if hosts > 0 and finding.annual and (amount := finding.annual.amounts.get(finding.harm)):
-            gain = describe_gain(harm, self._measure_gain(remedy) * amount)
-        return remedy._replace(
-            annual=annual, is_unrated=self._is_unrated, objection=objection, gain=gain
-        )
-
-    def _measure_gain(self, remedy: Remedy) -> float:
-        """Return the share of the harm that a remedy removes from the finding's trials."""
-        before, harm = self._finding.outcome, self._finding.harm
-        scenario = Scenario(remedy.change.settings, self._finding.placement)
-        after = self._evaluator.replay(scenario, [before.mode])[before.mode]
-        old, new = (fmean(measure_trials(harm, outcome)) for outcome in (before, after))
-        return max(0.0, 1 - new / old)
-
-    def is_flawless(self, remedy: Remedy) -> bool:
-        """Return whether a remedy ends the harm of all the finding's faults, at no serious cost."""
-        demerits = self.demerits[remedy]
-        return not (demerits.has_serious_cost or demerits.outage_still_lasts or remedy.remains)
-
-    def _evaluate(self, change: ProposedChange) -> Remedy | None:
-        """Record a remedy, unless it has a serious cost and the harm is minor or still lasts."""
-        finding = self._finding
-        remedy, after = _evaluate(finding, change, self._evaluator)
-        if moves := list_moves(finding, self._evaluator, change):
-            self.moves.append(remedy._replace(regressions=moves, objection="moved"))
-            return None
-        costs = [regression for regression in remedy.regressions if regression.is_serious]
-        is_worse = is_serious(finding.outcome, after)
-        outage = fault_row(after).worst
-        is_partial = finding.harm == "outage" and outage >= LONG
-        still_lasts = is_partial and not outage.is_brief
-        is_long = finding.is_lasting or (finding.harm == "outage" and finding.amount >= MAJOR_S)
-        is_minor = not is_long and finding.outcome.writes_lost < MANY_WRITES
-        if (costs or is_worse) and (is_minor or still_lasts):
-            return None
-        opens_another = finding.harm == "split brain" and bool(_new_splits(remedy))
-        self.demerits[remedy] = _Demerits(
-            is_last_resort=opens_another or self._is_hardware_fence(change),
-            has_serious_cost=is_worse or not all(cost.is_rare for cost in costs),
-            outage_still_lasts=still_lasts,
-            ignores_cause=not addresses_cause(finding, change.settings),
-            other_outage_lasts=finding.harm == "outage" and is_long and bool(remedy.remains),
-            has_price=bool(change.price),
-            is_slow=is_partial and after.down_worst_s >= MAJOR_S,
-            is_partial=is_partial,
-            misses_faults=bool(remedy.remains),
-            opens_split_brain=bool(_new_splits(remedy)),
-            serious_costs=len(costs),
-            size=measure_change(change),
-        )
-        return remedy
+        hosts = len(list_paid_hosts(changed)) - len(list_paid_hosts(design))
+        annual, harm = evaluator.annual_effect(remedy.change), TARGETED_HARMS[finding.harm][0]
+        if finding.annual:
+            outcomes = finding.outcome, _replay(finding, remedy.change, evaluator)
+            old, new = (fmean(measure_trials(finding.harm, outcome)) for outcome in outcomes)
+            share = max(0.0, 1 - new / old)
+            gain_s = share * finding.annual.weighted_s
+            gain_s = 0.0 if is_negligible(harm, gain_s) and finding.inherent else gain_s
+            annual = annual._replace(expected=harm)
+            if hosts > 0 and (amount := finding.annual.amounts.get(finding.harm)):
+                remedy = remedy._replace(gain=describe_gain(harm, share * amount))
+        elif any(evaluator.rates.covers(each.mode.fault) for each in finding.outcomes):
+            gain_s = WEIGHTS_S[harm] * NEGLIGIBLE[harm]  # too rare for the sample, but real
+        else:
+            gain_s = inf if finding.is_lasting or hosts <= 0 else 0.0
+            remedy = remedy._replace(is_unrated=True)
+        return remedy._replace(annual=annual, objection=annual.find_objection(hosts, gain_s))
 
 
-def _new_splits(remedy: Remedy) -> list[FailureMode]:
+def _list_new_losses(remedy: Remedy) -> list[Regression]:
     """Return the faults that cause a lasting split brain, or a large loss, only with a remedy."""
     return [
-        regression.mode
+        regression
         for regression in remedy.regressions
         if regression.is_serious and regression.harm in ("split brain", "lost writes")
     ]
 
 
-def _evaluate(
-    finding: Finding, change: ProposedChange, evaluator: FixEvaluator
-) -> tuple[Remedy, FaultOutcome]:
-    """Simulate a change against all faults; return it with the new outcome of the finding's."""
-    scenario, fault = Scenario(change.settings, finding.placement), finding.outcome.mode
+def _replay(finding: Finding, change: ProposedChange, evaluator: FixEvaluator) -> FaultOutcome:
+    """Return the outcome of a finding's fault after a change that helps against it."""
+    mode = finding.outcome.mode
+    return evaluator.replay(Scenario(change.settings, finding.placement), [mode])[mode]
+
+
+def _evaluate(finding: Finding, change: ProposedChange, evaluator: FixEvaluator) -> Remedy:
+    """Simulate a change against all faults."""
+    scenario = Scenario(change.settings, finding.placement)
     changed = evaluator.build(scenario)
     assert changed is not None
     modes = [outcome.mode for outcome in finding.others]
     others = evaluator.replay(Scenario((), finding.placement), modes)
-    outcomes = evaluator.replay(scenario, [fault, *others])
     remaining = (
         describe_fault(after, changed)
-        for name, after in outcomes.items()
-        if name in others
-        and finding.harm in weaknesses_of(after)
-        and not is_reduced(others[name], after, finding.harm)
+        for mode, after in evaluator.replay(scenario, others).items()
+        if finding.harm in weaknesses_of(after)
+        and not is_reduced(others[mode], after, finding.harm)
     )
-    remedy = Remedy(
+    return Remedy(
         change,
-        _describe_result(finding, outcomes[fault]),
+        _describe_result(finding, _replay(finding, change, evaluator)),
         next(remaining, ""),
         list_regressions(finding, evaluator, change),
         steps=evaluator.list_steps(change),
     )
-    return remedy, outcomes[fault]
 
 
 def _describe_result(finding: Finding, after: FaultOutcome) -> str:
@@ -394,7 +292,7 @@ def _describe_result(finding: Finding, after: FaultOutcome) -> str:
         is_lossier = worsened_harm(finding.outcome, after) == "lost writes"
         return outage + f", but {describe_effect(after, 'lost writes')}" * is_lossier
     fixed = [name for name in finding.outcome.two_masters_of if name not in after.two_masters_of]
-    if finding.harm == "split brain" and fixed and after.two_masters_of:
+    if finding.harm == "split brain" and fixed and not row.two_masters.is_brief:
         return f"{join_words(fixed)} has one master; the other stores need their own fix"
     if finding.harm == "split brain" and "split brain" in harms_of(after):
         data = describe_effect(after, "split brain")

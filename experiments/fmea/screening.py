@@ -15,7 +15,6 @@ from sengu.experiments.fmea.candidates import (
     join_compatible,
     may_mitigate,
     needs_hardware,
-    proposed_changes,
     select_involved,
 )
 from sengu.experiments.fmea.changes import is_reduced, worsened_harm
@@ -24,14 +23,12 @@ from sengu.experiments.fmea.evaluator import (
     Regression,
     Scenario,
 )
-from sengu.experiments.fmea.findings import Finding
+from sengu.experiments.fmea.findings import Finding, weaknesses_of
 from sengu.experiments.fmea.placements import INITIAL
-from sengu.experiments.fmea.wording import PERSON, fault_row
-from sengu.experiments.study.analysis.materiality import MANY_WRITES
+from sengu.experiments.fmea.wording import fault_row
 from sengu.models.base.changes import combine
 
 if TYPE_CHECKING:
-    from sengu.experiments.fmea.failure_modes import FailureMode
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.models.assembly.design.design import DesignSpec
@@ -60,10 +57,13 @@ def _helps_worst(finding: Finding, evaluator: FixEvaluator, change: ProposedChan
     return before is not None and after is not None and is_reduced(before, after, finding.harm)
 
 
-def _changes_cause(finding: Finding, evaluator: FixEvaluator, change: ProposedChange) -> bool:
-    """Return whether the harm of a finding's worst trial has another cause after a change."""
-    after = replay_worst(finding, evaluator, change.settings)
-    return after is not None and after.reason_of(finding.harm).mechanism != finding.reason.mechanism
+def _has_effect(finding: Finding, evaluator: FixEvaluator, change: ProposedChange) -> bool:
+    """Return whether a change reduces the harm of a finding's worst trial, or alters its cause."""
+    if (after := replay_worst(finding, evaluator, change.settings)) is None:
+        return False
+    is_less = after.amount_of(finding.harm) < (1 - MIN_EFFECT) * finding.amount
+    is_other = after.reason_of(finding.harm).mechanism != finding.reason.mechanism
+    return is_less or is_other or _helps_worst(finding, evaluator, change)
 
 
 def addresses_cause(finding: Finding, settings: Iterable[str]) -> bool:
@@ -148,125 +148,82 @@ def list_moves(
 
 
 def select_helpful(
-    finding: Finding, evaluator: FixEvaluator, changes: Iterable[ProposedChange]
+    finding: Finding,
+    evaluator: FixEvaluator,
+    changes: Iterable[ProposedChange],
+    preferred: Sequence[ProposedChange] = (),
 ) -> Iterator[ProposedChange]:
-    """Yield changes that reduce a finding's harm over all its trials without losing redundancy."""
-    before = finding.outcome
+    """Yield the changes that reduce a finding's harm over all its trials, each made complete.
+
+    A change that leaves or adds a weakness is extended by a fix of that, ``preferred`` if possible.
+    Changes that only uncover another cause are tried last, and only if no other one helps.
+    """
     helps_worst = partial(_helps_worst, finding, evaluator)
+    has_effect = partial(_has_effect, finding, evaluator)
+    keep_redundancy = partial(evaluator.preserve_redundancy, helps=helps_worst)
 
-    def may_help(change: ProposedChange) -> bool:
-        # Another cause may take over in the worst trial only, or until redundancy is restored.
-        is_option = not changes_topology(change._replace(settings=change.settings[-1:]))
-        return helps_worst(change) or (is_option and _changes_cause(finding, evaluator, change))
+    def complete(change: ProposedChange) -> ProposedChange | None:
+        if gap := _find_gap(finding, evaluator, change):
+            extended = filter(helps_worst, extend(change, gap, evaluator, preferred))
+            change = next(filter(None, map(keep_redundancy, extended)), change)
+        scenario = Scenario(change.settings, finding.placement)
+        after = evaluator.replay_one(scenario, finding.outcome.mode)
+        return change if after and is_reduced(finding.outcome, after, finding.harm) else None
 
-    for change in filter(may_help, changes):
-        complete = _restore_service(finding, evaluator, change)
-        if safe := evaluator.preserve_redundancy(complete, may_help):
-            after = evaluator.replay_one(Scenario(safe.settings, finding.placement), before.mode)
-            if after and is_reduced(before, after, finding.harm):
-                yield safe
+    uncovering, is_helped = [], False
+    for change in filter(has_effect, changes):
+        if not (safe := helps_worst(change) and keep_redundancy(change)):
+            uncovering.append(change)
+        elif helpful := complete(safe):
+            is_helped = True
+            yield helpful
+    for change in () if is_helped else uncovering[: evaluator.budget.pairs]:
+        if (safe := evaluator.preserve_redundancy(change, has_effect)) and (both := complete(safe)):
+            yield both
 
 
-def _restore_service(
-    finding: Finding, evaluator: FixEvaluator, change: ProposedChange
-) -> ProposedChange:
-    """Extend a change that protects the data, if all users would then wait for an operator.
+def _find_gap(finding: Finding, evaluator: FixEvaluator, change: ProposedChange) -> Finding | None:
+    """Return the weakness that a change leaves of a finding's harm, or a total one that it adds.
 
-    For example, fencing stops the only master that clients with a fixed address know.
+    A split brain that is reduced needs no more, since each data store has its own finding.
     """
-    after = replay_worst(finding, evaluator, change.settings)
-    changed = evaluator.build(Scenario(change.settings))
-    if finding.harm == "outage" or after is None or changed is None:
-        return change
-    if (row := fault_row(after)).worst.ends != PERSON or row.share:
-        return change
-    seconds = list_candidates(finding._replace(harm="outage"), evaluator, changed)
-    # The failover has succeeded, so more replicas would not help.
-    for second in [each for each in seconds if not each.struck][: evaluator.budget.partners]:
-        both = combine(change, second)
-        after = replay_worst(finding, evaluator, both.settings)
-        if after and fault_row(after).worst.is_brief and _helps_worst(finding, evaluator, both):
-            return both
-    return change
+    before, after = (replay_worst(finding, evaluator, each) for each in ((), change.settings))
+    assert before is not None and after is not None
+    row = fault_row(after)
+    for harm in weaknesses_of(after):
+        is_total = not (row.duration_of(harm).is_brief or row.share)
+        is_left = harm == finding.harm and (harm == "outage" or not is_reduced(before, after, harm))
+        if is_left or (is_total and harm == worsened_harm(before, after)):
+            return finding._replace(harm=harm, outcome=after, blamed=())
+    return None
 
 
-def propose_pairs(
-    finding: Finding,
-    evaluator: FixEvaluator,
-    singles: Sequence[ProposedChange],
-    preferred: Sequence[ProposedChange],
-) -> Iterator[ProposedChange]:
-    """Yield pairs of changes, for a finding against which no single change helps.
-
-    A change that is unsafe alone joins the fixes of earlier findings, or fencing. A change that
-    only uncovers another cause, or helps a little, joins the other candidates. A partial outage
-    gets no pairs: they are expensive to try, and usually only move it to other users.
-    """
-    if finding.harm == "outage" and fault_row(finding.outcome).share:
-        return
-    uncovering = []
-    for change in singles:
-        if _helps_worst(finding, evaluator, change):
-            yield from (combine(each, change) for each in preferred if are_disjoint(each, change))
-        elif after := replay_worst(finding, evaluator, change.settings):
-            if worsened_harm(finding.outcome, after) == "split brain":
-                yield from propose_companions(change, after.mode, "split brain", evaluator)
-            changed = evaluator.build(Scenario(change.settings))
-            if changed and (
-                _changes_cause(finding, evaluator, change)
-                or after.trials[0].amount_of(finding.harm) < (1 - MIN_EFFECT) * finding.amount
-            ):
-                uncovering.append((change, changed))
-    for change, changed in uncovering[: evaluator.budget.pairs]:
-        seconds = list_candidates(finding, evaluator, changed)[: evaluator.budget.partners]
-        yield from (combine(change, second) for second in seconds)
+def join_earlier(change: ProposedChange, fixes: Iterable[ProposedChange]) -> list[ProposedChange]:
+    """Return a change together with each of some earlier fixes that it does not contradict."""
+    return [combine(fix, change) for fix in fixes if are_disjoint(fix, change)]
 
 
-def propose_completions(
-    finding: Finding,
-    evaluator: FixEvaluator,
+def extend(
     change: ProposedChange,
-    singles: Sequence[ProposedChange],
+    gap: Finding,
+    evaluator: FixEvaluator,
+    preferred: Sequence[ProposedChange] = (),
 ) -> Iterator[ProposedChange]:
-    """Yield ``change`` together with each other change that shortens the remaining outage."""
-    before = replay_worst(finding, evaluator, change.settings)
-    for second in singles[: evaluator.budget.partners]:
-        if are_disjoint(change, second):
-            both = combine(change, second)
-            after = replay_worst(finding, evaluator, both.settings)
-            if before and after and _shortens_outage(before, after):
-                yield both
+    """Yield a change together with each fix of a weakness that the changed design has.
 
-
-def _shortens_outage(before: FaultOutcome, after: FaultOutcome) -> bool:
-    """Return whether an outage is much shorter, or no longer lasts until the repair."""
-    ends_by_itself = fault_row(after).worst.is_brief and not fault_row(before).worst.is_brief
-    return ends_by_itself or is_reduced(before, after, "outage")
-
-
-def propose_companions(
-    change: ProposedChange, fault: FailureMode, harm: HarmKind, evaluator: FixEvaluator
-) -> Iterator[ProposedChange]:
-    """Yield a change together with each other that prevents the harm that it adds to a fault.
-
-    Fencing is tried first, whatever the harm: an old master that returns also misleads proxies.
+    Those that remove the weakness come before those that only reduce it.
     """
-    scenario, seeds = Scenario(change.settings), evaluator.seeds[:1]
-    if (changed := evaluator.build(scenario)) is None or not evaluator.replay_one(
-        scenario, fault, seeds
+    before = replay_worst(gap, evaluator, change.settings)
+    seconds = list_candidates(gap, evaluator, evaluator.build(Scenario(change.settings)))
+    partial_fixes = []
+    for both in (
+        *join_earlier(change, preferred),
+        *(combine(change, second) for second in seconds[: evaluator.budget.partners]),
     ):
-        return
-    seconds = candidate_fixes(changed, TARGETED_HARMS["split brain"])[: evaluator.budget.screened]
-    if harm == "outage":
-        seed = evaluator.replay(scenario, [fault])[fault].seed_of(harm)
-        seeds = range(seed, seed + 1)
-        seconds = [each for each in proposed_changes(changed) if each.against != "hosts"]
-        seconds.sort(key=lambda second: second.against != "split_brain_s")
-    for both in (combine(change, second) for second in seconds):
-        for after in evaluator.replay(Scenario(both.settings), [fault], seeds).values():
-            row = fault_row(after)
-            if harm == "outage":
-                if is_reduced(evaluator.replay(scenario, [fault], seeds)[fault], after, harm):
-                    yield both
-            elif row.two_masters.is_brief and row.writes_lost < MANY_WRITES:
+        after = replay_worst(gap, evaluator, both.settings)
+        if before and after and is_reduced(before, after, gap.harm):
+            if gap.harm in weaknesses_of(after):
+                partial_fixes.append(both)
+            else:
                 yield both
+    yield from partial_fixes

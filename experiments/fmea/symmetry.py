@@ -44,8 +44,7 @@ class FaultScopes:
 
     def __init__(self, design: DesignSpec) -> None:
         self._design = design
-        is_divisible = max(len(design.applications), len(design.stores)) > 1
-        self._peers = _peer_groups(design) if is_divisible else {}
+        self._is_divisible = max(len(design.applications), len(design.stores)) > 1
         self._parts: dict[frozenset[str], DesignParts] = {}
         self._scopes: dict[tuple[frozenset[str], str], DesignSpec] = {}
 
@@ -56,10 +55,11 @@ class FaultScopes:
         may, that design keeps all stores.
         """
         targets = [command.target for command in fault.script]
-        peers = [self._peers.get(target.rpartition("@")[2], frozenset()) for target in targets]
-        if not all(peers):
+        places = {target.rpartition("@")[2] for target in targets}
+        is_local = self._is_divisible and places <= self._design.hosts.keys()
+        if not (is_local and places <= (peers := _peer_groups(self._design)).keys()):
             return self._design
-        hosts = frozenset().union(*peers)
+        hosts = frozenset[str]().union(*(peers[place] for place in places))
         if hosts not in self._parts:
             group = self._scopes[hosts, SHARED] = _restrict_to(hosts, self._design)
             self._parts[hosts] = DesignParts(group)

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import (
     list_spare_hosts,
+    new_host,
     propose_more_voters,
     propose_supervisor,
     propose_voter_move,
@@ -33,14 +34,17 @@ def propose_majority_quorum(design: DesignSpec, system: System) -> Iterator[Prop
 
 
 def propose_separate_hosts(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose another host for a Sentinel that shares its host with a second one."""
+    """Propose a spare or else a new host for a Sentinel that shares its host with a second one."""
     for name, group in design.sentinel.items():
         hosts = [*group.processes.values()]
         sharing = [key for key, host in group.processes.items() if hosts.count(host) > 1]
-        for key, spare in zip(sharing[-1:], list_spare_hosts(design, hosts), strict=False):
+        for key in sharing[-1:]:
+            host, setting = new_host(design.hosts[group.processes[key]].site)
+            spare = next(iter(list_spare_hosts(design, hosts)), None)
+            move = f"sentinel.{name}.processes.{key}={spare or host}"
+            text = f"Move one Sentinel of {name} from {group.processes[key]}"
             yield ProposedChange(
-                f"Move one Sentinel of {name} from {group.processes[key]} to {spare}",
-                (f"sentinel.{name}.processes.{key}={spare}",),
+                f"{text} to {spare or 'a new host'}", (move,) if spare else (setting, move)
             )
 
 

@@ -10,7 +10,7 @@ from sengu.experiments.fmea.candidates import candidate_fixes
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.findings import Remedy, build_finding
 from sengu.experiments.fmea.remedies import complete_findings, verify_cause
-from sengu.experiments.fmea.screening import propose_companions
+from sengu.experiments.fmea.screening import extend
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.instructions import format_steps
@@ -125,7 +125,8 @@ def test_fencing_is_the_companion_of_automatic_failover() -> None:
     (recovery,) = find_fixes(NO_RECOVERY, "Enable automatic failover")
     evaluator = FixEvaluator(NO_RECOVERY, map, survey(NO_RECOVERY, "down a"))
     (hang,) = modes_of(NO_RECOVERY, "hang a")
-    both = next(propose_companions(recovery, hang, "outage", evaluator))
+    outcome = evaluator.replay_one(Scenario(recovery.settings), hang)
+    both = next(extend(recovery, build_finding(outcome, NO_RECOVERY.spec, "outage"), evaluator))
     assert "fence the old master" in both.text
     assert evaluator.replay_one(Scenario(both.settings), hang).down_worst_s < 60
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.api.designs import parse_design
+from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import build_finding
 from sengu.experiments.fmea.remedies import complete_findings
@@ -66,6 +66,16 @@ def test_the_standard_fix_is_the_first_that_helps(text, fault, settings):
     )
     change = next(select_helpful(finding, evaluator, list_candidates(finding, evaluator)))
     assert all(setting in " ".join(change.settings) for setting in settings)
+
+
+def test_two_sentinels_on_one_of_two_hosts_get_a_third_host():
+    """The error that `sengu check` reports first would have no fix."""
+    design = Design.of("sentinel-2-hosts", ["redis.foo={master: b, replicas: [a]}"])
+    outcomes = survey(design, "down b")
+    evaluator = FixEvaluator(design, map, outcomes)
+    finding = build_finding(outcomes[0], design.spec, "outage")
+    change = next(select_helpful(finding, evaluator, list_candidates(finding, evaluator)))
+    assert change.text.startswith("Move one Sentinel of foo from b to a new host, and make the cl")
 
 
 def test_read_only_is_preferred_to_power_fencing():
