@@ -93,7 +93,7 @@ def design_verdict(
         return verdict._replace(worst=violation)
     rest = "No single fault is worse than a normal failover."
     if weaknesses:
-        rest = "The limits that remain are usual."
+        rest = f"Its worst limit is a usual one: {_describe_case(weaknesses[0])}."
     if any(finding.is_flaw for finding in rated):
         return verdict._replace(worst="But it has a long outage or split brain of unknown cause.")
     if is_fragile:

@@ -106,7 +106,7 @@ def _group(
 def explain_inherent(finding: Finding, design: DesignSpec, *, is_frequent: bool) -> str:
     """Return why even a sound design of this kind has a weakness; "" if it is a flaw."""
     outcome, kinds, fault = finding.outcome, finding.reason.kinds, finding.fault
-    row = fault_row(outcome)
+    row, is_stall = fault_row(outcome), fault.kind == "disk-stall"
     if finding.harm == "lost redundancy":
         is_manual = (design.mysql or design.operator) and not finding.outcome.reason_of(
             finding.harm
@@ -127,7 +127,9 @@ def explain_inherent(finding: Finding, design: DesignSpec, *, is_frequent: bool)
         return "nothing can accept writes while all servers are stopped"
     if len(design.sites) == 1 and len(fault.list_hosts(design)) > 1 and fault.sort != "store":
         return "hosts at one site can fail together"
-    if kinds == {"undetected"} and (fault.kind == "disk-stall" or not is_frequent):
+    # No manager watches the master's disk. But one replica's disk must not stop all writes.
+    masters = hosts_of_masters(design, finding.placement)
+    if kinds == {"undetected"} and (fault.host in masters if is_stall else not is_frequent):
         return "the failover manager has no check for this fault"
     if is_frequent:
         return ""

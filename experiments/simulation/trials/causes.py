@@ -511,7 +511,7 @@ def _describe_split(manager: Manager, states: Sequence[_StoreState], settled: _S
     if old in onset.restarted and old not in promotion.accepting:
         text = promotes + ", {} restarts as a master, and {}"
         return Cause(text, (new, old, gap), "restarted-master")
-    condition = "is partitioned" if onset.is_partitioned else "is still a master"
+    condition = "is unreachable" if onset.is_partitioned else "is still a master"
     return Cause(f"{promotes} while {{}} {condition}, and {{}}", (new, old, gap))
 
 

@@ -115,6 +115,7 @@ def test_a_stalled_disk_has_a_row_and_a_finding():
     first = analysis.findings[0]
     assert first.cause.startswith("commits wait for the stalled disk of g")
     assert first.per_year == pytest.approx(3, rel=0.01)
+    assert not analysis.verdict.is_sound and "stalls" in analysis.verdict.worst
     assert "100 % of the downtime" in " ".join(" ".join(format_finding(1, first)).split())
 
 

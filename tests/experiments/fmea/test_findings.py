@@ -148,7 +148,7 @@ def ranked(design, outcomes, profile="two-regions"):
 @pytest.mark.parametrize(
     ("design", "fault", "cause"),
     [
-        (REDIS, "cut east-west", "Sentinel promotes b while a is partitioned, and nothing stops"),
+        (REDIS, "cut east-west", "Sentinel promotes b while a is unreachable, and nothing stops"),
         (REDIS, "hang redis@a", "Sentinel promotes b while a hangs, a resumes as a master"),
         (REDIS, "kill redis@a", "the master restarts with stale or no data"),
         (MASTER_WITH_MAJORITY, "down west", "1 of 3 Sentinels is left; a failover needs 2"),
