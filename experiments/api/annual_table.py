@@ -93,8 +93,11 @@ def describe_spread(year: YearlyTotal) -> str:
     return f"{text}, 1 year in 20 over {format_seconds(bad_s)}." if is_worse else f"{text}."
 
 
-def describe_year(year: YearlyTotal, profile_name: str) -> Iterator[str]:
-    """Yield the headline: the harms with their CIs, the split-brain risk and the main cause."""
+def describe_year(year: YearlyTotal, profile_name: str, *, brief: bool = False) -> Iterator[str]:
+    """Yield the headline: the harms with their CIs, the split-brain risk and the main cause.
+
+    ``brief`` omits the main cause, which findings then give, and all remarks but a warning.
+    """
     yield f"An average year under {profile_name} (95 % CI in brackets):"
     cells = {harm: format_estimate(year, harm) for harm in HEADLINE}
     width = max(map(len, cells.values()))
@@ -105,12 +108,13 @@ def describe_year(year: YearlyTotal, profile_name: str) -> Iterator[str]:
         if harm == "split_brain_s" and (risk := year.risk()).estimate:
             length = f"of one over {LONG_SPLIT_BRAIN_S:g} s"
             rows["split-brain risk"] = f"{format_probability(risk)} {length}"
-    for cause, down_s in [*year.downtime_by_cause.items()][:1]:
+    for cause, down_s in [] if brief else [*year.downtime_by_cause.items()][:1]:
         share = format_percent(round(down_s / year.mean_of("down_s"), 2))
         rows["main cause"] = f"{cause_label(cause)}, with {share} of the downtime"
     yield from (Verbatim(f"  {label:<17} {text}".rstrip()) for label, text in rows.items())
-    describers = describe_spread, describe_method, describe_first_year, describe_escalation
-    yield " ".join(filter(None, (describe(year) for describe in describers)))
+    details = () if brief else (describe_spread, describe_method, describe_first_year)
+    if remarks := [*filter(None, (describe(year) for describe in (*details, describe_escalation)))]:
+        yield " ".join(remarks)
 
 
 def yearly_row(year: YearlyTotal, fault: YearlyFault) -> dict[str, object]:

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.display import WIDTH, Verbatim, width
 from sengu.experiments.api.progress import is_command_line
+from sengu.experiments.fmea.analysis import SMALL_SHARE, Analysis
 from sengu.experiments.fmea.changes import Change
 from sengu.experiments.fmea.findings import SHOWN, Finding, describe_shares, harms_of
 from sengu.experiments.fmea.survey import FaultOutcome, sort_worst_first
@@ -20,9 +21,6 @@ from sengu.models.script.code import available_files, format_script_args
 
 if TYPE_CHECKING:
     from rich.table import Table
-
-    from sengu.experiments.fmea.analysis import Analysis
-    from sengu.experiments.simulation.trials.causes import HarmKind
 
 HEADS: Final = ("down (RTO)", "2 masters", "writes lost (RPO)", "service returns")
 
@@ -42,20 +40,26 @@ ABSENT: Final = " (not there)"
 """The label of a fault whose host, site, link or program the design does not have."""
 
 
-def format_finding(number: int, finding: Finding) -> list[str]:
-    """Format the title, the annual share and the cause of a finding for a terminal."""
-    notes = [finding.annual.text, finding.frequency] if finding.annual else []
+def format_finding(number: int, finding: Finding, *, brief: bool = False) -> list[str]:
+    """Format the title, the annual share and the cause of a finding for a terminal.
+
+    ``brief`` omits the annual amount, which follows from the share and the figures above it, and
+    the options of the cause if they need another line.
+    """
+    notes = []
+    if annual := finding.annual:
+        notes = [annual.share if brief else annual.text, finding.frequency]
     if finding.assumed:
         notes.append("an assumed host")
     title = f"{number}. {finding.title.removesuffix('.')}"
     if notes:
         title += f" ({'; '.join(notes)})"
-    cause = finding.cause
-    if finding.inherent:
-        cause += " Sound designs share this limit."
     if finding.inherent and not finding.annual:
         return [_wrap_item(f"{title}: {finding.inherent}.")]
-    return [_wrap_item(f"{title}."), _wrap_item(f"   Cause: {cause}")]
+    plain = finding._replace(reason=finding.reason.keep_options(), blamed=()) if brief else finding
+    limit = " Sound designs share this limit." if finding.inherent else ""
+    causes = (_wrap_item(f"   Cause: {each.cause}{limit}") for each in (finding, plain))
+    return [_wrap_item(f"{title}."), min(causes, key=lambda text: text.count("\n"))]
 
 
 def format_fix(
@@ -93,23 +97,19 @@ def indent_steps(steps: Iterable[Step], indent: int = 5) -> list[str]:
 
 def format_other_findings(analysis: Analysis, shown: int = SHOWN) -> Iterator[str]:
     """Yield a line on the rest: the findings that are not shown, and what no finding explains."""
-    sentences = []
-    if others := analysis.findings[shown:]:
-        parts = [finding.annual for finding in others if finding.annual]
-        shares = {harm: sum(part.share_of(harm) for part in parts) for harm in analysis.remainder}
-        sentences.append(f"{pluralise(len(others), 'more finding')} (--all)")
-        if text := _describe_notable(shares):
-            sentences[0] += f", with {text}"
-    if text := _describe_notable(analysis.remainder):
-        sentences.append(f"Overlapping faults and small causes: {text}")
-    if sentences:
-        yield _wrap_item(f"{'. '.join(sentences)}.")
-
-
-def _describe_notable(shares: Mapping[HarmKind, float]) -> str:
-    """Describe the shares of the downtime and the split brain that do not round to nothing."""
-    times = (item for item in shares.items() if item[0] != "lost writes")
-    return describe_shares({harm: share for harm, share in times if round(100 * share)})
+    others = analysis.findings[shown:]
+    shares = {
+        harm: remainder + sum(each.annual.share_of(harm) for each in others if each.annual)
+        for harm, remainder in analysis.remainder.items()
+        if harm != "lost writes"
+    }
+    rest = describe_shares({harm: share for harm, share in shares.items() if share >= SMALL_SHARE})
+    count = f"{pluralise(len(others), 'more finding')} (--all)"
+    if rest:
+        subject = f"{count}, overlaps" if others else "Overlaps"
+        yield _wrap_item(f"{subject} and small causes make up {rest}.")
+    elif others:
+        yield f"{count}."
 
 
 def _count_columns() -> int:

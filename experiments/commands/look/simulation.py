@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from math import ceil
 from shlex import join
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.arguments import read_workers
 from sengu.experiments.api.design_input import choose_profile
-from sengu.experiments.api.display import Verbatim, format_notes
+from sengu.experiments.api.display import WIDTH, Verbatim, format_notes
 from sengu.experiments.api.evidence import describe_unmeasured
 from sengu.experiments.api.progress import emit, show_annual_progress
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
@@ -36,6 +37,9 @@ CAPACITY: Final = "Not simulated: whether the remaining hosts can carry the load
 
 NOTABLE_SHARE: Final = 0.05
 """Heuristic: the downtime from assumed parts is mentioned only if it reaches this share."""
+
+FINDING_LINES: Final = 16
+"""Heuristic: once the findings take more lines, a further fix would not fit on one screen."""
 
 
 class FirstLook:
@@ -85,14 +89,14 @@ class FirstLook:
     def _print_findings(self, faults: Faults, everything: bool) -> None:
         """Print the verdict and the annual figures, then each finding as its fix is found.
 
-        After Ctrl-C, the remaining findings are printed without fixes.
+        After Ctrl-C, or once the screen is full, the remaining findings are printed without fixes.
         """
         spec, profile = self._design.spec, self._profile.spec
         begun, completed = list[Finding](), list[Finding]()
 
         def print_finding(finding: Finding) -> None:
             begun.append(finding)
-            emit(*format_finding(len(begun), finding))
+            emit(*format_finding(len(begun), finding, brief=not everything))
 
         with worker_map(self._workers, None, short=True) as map_over:
             evaluator = FixEvaluator(self._design, map_over, faults.outcomes, profile=profile)
@@ -108,14 +112,18 @@ class FirstLook:
                 if not is_early:
                     emit(analysis.verdict.text)
                 emit(*describe_safeguards(evaluator))
-                emit("", *self._describe_year(year, everything), "")
+                emit(*self._describe_year(year, everything), "")
                 first = analysis.findings[:SHOWN]
                 for finding in complete_findings(first, evaluator, print_finding):
                     emit(*format_fix(finding, completed, with_steps=everything))
                     completed.append(finding)
+                    if not everything and _is_screen_full(first, completed):
+                        break
             finally:
                 for finding in analysis.findings[len(begun) : None if everything else SHOWN]:
                     print_finding(finding)
+        if any(finding.is_flaw and finding.reason for finding in first[len(completed) :]):
+            emit("Use --all for the remaining fixes.")
         emit(*format_other_findings(analysis, len(begun)))
 
     def _print_chain(self, everything: bool) -> str:
@@ -138,7 +146,7 @@ class FirstLook:
         build_study(self._design, self._profile, StudyRequest(years=1), notes.append)
         if everything:
             yield yearly_table(year, "Annual cost of each fault")
-        yield from describe_year(year, self._profile.name)
+        yield from describe_year(year, self._profile.name, brief=not everything)
         yield from format_notes(notes)
         if (share := year.assumed_share(self._design.spec)) >= NOTABLE_SHARE:
             yield f"{format_percent(share)} of the downtime comes from assumed parts."
@@ -150,3 +158,11 @@ class FirstLook:
         yield search
         if list_timeouts(self._design.spec):
             yield f"sengu tune {join(self._sources)}"
+
+
+def _is_screen_full(findings: Sequence[Finding], completed: Sequence[Finding]) -> bool:
+    """Return whether the findings and the fixes so far leave no room, whatever the terminal."""
+    texts = [text for finding in findings for text in format_finding(1, finding, brief=True)]
+    for number, finding in enumerate(completed):
+        texts += format_fix(finding, completed[:number])
+    return sum(ceil(len(" ".join(text.split())) / WIDTH) for text in texts) > FINDING_LINES

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from sengu.experiments.cli import main
+from sengu.experiments.commands.look import simulation
 from sengu.experiments.fmea import remedies
 
 SENTINEL = """\
@@ -102,6 +103,17 @@ def test_a_design_is_simulated_as_it_is(capsys: pytest.CaptureFixture[str]) -> N
     assert not [line for line in out.splitlines() if line.startswith(" " * 5)]
     assert len(out.splitlines()) <= 40
     assert [path.name for path in Path().iterdir()] == ["sentinel.conf"]
+
+
+def test_a_full_screen_ends_the_search_for_fixes(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """If this fails, a large design would wait for fixes that push its verdict off the screen."""
+    monkeypatch.setattr(simulation, "FINDING_LINES", 0)
+    assert main(["sentinel-2-hosts", "--profile", "no-faults", "--workers", "1"]) == 0
+    out = capsys.readouterr().out
+    assert (out.count("Cause: "), out.count("Fix: ")) == (3, 1)
+    assert "Use --all for the remaining fixes." in out
 
 
 def test_sengu_without_arguments_suggests_a_first_command(
