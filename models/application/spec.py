@@ -35,7 +35,7 @@ VipProvider = Literal["keepalived", "vip-manager", "address"]
 
 def _explain_name_resolvers(value: object) -> object:
     """Reject a guess at a resolver for names, whose closest spelling has another meaning."""
-    is_guess = isinstance(value, str) and re.search("hosts|dns|consul|template|names", value)
+    is_guess = isinstance(value, str) and re.search("hosts?.?file|.hosts|dns|names", value)
     if is_guess and value not in get_args(Resolver):
         raise ValueError(
             f"unknown resolver {format_value(value)}; write consul-template for a hosts file that "
@@ -47,8 +47,8 @@ def _explain_name_resolvers(value: object) -> object:
 _NAME_HINT: Final = BeforeValidator(_explain_name_resolvers)
 
 Resolver = Literal[
-    "consul-template",
     "consul",
+    "consul-template",
     "system",
     "sentinel",
     "cluster",
@@ -386,7 +386,7 @@ class CallSpec(StrictModel):
     kind: ClassVar[str] = "call"
     short_form: ClassVar[tuple[str, ...] | None] = ("resolver",)
     resolver: Annotated[
-        Literal["consul-template", "consul", "system", "fixed", VipProvider], _NAME_HINT
+        Literal["consul", "consul-template", "system", "fixed", VipProvider], _NAME_HINT
     ]
     """The method by which the caller finds the backends; the values are the same as for a store.
     `fixed` needs `haproxy`.
