@@ -3,6 +3,6 @@
 question.py   `sengu.improve` and its command
 answer.py     the result, as text and JSON
 variant.py    a changed design and its annual harm
-search.py     selects and evaluates the changes
+search.py     estimates and ranks the changes
 wording.py    the sentences and the table
 """

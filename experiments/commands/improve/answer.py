@@ -28,6 +28,7 @@ from sengu.experiments.commands.improve.wording import (
     describe_baseline,
     describe_costs,
     describe_dominated,
+    describe_fix,
     describe_price,
     describe_rejected,
     describe_result,
@@ -39,8 +40,8 @@ from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.evaluator import BASELINE, THOROUGH, FixEvaluator
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.findings import Finding
-from sengu.experiments.fmea.remedies import complete_findings
+from sengu.experiments.fmea.findings import Finding, Remedy
+from sengu.experiments.fmea.remedies import RemedySearch, complete_findings
 from sengu.experiments.fmea.survey import sort_worst_first
 from sengu.experiments.fmea.table import indent_steps
 from sengu.experiments.results.atomic_write import atomic_write
@@ -67,7 +68,7 @@ def find_improvements(
     seed: int,
     workers: int,
 ) -> Improvements:
-    """Evaluate design changes. The baseline and the first helpful change are printed early."""
+    """Evaluate design changes. The main causes and the first fix are printed early."""
     design.require_service()
     root_seed = read_integer("seed", seed)
     so_far, findings = list[Variant](), list[Finding]()
@@ -93,18 +94,21 @@ def find_improvements(
             design, map_over, seed=root_seed, profile=profile.spec, budget=THOROUGH
         )
 
-        def announce(variant: Variant, baseline: Variant) -> None:
-            if not (variant := _add_regressions(variant, evaluator)).is_trade_off(baseline):
-                emit(f"Best so far: {describe_result(variant, baseline)}")
-
-        def list_findings() -> Iterator[Finding]:
-            findings.extend(_find_fixes(evaluator))
-            yield from findings
+        def list_remedies() -> Iterator[Remedy]:
+            for finding in _find_fixes(evaluator):
+                earlier = [each.remedy.change for each in findings if each.remedy]
+                findings.append(finding)
+                if finding.remedy:
+                    if not earlier:
+                        emit(f"A first fix: {describe_fix(finding)}")
+                    yield finding.remedy
+                if finding.reason and (finding.annual or finding.is_flaw):
+                    yield from _drop_extensions(RemedySearch(finding, evaluator, earlier))
 
         search = Search(
-            evaluator, build, on_result, announce, progress.make_counter, has_prices=all(prices[:2])
+            evaluator, build, on_result, progress.make_counter, has_prices=all(prices[:2])
         )
-        result = search.run(compute_benefit, list_findings())
+        result = search.run(compute_benefit, list_remedies())
         helpful = [_add_regressions(variant, evaluator) for variant in result.helpful]
     helpful.sort(key=lambda variant: variant.is_trade_off(result.baseline))
     return Improvements(design, profile, result._replace(helpful=helpful), prices, findings)
@@ -117,6 +121,15 @@ def _find_fixes(evaluator: FixEvaluator) -> Iterator[Finding]:
     (year,) = evaluator.estimate_years(())
     analysis = analyse(evaluator, outcomes, find_weaknesses(evaluator, outcomes), year)
     return complete_findings(analysis.findings[: evaluator.budget.findings], evaluator)
+
+
+def _drop_extensions(remedies: Iterable[Remedy]) -> Iterator[Remedy]:
+    """Yield the remedies of a finding, except those that only add settings to a better one."""
+    better: list[set[str]] = []
+    for remedy in remedies:
+        if not any(settings < {*remedy.change.settings} for settings in better):
+            better.append({*remedy.change.settings})
+            yield remedy
 
 
 def _add_regressions(variant: Variant, evaluator: FixEvaluator) -> Variant:

@@ -1,7 +1,7 @@
-"""Select the candidate changes to a design, and evaluate them.
+"""Estimate the annual harm of the changes that the search for fixes has found, and rank them.
 
-The candidates are the fixes of the findings, and the systems' proposals against the costliest
-faults. Each is judged by its annual estimate, and further ones are tried on top of the best.
+The changes are those of ``fmea/remedies.py``, and the removal of a replica. Further ones are tried
+on top of the best.
 """
 
 from __future__ import annotations
@@ -9,24 +9,16 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final, NamedTuple
 
-from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.commands.improve.variant import Variant
 from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.candidates import are_disjoint, may_mitigate, proposed_changes
+from sengu.experiments.fmea.candidates import are_disjoint, proposed_changes
 from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.fault import Fault
-from sengu.experiments.fmea.findings import Finding
-from sengu.experiments.fmea.screening import list_moves
-from sengu.experiments.simulation.trials.trial import list_targets
-from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
+from sengu.experiments.fmea.findings import Remedy
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
 
 MAX_ADDITIONS: Final = 4
 """Heuristic: the maximum number of changes to try on top of the best one."""
-
-EARLY_CANDIDATES: Final = 3
-"""Heuristic: the best of this many most promising changes is reported before the rest are tried."""
 
 Changes = tuple[ProposedChange, ...]
 
@@ -52,10 +44,9 @@ class Search:
     """A search for helpful changes to a design; the result depends only on the seed.
 
     ``evaluator`` supplies the annual estimates. ``build`` returns the design with some settings, or
-    None if it is invalid. ``on_result`` is called with each evaluated design, and ``on_first_gain``
-    with the first significant improvement and the baseline. ``make_counter`` receives the total
-    number of estimates, and returns a progress callback. With ``has_prices``, the user's prices
-    judge a new host.
+    None if it is invalid. ``on_result`` is called with each evaluated design. ``make_counter``
+    receives the total number of estimates, and returns a progress callback. With ``has_prices``,
+    the user's prices judge a new host.
     """
 
     def __init__(
@@ -63,31 +54,27 @@ class Search:
         evaluator: FixEvaluator,
         build: Callable[[tuple[str, ...]], DesignSpec | None],
         on_result: Callable[[Variant], object],
-        on_first_gain: Callable[[Variant, Variant], object],
         make_counter: Callable[[int], Callable[[int], object]],
         *,
         has_prices: bool,
     ) -> None:
         self._evaluator, self._build, self._make_counter = evaluator, build, make_counter
-        self._on_result, self._on_first_gain = on_result, on_first_gain
+        self._on_result = on_result
         self._has_prices, self._variants = has_prices, dict[tuple[Changes, bool], Variant]()
         self._designs: dict[Changes, DesignSpec] = {(): evaluator.design.spec}
-        self._findings: list[Finding] = []
 
     def run(
-        self, worth: Callable[[Variant, Variant], float], findings: Iterable[Finding] = ()
+        self, worth: Callable[[Variant, Variant], float], remedies: Iterable[Remedy]
     ) -> SearchResult:
-        """Evaluate the promising changes, and the fixes of the design's ``findings``.
-
-        ``worth`` rates a change against the baseline. ``findings`` is read after the first report.
-        """
+        """Evaluate some remedies; ``worth`` rates a change against the baseline."""
         (first,) = self._simulate([()], rough=True)
-        safe = map(self._evaluator.preserve_redundancy, self._candidates(first))
-        proposed = [(change,) for change in safe if change is not None]
-        self._report_first(proposed[:EARLY_CANDIDATES], lambda variant: worth(variant, first))
-        self._findings = [*findings]
-        fixes = [(finding.remedy.change,) for finding in self._findings if finding.remedy]
-        variants = self._evaluate(dict.fromkeys((*proposed, *fixes)), first)
+        fixes, moves = list[Changes](), list[Changes]()
+        for remedy in remedies:
+            (moves if remedy.objection else fixes).append((remedy.change,))
+        for change in proposed_changes(first.design):
+            if change.against == "hosts" and self._evaluator.preserve_redundancy(change) == change:
+                fixes.append((change,))
+        variants = self._evaluate(dict.fromkeys(fixes), first)
         (baseline,) = self._simulate([()])
 
         def is_worthwhile(variant: Variant) -> bool:
@@ -102,47 +89,27 @@ class Search:
             variant for variant in variants if variant.is_rough and variant.is_outdone(rough, first)
         ]
         variants = [variant for variant in variants if variant not in outdone]
-        moved = [*filter(self._moves_weakness, filter(is_worthwhile, variants))]
-        variants = [variant for variant in variants if variant not in moved]
+        only_moves = (move for move in dict.fromkeys(moves) if move not in fixes)
+        moved = self._simulate([*filter(self._is_valid, only_moves)], rough=True)
         good = sorted(filter(is_worthwhile, variants), key=rank)
         helpful = [variant for variant in good if not any(other.beats(variant) for other in good)]
         dominated = [*(variant for variant in good if variant not in helpful), *outdone]
         ineffective = [variant for variant in variants if variant not in good]
         best = next((variant for variant in helpful if variant.helps("down_s", baseline)), None)
-        addition, redundant = self._extend_best(best) if best else (None, [])
-        if addition and is_worthwhile(addition) and not self._moves_weakness(addition):
+        addition, redundant = self._extend_best(best, good) if best else (None, [])
+        if addition and is_worthwhile(addition):
             helpful = sorted((*helpful, addition), key=rank)
         return SearchResult(baseline, helpful, dominated, ineffective, best, redundant, moved)
 
-    def _moves_weakness(self, variant: Variant) -> bool:
-        """Return whether a change moves the weakness of a finding, and is no other's fix."""
-        fixes = {finding.remedy.change for finding in self._findings if finding.remedy}
-        change = ProposedChange(variant.text, variant.settings)
-        return not fixes.issuperset(variant.changes) and any(
-            list_moves(finding, self._evaluator, change) for finding in self._findings
-        )
-
-    def _report_first(
-        self, candidates: Iterable[Changes], worth: Callable[[Variant], float]
-    ) -> None:
-        """Report the best of the ``candidates`` early, if its gain is significant."""
-        variants = self._simulate(
-            [changes for changes in candidates if self._is_valid(changes)], rough=True
-        )
-        if variants:
-            leader = max(variants, key=worth)
-            (baseline,) = self._simulate([()])
-            (best,) = self._simulate([leader.changes])
-            if best.helps("down_s", baseline) and not best.worse(baseline):
-                self._on_first_gain(best, baseline)
-
-    def _extend_best(self, best: Variant) -> tuple[Variant | None, list[Variant]]:
-        """Try further changes with the best one; return the best, and those that add nothing."""
+    def _extend_best(
+        self, best: Variant, others: Iterable[Variant]
+    ) -> tuple[Variant | None, list[Variant]]:
+        """Try other changes with the best one; return the best, and those that add nothing."""
         remaining = [
             (*best.changes, change)
-            for change in self._candidates(best)
-            if change.against == "down_s"
-            and all(are_disjoint(change, each) for each in best.changes)
+            for other in others
+            for change in other.changes
+            if change.against == "down_s" and are_disjoint(change, best.changes[0])
         ]
         valid = filter(self._is_valid, remaining[:MAX_ADDITIONS])
         alone, *variants = self._simulate([best.changes, *valid], rough=True)
@@ -157,29 +124,6 @@ class Search:
         return leader if leader.is_worthwhile(
             best, has_prices=self._has_prices
         ) else None, redundant
-
-    def _candidates(self, variant: Variant) -> list[ProposedChange]:
-        """Return the changes that the design's systems propose, the most promising first."""
-        specs, names = self._evaluator.profile.faults, list_targets(variant.design)
-        sources = [
-            (Fault.resolve(specs[each.source.cause].fault, target, names), each)
-            for each in variant.faults
-            if each.source.cause in specs
-            for target in each.source.target.split(", ")
-        ]
-        gains = {}
-        for change in proposed_changes(variant.design):
-            if change.against == "hosts":
-                gains[change] = 0.0
-                continue
-            faults = {each.name: each for fault, each in sources if may_mitigate(change, fault)}
-            exposed = variant.restrict_to(faults.values()) if change.struck else variant
-            gain = exposed.mean_of(change.against)
-            if gain >= max(
-                NEGLIGIBLE[change.against], ANNUAL_SHARE * variant.mean_of(change.against)
-            ):
-                gains[change] = gain
-        return sorted(gains, key=lambda change: (change.against != "down_s", -gains[change]))
 
     def _evaluate(self, candidates: Iterable[Changes], baseline: Variant) -> list[Variant]:
         """Screen each change with a rough estimate, and run a full one if it may be the best."""

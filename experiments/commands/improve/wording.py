@@ -146,13 +146,19 @@ def describe_dominated(dominated: Sequence[Variant], baseline: Variant) -> str:
     return f"These also help, but less: {'; '.join(entries)}."
 
 
+def describe_fix(finding: Finding, *remarks: str) -> str:
+    """Describe the fix of a finding and its result, with some remarks and its warning."""
+    assert finding.remedy is not None
+    remedy, when = finding.remedy, lowercase_first(finding.when)
+    text = f"{remedy.change.text}. Then, {when}, {remedy.result}."
+    return " ".join((text, *remarks, remedy.warning)).rstrip()
+
+
 def describe_unranked(finding: Finding) -> str:
     """Describe the fix of a finding whose gain the annual figures do not show."""
-    assert finding.remedy is not None
-    reason = NO_RATE if finding.remedy.is_unrated else "Its gain is small beside the total."
-    when = lowercase_first(finding.when)
-    text = f"Also: {finding.remedy.change.text}. Then, {when}, {finding.remedy.result}. {reason}"
-    return f"{text} {finding.remedy.warning}".rstrip()
+    is_unrated = finding.remedy and finding.remedy.is_unrated
+    reason = NO_RATE if is_unrated else "Its gain is small beside the total."
+    return f"Also: {describe_fix(finding, reason)}"
 
 
 def describe_rejected(

@@ -8,8 +8,6 @@ import sengu
 from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.commands.faults.search.goals import GOALS
 from sengu.experiments.commands.improve import answer as improve
-from sengu.experiments.commands.improve.search import Search
-from sengu.experiments.commands.improve.variant import Variant
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.attribution import find_responsible_options
 from sengu.experiments.fmea.evaluator import FixEvaluator
@@ -257,12 +255,9 @@ def test_improve_does_not_advise_moving_a_weakness(monkeypatch):
     finding = complete(SYNCHRONOUS, "down pg2")
     change = finding.rejected.change
     monkeypatch.setattr(improve, "_find_fixes", lambda evaluator: iter([finding]))
-    monkeypatch.setattr(Search, "_candidates", lambda search, variant: [change])
-    monkeypatch.setattr(Search, "_report_first", lambda *arguments: None)
-    monkeypatch.setattr(Variant, "is_worthwhile", lambda *arguments, **options: True)
     improvements = sengu.improve(SYNCHRONOUS, "no-faults", workers=1)
     assert not improvements.rows
-    assert f"Only moves a weakness elsewhere: {change.text}." in " ".join(str(improvements).split())
+    assert f"Only moves a weakness elsewhere: {change.text}" in " ".join(str(improvements).split())
 
 
 def test_a_fix_that_leaves_no_master_does_not_promise_one():
