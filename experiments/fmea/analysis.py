@@ -22,6 +22,7 @@ from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
 from sengu.experiments.fmea.weaknesses import explain_inherent, list_weaknesses, survey_placements
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
+from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.base.stores.cause import NO_CAUSE
 
@@ -30,9 +31,6 @@ if TYPE_CHECKING:
     from sengu.experiments.annual.estimator import OnProgress
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
-
-SMALL_SHARE: Final = 0.05
-"""Heuristic: the smallest groups of incidents stay unexplained, up to this share of a harm."""
 
 _MEAN_EFFECTS: Final[Mapping[HarmKind, str]] = {
     "outage": "users are down for {} on average",
@@ -158,14 +156,14 @@ def _explain_year(year: YearlyTotal, evaluator: FixEvaluator) -> Iterator[Findin
         by_cause[key].append((group, finding))
     for members in by_cause.values():
         finding = _merge(members, totals, evaluator)
-        is_small = sum(group.amount for group, _ in members) < SMALL_SHARE * totals[finding.harm]
+        is_small = sum(group.amount for group, _ in members) < ANNUAL_SHARE * totals[finding.harm]
         if finding.reason or not (is_small or _is_negligible(finding.harm, year)):
             yield finding
 
 
 def _explain_groups(year: YearlyTotal, evaluator: FixEvaluator) -> Iterator[_Member]:
     """Yield the groups that make up nearly all of each harm, each with the finding of its trial."""
-    left = {harm: (1 - SMALL_SHARE) * year.mean_of(name) for harm, name in ANNUAL_HARMS.items()}
+    left = {harm: (1 - ANNUAL_SHARE) * year.mean_of(name) for harm, name in ANNUAL_HARMS.items()}
     if _is_negligible("lost writes", year):
         left["lost writes"] = 0.0
     for group in group_incidents(year):

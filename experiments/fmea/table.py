@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.display import WIDTH, Verbatim, width
 from sengu.experiments.api.progress import is_command_line
-from sengu.experiments.fmea.analysis import SMALL_SHARE, Analysis
+from sengu.experiments.fmea.analysis import Analysis
 from sengu.experiments.fmea.changes import Change
 from sengu.experiments.fmea.findings import SHOWN, Finding, describe_shares, harms_of
 from sengu.experiments.fmea.survey import FaultOutcome, sort_worst_first
@@ -16,6 +16,7 @@ from sengu.experiments.fmea.wording import FaultRow, fault_row
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.wrapping import fill
 from sengu.experiments.spec.phrases import pluralise
+from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.models.base.instructions import Step, format_steps
 from sengu.models.script.code import available_files, format_script_args
 
@@ -103,7 +104,7 @@ def format_other_findings(analysis: Analysis, shown: int = SHOWN) -> Iterator[st
         for harm, remainder in analysis.remainder.items()
         if harm != "lost writes"
     }
-    rest = describe_shares({harm: share for harm, share in shares.items() if share >= SMALL_SHARE})
+    rest = describe_shares({harm: share for harm, share in shares.items() if share >= ANNUAL_SHARE})
     count = f"{pluralise(len(others), 'more finding')} (--all)"
     if rest:
         subject = f"{count}, overlaps" if others else "Overlaps"

@@ -22,6 +22,7 @@ from sengu.experiments.fmea.table import format_finding, format_fix, format_othe
 from sengu.experiments.results.formatting import (
     format_percent,
 )
+from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.worker_map import worker_map
 from sengu.models.script.code import available_files, format_script_args
@@ -34,9 +35,6 @@ if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design
 
 CAPACITY: Final = "Not simulated: whether the remaining hosts can carry the load."
-
-NOTABLE_SHARE: Final = 0.05
-"""Heuristic: the downtime from assumed parts is mentioned only if it reaches this share."""
 
 FINDING_LINES: Final = 16
 """Heuristic: once the findings take more lines, a further fix would not fit on one screen."""
@@ -148,7 +146,7 @@ class FirstLook:
             yield yearly_table(year, "Annual cost of each fault")
         yield from describe_year(year, self._profile.name, brief=not everything)
         yield from format_notes(notes)
-        if (share := year.assumed_share(self._design.spec)) >= NOTABLE_SHARE:
+        if (share := year.assumed_share(self._design.spec)) >= ANNUAL_SHARE:
             yield f"{format_percent(share)} of the downtime comes from assumed parts."
 
     def _suggest_commands(self, faults: Faults, search: str) -> Iterator[str]:

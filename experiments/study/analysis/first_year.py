@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.results.formatting import format_percent, format_seconds
 from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE, FIRST_YEAR_S
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -15,28 +16,15 @@ if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.study.result import StudyResult
 
-_MIN_RATIO: Final = 1.25
-_MIN_DIFFERENCE_S: Final = 30.0
-"""Heuristic: a first year that differs by a smaller factor, or by less time, is not mentioned."""
-
-_NOTABLE_SHARE: Final = 0.05
-"""Heuristic: a smaller share of the downtime is not worth a note."""
-
 _NORMAL_995: Final = 2.576
 
 _COLUMNS: Final = ("design", "profile", "replication", "service_year", "status", "unserved_s")
 
 
-def differs_materially(first_s: float, mean_s: float) -> bool:
-    """Return whether the downtime of the first year is far enough from the mean to mention."""
-    low_s, high_s = sorted((first_s, mean_s))
-    return high_s - low_s >= _MIN_DIFFERENCE_S and high_s >= _MIN_RATIO * low_s
-
-
 def describe_escalation(year: YearlyTotal) -> str:
     """State the share of the downtime that rests on the assumed time to escalate, if notable."""
     share = year.mean_of("escalated_s") / (year.mean_of("down_s") or 1.0)
-    if share < _NOTABLE_SHARE:
+    if share < ANNUAL_SHARE:
         return ""
     return (
         f"{format_percent(round(share, 2))} of the downtime rests on an assumption: incidents that "
@@ -47,7 +35,7 @@ def describe_escalation(year: YearlyTotal) -> str:
 def describe_first_year(year: YearlyTotal) -> str:
     """Describe the first year if it differs materially from the mean; otherwise return ""."""
     first_s, mean_s = year.first_year_down_s, year.mean_of("down_s")
-    if first_s is None or not differs_materially(first_s, mean_s):
+    if first_s is None or not FIRST_YEAR_S.is_exceeded(first_s - mean_s, max(first_s, mean_s)):
         return ""
     sentence = f"The first year has {format_seconds(first_s)} of downtime"
     initial, *others = year.placements
@@ -69,7 +57,8 @@ def describe_first_years(result: StudyResult) -> Iterator[str]:
             continue
         down_s = years["unserved_s"]
         first_s, mean_s = float(down_s[years["service_year"] == 1].mean()), float(down_s.mean())
-        if differs_materially(first_s, mean_s) and (score > 0) == (first_s > mean_s):
+        is_far = FIRST_YEAR_S.is_exceeded(first_s - mean_s, max(first_s, mean_s))
+        if is_far and (score > 0) == (first_s > mean_s):
             name = f"{design} under {profile}" if has_profiles else design
             yield (
                 f"The first year of {name} has about {format_seconds(first_s)} of downtime. Later "

@@ -1,6 +1,6 @@
 """Whether a difference matters: between annual figures, and between the trials of one fault.
 
-Every threshold is here. Commands only word the `Judgement`.
+Commands only word the `Judgement`.
 """
 
 from __future__ import annotations
@@ -41,7 +41,8 @@ _ANNUAL: Final = {
     metric: Margin(ANNUAL_SHARE, NEGLIGIBLE.get(harm, 0.01) / metric.scale)
     for metric, harm in (HARM_OF | {WORST_YEAR: "down_s"}).items()
 }
-"""Heuristic: the margins of annual figures, in the units of their metrics."""
+FIRST_YEAR_S: Final = Margin(0.2, 30.0)
+"""Heuristic: the margins of annual figures in their metrics' units, and of a first year's."""
 
 NOTABLE_S, NOTABLE_WRITES = Margin(0.1, 2.0), Margin(0.1, 1.0)
 LARGE_S, LARGE_WRITES = Margin(1 / 3, 15.0), Margin(1 / 3, 50.0)
