@@ -108,10 +108,14 @@ def _check_frequency(finding: Finding, year: YearlyTotal) -> None:
 
 
 def _check_renamed(case: Case, profile: sengu.Profile, analysis: Analysis) -> None:
-    """Rename the hosts, which changes their order and their random numbers."""
-    text, hosts = to_yaml(case.document), sorted(case.load().spec.hosts, reverse=True)
+    """Rename the hosts, which changes their random numbers and, unless it matters, their order.
+
+    consul-template sorts a hosts file by name, and its callers use the first line.
+    """
+    text, spec = to_yaml(case.document), case.load().spec
+    hosts = sorted(spec.hosts, reverse=spec.names is None)
     for number, host in enumerate(hosts):
-        text = re.sub(rf"(?<![\w-]){re.escape(host)}(?![\w-])", f"node{number}", text)
+        text = re.sub(rf"(?<![\w-]){re.escape(host)}(?![\w-])", f"node{number:02}", text)
     renamed, _ = analyse_under(sengu.parse_design(text), profile.spec)
     for own, other in ((analysis, renamed), (renamed, analysis)):
         causes = {finding.root_cause for finding in other.findings}
