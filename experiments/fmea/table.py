@@ -76,7 +76,7 @@ def format_fix(
     steps, rejected, advice = remedy.steps if remedy else (), finding.rejected, finding.advice
     for number, other in enumerate(earlier, 1):
         is_same = rejected and other.remedy and other.remedy.change == rejected.change
-        if rejected and is_same and rejected.objection == "negligible":
+        if rejected and is_same and rejected.objection in ("negligible", "costly"):
             return [_wrap_item(f"   Optional: As for {number}. Then {rejected.result}.")]
         if remedy and other.remedy and other.remedy.change == remedy.change:
             return [_wrap_item(f"   {label}: As for {number}. Then {remedy.result}.")]
@@ -96,7 +96,9 @@ def indent_steps(steps: Iterable[Step], indent: int = 5) -> list[str]:
     return [Verbatim("\n".join(" " * indent + line for line in lines))] * bool(lines)
 
 
-def format_other_findings(analysis: Analysis, shown: int = SHOWN) -> Iterator[str]:
+def format_other_findings(
+    analysis: Analysis, shown: int = SHOWN, *, has_more_fixes: bool = False
+) -> Iterator[str]:
     """Yield a line on the rest: the findings that are not shown, and what no finding explains."""
     others = analysis.findings[shown:]
     shares = {
@@ -105,12 +107,15 @@ def format_other_findings(analysis: Analysis, shown: int = SHOWN) -> Iterator[st
         if harm != "lost writes"
     }
     rest = describe_shares({harm: share for harm, share in shares.items() if share >= ANNUAL_SHARE})
-    count = f"{pluralise(len(others), 'more finding')} (--all)"
+    count = f"{pluralise(len(others), 'more finding')}{'' if has_more_fixes else ' (--all)'}"
+    sentences = ["--all has more fixes."] if has_more_fixes else []
     if rest:
         subject = f"{count}, overlaps" if others else "Overlaps"
-        yield _wrap_item(f"{subject} and small causes make up {rest}.")
+        sentences.insert(0, f"{subject} and small causes make up {rest}.")
     elif others:
-        yield f"{count}."
+        sentences.insert(0, f"{count}.")
+    if sentences:
+        yield _wrap_item(" ".join(sentences))
 
 
 def _count_columns() -> int:

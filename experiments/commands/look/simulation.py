@@ -120,9 +120,8 @@ class FirstLook:
             finally:
                 for finding in analysis.findings[len(begun) : None if everything else SHOWN]:
                     print_finding(finding)
-        if any(finding.is_flaw and finding.reason for finding in first[len(completed) :]):
-            emit("Use --all for the remaining fixes.")
-        emit(*format_other_findings(analysis, len(begun)))
+        has_more = any(finding.is_flaw and finding.reason for finding in first[len(completed) :])
+        emit(*format_other_findings(analysis, len(begun), has_more_fixes=has_more))
 
     def _print_chain(self, everything: bool) -> str:
         """Print the result of a quick search for chains; return the command for a full search."""

@@ -113,7 +113,7 @@ def test_a_full_screen_ends_the_search_for_fixes(
     assert main(["sentinel-2-hosts", "--profile", "no-faults", "--workers", "1"]) == 0
     out = capsys.readouterr().out
     assert (out.count("Cause: "), out.count("Fix: ")) == (3, 1)
-    assert "Use --all for the remaining fixes." in out
+    assert "--all has more fixes." in " ".join(out.split())
 
 
 def test_sengu_without_arguments_suggests_a_first_command(

@@ -178,12 +178,13 @@ def test_a_spare_host_gets_an_arbitrator():
     assert complete(design, "down g1").remedy.change.text == "Add garbd, an arbitrator, on mon"
 
 
-def test_a_change_is_not_both_rejected_and_prescribed():
+@pytest.mark.parametrize("objection", ["negligible", "costly"])
+def test_a_change_is_not_both_rejected_and_prescribed(objection):
     """One finding would call a change pointless, and the next would call it the fix."""
     finding = build_finding(survey(GALERA, "down g1")[0], GALERA.spec, "outage")
     remedy = Remedy(ProposedChange("Check readiness", ()), "users wait 9 s")
     fixed = finding._replace(remedy=remedy)
-    rejected = finding._replace(rejected=remedy._replace(objection="negligible"))
+    rejected = finding._replace(rejected=remedy._replace(objection=objection))
     assert format_fix(fixed, [rejected])[0].startswith("   Optional: Check readiness")
     assert format_fix(rejected, [fixed]) == ["   Optional: As for 1. Then users wait 9 s."]
 
