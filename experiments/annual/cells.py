@@ -142,7 +142,7 @@ class Cell:
         """Divide the harm between a fault and the at-boot faults that followed it.
 
         The fault has the harm of the same incident without them, and the state that it leaves with
-        them. They share the rest of the harm, each in a cell of its own.
+        them. Each of them has the harm that it adds, in a cell of its own.
         """
         plain = {
             incident: incident._replace(first=incident.first._replace(has_boot_faults=False))
@@ -154,7 +154,7 @@ class Cell:
         for incident, both in simulated:
             harm, state = without.get(incident, both).harm, both.state
             if self.source.follows:
-                harm, state = (both.harm - harm) / max(1, both.boot_faults), self.stratum.state
+                harm, state = both.harm - harm, self.stratum.state
                 harm[LONG] = count_long_split_brains(harm)
             outcomes.append(both._replace(harm=harm, state=state))
         return outcomes

@@ -34,16 +34,23 @@ def count_boot_faults(armed: Armed) -> int:
 
 
 def _inject_at_boot(run: DrivenWorld, source: IncidentSource, injection: Injection) -> Armed:
-    """Draw the fault that boots the host, and make the at-boot fault follow it."""
+    """Draw the fault that boots the host, and decide whether the at-boot fault follows it.
+
+    That fault may boot more hosts. Their at-boot faults are drawn if they come earlier in the
+    world's order, and else suppressed. The harms that each adds then sum to the harm of all.
+    """
     own, host = [*run.world.boot_sources.items()][source.number]
     bounds = [*accumulate(source.follows_shares)]
     position = run.kernel.stream("annual", "boot").uniform() * bounds[-1]
     earlier = source.follows[sum(bound < position for bound in bounds)]
     if earlier.exposed_hosts:
         site_fault_stream(run.kernel, earlier.cause, earlier.target, host).put(0.0)
-    armed = _arm(run, earlier, injection)
+    armed = {}
+    for later, its_host in [*run.world.boot_sources.items()][source.number + 1 :]:
+        if its_host in earlier.booted_hosts:
+            later.decide_next(occurs=False)
+    own.decide_next(occurs=injection.has_boot_faults)
     if injection.has_boot_faults:
-        own.decide_next(occurs=True)
         armed[own] = own.triggers
         if injection.quantile is not None and (duration := own.lifecycle.duration_source):
             duration[1].put(injection.quantile)

@@ -173,6 +173,16 @@ def test_at_boot_faults_of_one_outage_share_its_harm() -> None:
     assert year.downtime_by_cause["power"] == pytest.approx(3600 + 120, rel=0.02)
 
 
+def test_an_at_boot_fault_is_not_charged_with_the_harm_of_another() -> None:
+    """One outage would count several times in a risk, and harmless hosts would get a share."""
+    design = ALONE | {"hosts": dict.fromkeys(("a-idle", "db", "web", "z-idle"), "east")}
+    boot = at_boot(["a-idle", "db", "z-idle"], "50%", "10h")
+    year = estimate(design, profile(power=fault("down", "sites", "1y", "1h"), boot=boot))
+    for host, expected_s in {"a-idle": 0, "db": 0.5 * 10 * 3600, "z-idle": 0}.items():
+        own = year.restrict_to(each for each in year.faults if each.source.name == f"boot {host}")
+        assert own.mean_of("down_s") == pytest.approx(expected_s, rel=0.05, abs=1)
+
+
 def test_a_stored_study_keeps_its_at_boot_faults(tmp_path) -> None:
     """A reopened study would lose the source, or draw other years from it."""
     rates = profile(crash=fault("down", ["db"], "1y", "1h"), boot=at_boot(["db"], "10%", "5h"))
