@@ -57,7 +57,8 @@ class FaultScopes:
         targets = [command.target for command in fault.script]
         places = {target.rpartition("@")[2] for target in targets}
         is_local = self._is_divisible and places <= self._design.hosts.keys()
-        if not (is_local and places <= (peers := _peer_groups(self._design)).keys()):
+        peers = _peer_groups(self._design) if is_local else {}
+        if not all(map(peers.get, places)):  # An idle host has no peers, and is in no group.
             return self._design
         hosts = frozenset[str]().union(*(peers[place] for place in places))
         if hosts not in self._parts:

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import sengu
 from sengu.experiments.api.designs import Design
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.survey import survey_faults
+from sengu.experiments.fmea.symmetry import FaultScopes
 from sengu.experiments.spec.symmetry import HostSymmetry
 
 SHOP = """
@@ -86,3 +89,16 @@ def test_two_names_for_the_same_fault_get_the_same_outcome() -> None:
     hang, upgrade = survey_faults(spec, faults, trials=1, seed=0, workers=1)
     assert (hang.fault, upgrade.fault) == names
     assert hang.trials == upgrade.trials
+
+
+def test_a_fault_of_an_idle_host_and_another_keeps_both() -> None:
+    """A fix that moves a server leaves its host idle, and its trial would end in an error."""
+    design = sengu.parse_design(
+        "hosts: [a, b, c, idle, web]\n"
+        "redis-cluster: {kv: {shards: [[a], [b], [c]]}}\n"
+        "applications: {shop: [web]}"
+    ).spec
+    modes = {mode.name: mode for mode in possible_faults(design, REPAIRED_NS)}
+    (command,) = modes["down a"].script
+    both = modes["down a"]._replace(script=(command, replace(command, target="idle")))
+    assert {"a", "idle"} <= FaultScopes(design).design_for(both).hosts.keys()
