@@ -43,7 +43,14 @@ class ClusterServer(RedisServer):
     @property
     def refusal(self) -> tuple[str, str]:
         """The reason why a running master acknowledges no writes, and the option responsible."""
-        return super().refusal if self.is_cluster_ok else ("replies with CLUSTERDOWN", "")
+        if self.is_cluster_ok:
+            return super().refusal
+        return "replies with CLUSTERDOWN while it lacks a shard or a majority of the masters", ""
+
+    @property
+    def refuses_for_other_shards(self) -> bool:
+        """Whether the cluster is down, which its own replicas cannot cause."""
+        return not self.is_cluster_ok
 
     def on_start(self) -> None:
         """Start with the cluster state down, until it has seen the other nodes."""

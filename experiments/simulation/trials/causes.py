@@ -332,6 +332,8 @@ class CauseRecorder:
             key=lambda server: (manager.is_superseded(server), len(unreachable_from(server))),
         )
         host, (reason, option) = _host(master), master.refusal
+        if master.refuses_for_other_shards:
+            return Cause(f"the master on {{}} {reason}", (host,))
         if hosts := tuple(unreachable_from(master)):
             text = "the master on {} acknowledges no writes while it waits for {}"
             if not (option or manager.stall_option):

@@ -93,6 +93,11 @@ class Server(Entity):
         return "refuses writes", ""
 
     @property
+    def refuses_for_other_shards(self) -> bool:
+        """Whether `refusal` has nothing to do with the other servers of its own store."""
+        return False
+
+    @property
     def can_become_master(self) -> bool:
         """Whether the server is eligible to become the master, provided that it is healthy."""
         raise NotImplementedError

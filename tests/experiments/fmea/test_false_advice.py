@@ -120,7 +120,7 @@ def test_a_replaced_master_is_not_blamed():
         (
             "redis-cluster: {db: {shards: [[a, b], [a, c], [b, c]]}}",
             "isolate a",
-            "replies with CLUSTERDOWN",
+            "replies with CLUSTERDOWN while it lacks a shard or a majority of the masters",
         ),
         ("galera: {db: {members: [a, b, c], weights: {a: 3}}}", "down a", "2 of 5 votes"),
     ],
