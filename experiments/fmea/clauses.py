@@ -85,7 +85,9 @@ def build_clause(fault: Fault, design: DesignSpec) -> FaultClause:
     if kind == "partition" and fault.target not in design.hosts:
         return FaultClause(f"the site {template}", fault.target)
     if sort == "group" and kind != "partition":
-        return FaultClause(template, f"each of {join_words(names)}".replace("@", " on "))
+        return FaultClause(
+            f"{template} at the same time", f"each of {join_words(names)}".replace("@", " on ")
+        )
     if sort == "pair" and kind != "flap":
         return FaultClause(template, f"the link {fault.target}")
     if sort == "site":
