@@ -371,7 +371,10 @@ class StoreUseSpec(StrictModel):
         ):
             raise FieldError(("lookup",), f"resolver '{self.resolver}' does not look up a name")
         if self.resolver not in _CACHED_RESOLVERS and self.runtime != "libc":
-            raise FieldError(("runtime",), f"runtime does not apply to resolver '{self.resolver}'")
+            message = f"runtime does not apply to resolver '{self.resolver}'"
+            if self.resolver == "consul":
+                message += "; write resolver: system, and lookup: NAME.service.consul"
+            raise FieldError(("runtime",), message)
         if self.haproxy and self.resolver not in ("fixed", *get_args(VipProvider)):
             raise FieldError(("resolver",), "haproxy needs resolver 'fixed' or a virtual IP")
         return self
