@@ -24,9 +24,11 @@ import pytest
 import sengu
 from sengu import experiments, models, sim
 from sengu.experiments.simulation.recording.simulation import simulate
+from sengu.experiments.simulation.recording.weights import Weights
 from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.simulation.trials.causes import CauseRecorder
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
+from sengu.experiments.spec.fleet import find_fleet
 from sengu.sim import state as observable
 from sengu.sim.clock import from_seconds
 from sengu.sim.state import Entity, StateError
@@ -38,6 +40,11 @@ from tests.validation.consistency.engines import make_stressed_run
 
 Declaration = tuple[type[Entity], str]
 
+FLEET = """
+hosts: [a, w1, w2, w3, w4, w5, w6, w7, w8]
+redis: {shop: [a]}
+applications: {web: [w1, w2, w3, w4, w5, w6, w7, w8]}
+"""
 ALL_OPTIONS = ("consul.era=new", "redis.foo.min-replicas-to-write=1")
 TWO_REPLICAS = ("hosts.a03={site: east, boot: 2min}", "redis.foo.replicas=[a02, a03]")
 WITH_SWAPS = (
@@ -175,6 +182,11 @@ def run_worlds() -> None:
     fenced = design_of("deck-mysql", FENCING)
     script = parse_script(fenced, ("isolate db01 at 10s refuse",))
     run_trial(TrialConfig(fenced, script, from_seconds(300), people=AT_ONCE), CauseRecorder)
+    # A few weighted hosts stand for a fleet.
+    fleet = find_fleet(sengu.parse_design(FLEET).spec)
+    script = parse_script(fleet.design, ("down a at 10s for 20s",))
+    config = TrialConfig(fleet.design, script, from_seconds(60))
+    run_trial(config, lambda trial: Weights(trial.world, fleet.blocks))
     scripted = sengu.design(WITH_SCRIPTS, scripts=[follow, once]).spec
     script = parse_script(scripted, ("delay east-west at 10s for 30s by 50ms",))
     # Only timelines read a script's state.
