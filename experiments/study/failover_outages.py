@@ -1,7 +1,7 @@
 """The outage per failover at each point of a sweep, from trials in which a master's host dies.
 
 Failovers are rare, so a timer that doubles their outage can leave the annual downtime unchanged.
-The outage is a median, because a few split elections would decide a mean.
+The outage is a median, because a few failed failovers would decide a mean.
 """
 
 from __future__ import annotations
