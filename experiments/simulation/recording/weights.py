@@ -2,7 +2,8 @@
 
 Hosts of one block still differ in their timers and random choices. While its stand-ins disagree,
 nothing says which of them the other hosts resemble. A second is *undecided* if that matters: the
-service would be down if every block were like its worst stand-in, and up if like its best.
+service would be down if every block were like its worst stand-in, and up if like its best. So is
+a second of a split brain in which they write to different masters.
 """
 
 from __future__ import annotations
@@ -77,6 +78,8 @@ class Weights(Entity):
         return any(map(self._is_application_undecided, self._twins))
 
     def _is_application_undecided(self, groups: tuple[Twins, ...]) -> bool:
+        if self._world.service.has_split_writes and any(map(_write_to_different_servers, groups)):
+            return True
         limit = self._world.service.design.applications[groups[0][0].name].down_below
 
         def merit(instance: Application) -> float:
@@ -84,6 +87,12 @@ class Weights(Entity):
 
         worst, best = ([pick(twins, key=merit) for twins in groups] for pick in (min, max))
         return _success_share(groups, worst) < limit <= _success_share(groups, best)
+
+
+def _write_to_different_servers(twins: Twins) -> bool:
+    """Return whether the same pool of two instances has its writes acknowledged by two servers."""
+    by_pool = zip(*(instance.pools for instance in twins), strict=False)
+    return any(len({pool.write_target for pool in pools} - {None}) > 1 for pools in by_pool)
 
 
 def _set_weight(instance: Application, weight: int) -> None:
