@@ -23,8 +23,7 @@ from sengu.sim.state import Entity, state
 MAX_UNDECIDED: Final = 0.1
 """Heuristic: the undecided time, as a share of the downtime, up to which weighted hosts will do.
 
-The error is a fraction of it. The last of n stand-ins recovers at the quantile n / (n + 1) of all
-hosts' times, and the service at the quantile ``down-below``.
+It indicates the error, but does not bound it. The campaign's row ``weighted`` measures the error.
 """
 
 Twins = tuple[Application, ...]
