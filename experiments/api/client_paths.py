@@ -25,7 +25,7 @@ def describe_paths(design: Design) -> list[str]:
     """Return a line for each application; stores and applications with one path are merged."""
     groups: dict[str, dict[str, list[Route]]] = {}
     for route, is_assumed in _list_marked_routes(design):
-        means = route.means + " (assumed)" * is_assumed
+        means = f"{route.means} (assumed)" if is_assumed else route.means
         groups.setdefault(route.application, {}).setdefault(means, []).append(route)
     applications: dict[str, list[str]] = {}
     for name, routes in groups.items():

@@ -22,7 +22,7 @@ DESCRIPTIVE: Final = frozenset({"title", "description", "provenance"})
 def count_references(design: DesignSpec) -> Counter[str]:
     """Count how often the blocks of a design refer to each host, store or application.
 
-    A name that a block defines, such as its own or that of an instance, is no reference.
+    Definitions, such as the name of a block or an instance, are not counted.
     """
     references = Counter[str]()
     for (key, *_), _, block in design.blocks():

@@ -64,18 +64,19 @@ class Route(NamedTuple):
 
     @property
     def means(self) -> str:
-        """How the client finds its target. ``{}`` stands for "name" or "virtual IP", and `name`."""
+        """How the client finds its target; ``{}`` is a placeholder for a plural "s" and `name`."""
         resolver, question, consul = self.use.resolver, self.question, self.design.consul
         if resolver in _MOVERS:
-            proxy = "HAProxy at " * bool(self.use.haproxy)
+            proxy = "HAProxy at " if self.use.haproxy else ""
             return f"through {proxy}the virtual IP{{}}, which {_MOVERS[resolver]} moves"
         if self.use.haproxy:
             return "through HAProxy, on its own host or else on the first"
         if self.is_hand_written:
             return "by the name{} in a hand-written /etc/hosts"
         if question is None or consul is None:
-            is_ambiguous = resolver == "hosts" and consul is not None
-            return _MEANS[resolver] + ", without Consul or /etc/hosts" * is_ambiguous
+            if resolver == "hosts" and consul is not None:
+                return f"{_MEANS[resolver]}, without Consul or /etc/hosts"
+            return _MEANS[resolver]
         if resolver == "consul":
             return "by the name{} in Consul's DNS"
         rendered = question.name, f"{question.name}.{question.kind}.{consul.datacenter}.consul"

@@ -38,7 +38,7 @@ def describe_document(source: str, *, brief: bool = False) -> tuple[str, Design 
         profile = Profile(replace(document, kind="profile"))
         summary = f"profile {profile.name}, {_describe_profile(profile.spec)}"
         assumed = "; ".join(f"{'.'.join(path)}, {why}" for path, _, why in profile.assumptions)
-        return summary + f"\n    assumed: {assumed}" * bool(assumed), None
+        return f"{summary}\n    assumed: {assumed}" if assumed else summary, None
     design = Design(document).require_service()
     assumed = format_assumptions(design.assumptions)
     summary = f"design {document.name}, {_describe_design(design.spec)}"
