@@ -270,13 +270,12 @@ class Improvements(Rows):
             price = describe_price(variant, baseline, self._prices)
             yield f"{number}. {describe_result(variant, baseline)}{price}"
             yield from indent_steps(self._list_steps(variant), 3)
-        if self.found.best is not None:
+        if self.found.best is not None and self.found.redundant:
             changes = [variant.changes for variant in self.found.helpful]
             number = changes.index(self.found.best.changes) + 1
-            if redundant := describe_additions(number, self.found.redundant):
-                yield redundant
-        if dominated := describe_dominated(self.found.dominated, baseline):
-            yield dominated
+            yield describe_additions(number, self.found.redundant)
+        if self.found.dominated:
+            yield describe_dominated(self.found.dominated, baseline)
         yield from unranked.values()
         yield from format_paragraph(["", *self.rates])
         yield improvement_table(baseline, helpful, self._prices)

@@ -14,6 +14,7 @@ from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.candidates import are_disjoint, proposed_changes
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import Remedy
+from sengu.experiments.study.analysis.materiality import may_gain
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
 
@@ -113,7 +114,7 @@ class Search:
         ]
         valid = filter(self._is_valid, remaining[:MAX_ADDITIONS])
         alone, *variants = self._simulate([best.changes, *valid], rough=True)
-        redundant = [variant for variant in variants if not variant.may_help("down_s", alone)]
+        redundant = [variant for variant in variants if not may_gain("down_s", alone, variant)]
         promising = [variant for variant in variants if variant not in redundant]
         if not promising:
             return None, redundant
@@ -121,9 +122,8 @@ class Search:
         (leader,) = self._simulate([leader.changes])
         if not leader.helps("down_s", best):
             return None, [*redundant, leader]
-        return leader if leader.is_worthwhile(
-            best, has_prices=self._has_prices
-        ) else None, redundant
+        is_worthwhile = leader.is_worthwhile(best, has_prices=self._has_prices)
+        return leader if is_worthwhile else None, redundant
 
     def _evaluate(self, candidates: Iterable[Changes], baseline: Variant) -> list[Variant]:
         """Screen each change with a rough estimate, and run a full one if it may be the best."""

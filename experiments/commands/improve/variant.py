@@ -58,17 +58,15 @@ class Variant(YearlyTotal):
         """The number of hosts that run a program."""
         return len(list_paid_hosts(self.design))
 
-    def may_help(self, harm: str, baseline: Variant) -> bool:
-        """Return whether the estimated reduction of a harm is large enough to matter."""
-        return may_gain(harm, baseline, self)
+    def list_possible_gains(self, baseline: Variant) -> list[str]:
+        """Return the harms whose estimated reduction is large enough to matter."""
+        return [harm for harm in NEGLIGIBLE if may_gain(harm, baseline, self)]
 
     def is_promising(self, baseline: Variant) -> bool:
         """Return whether the change may reduce a harm, or saves hosts, and may be harmless."""
         if AnnualEffect(baseline, self).is_harmful:
             return False
-        return self.hosts < baseline.hosts or any(
-            self.may_help(harm, baseline) for harm in NEGLIGIBLE
-        )
+        return self.hosts < baseline.hosts or bool(self.list_possible_gains(baseline))
 
     def helps(self, harm: str, baseline: Variant) -> bool:
         """Return whether a full estimate shows a large enough, significant reduction of a harm."""
@@ -114,7 +112,7 @@ class Variant(YearlyTotal):
         return bool(AnnualEffect(baseline, self).gains) and any(
             rival._is_as_cheap(self)
             and AnnualEffect(self, rival).gains
-            and not any(self.may_help(harm, rival) for harm in NEGLIGIBLE)
+            and not self.list_possible_gains(rival)
             for rival in rivals
             if rival is not self
         )

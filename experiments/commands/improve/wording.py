@@ -83,8 +83,8 @@ def describe_result(variant: Variant, baseline: Variant) -> str:
     ]
     benefits += [
         f"perhaps also {_format_harm(harm, variant)} instead of {_format_amount(harm, baseline)}"
-        for harm in NEGLIGIBLE
-        if harm not in helped and variant.may_help(harm, baseline)
+        for harm in variant.list_possible_gains(baseline)
+        if harm not in helped
     ]
     costs = [*describe_costs(variant, baseline)]
     summary = ", ".join(benefits) or "the annual harm stays the same"
@@ -116,9 +116,7 @@ def describe_costs(variant: Variant, baseline: Variant) -> Iterator[str]:
 
 
 def describe_additions(number: int, redundant: Sequence[Variant]) -> str:
-    """List the changes that add nothing to the best one; empty if none was tried."""
-    if not redundant:
-        return ""
+    """List the changes that add nothing to the best one."""
     named = "; ".join(lowercase_first(variant.changes[-1].text) for variant in redundant)
     return f"After change {number}, these reduce downtime no further: {named}."
 
@@ -133,13 +131,11 @@ def describe_price(variant: Variant, baseline: Variant, prices: Prices) -> str:
 
 
 def describe_dominated(dominated: Sequence[Variant], baseline: Variant) -> str:
-    """List the changes that help less than another at no lower cost; empty if there are none."""
-    if not dominated:
-        return ""
+    """List the changes that help less than another at no lower cost."""
     entries = []
     for variant in dominated:
-        harms = [harm for harm in NEGLIGIBLE if variant.may_help(harm, baseline)]
-        main_harm = "about " * variant.is_rough + _format_harm(harms[0], variant) if harms else ""
+        harms, about = variant.list_possible_gains(baseline), "about " if variant.is_rough else ""
+        main_harm = about + _format_harm(harms[0], variant) if harms else ""
         risks = (step.text for step in list_steps(baseline.design, variant.design) if step.is_risk)
         remarks = "; ".join(filter(None, (main_harm, *risks)))
         entries.append(f"{lowercase_first(variant.text)} ({remarks})")
@@ -181,7 +177,8 @@ def improvement_table(baseline: Variant, variants: Sequence[Variant], prices: Pr
     """Return a table with the annual harm and the costs of each helpful change."""
     heads = ["downtime", "2 masters", "writes lost", "needless\nfailovers", "hosts"]
     is_slower, priced = any(variant.added_latency_ns for variant in variants), any(prices[:2])
-    heads += ["slower\nwrites"] * is_slower + ["saves\na year"] * priced
+    heads += ["slower\nwrites"] if is_slower else []
+    heads += ["saves\na year"] if priced else []
     table = number_table("", heads, _NOTE)
     for number, variant in enumerate([baseline, *variants]):
         cells = [format_estimate(variant, harm, "\n") for harm in NEGLIGIBLE]

@@ -119,7 +119,7 @@ def _build_availability(year: YearlyTotal) -> HeadlineNumber:
     at_least, at_most = (
         format_percent(1 - (bound or 0.0) / YEAR_S) for bound in (downtime.high, downtime.low)
     )
-    interval = f"{at_least.removesuffix(' %')} to {at_most}" * (at_least != at_most)
+    interval = f"{at_least.removesuffix(' %')} to {at_most}" if at_least != at_most else ""
     return HeadlineNumber("availability", format_percent(year.availability), interval)
 
 
@@ -129,7 +129,7 @@ def describe_yearly_cost(year: YearlyTotal, hosts: int, prices: Prices) -> str:
     if prices.minute:
         cost = year.interval_of("down_s").scaled(prices.minute / 60)
         estimate, interval = cost.text_parts(prices.format_cell, brief=True)
-        parts.insert(0, f"{estimate} for downtime" + f" ({interval})" * bool(interval))
+        parts.insert(0, f"{estimate} for downtime" + (f" ({interval})" if interval else ""))
     return join_words(parts)
 
 

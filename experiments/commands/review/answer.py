@@ -42,7 +42,7 @@ class Page(Answer):
         for name, profile in review.profiles.items():
             causes = review.annual[review.subject, name].downtime_by_cause
             yield from format_paragraph([*describe_rates(design, name, profile, causes)])
-        years = f", {review.years} years each" * review.stored.has_years
+        years = f", {review.years} years each" if review.stored.has_years else ""
         yield f"{self.path}: {pluralise(len(review.designs), 'design')}{years}"
 
     def json(self) -> object:

@@ -66,16 +66,11 @@ class Assumption(NamedTuple):
 
     @property
     def status(self) -> str:
-        """The classification of the entry's source; see `classify_source`."""
-        return classify_source(self.source)
-
-
-def classify_source(source: str) -> str:
-    """Classify a source as ``assumed``, ``partly assumed``, ``sourced`` or ``as stated``."""
-    assumed, cited = bool(_ASSUMED.search(source)), bool(_CITED.search(source))
-    if assumed:
-        return "partly assumed" if cited else "assumed"
-    return "sourced" if cited else "as stated"
+        """The kind of source: ``assumed``, ``partly assumed``, ``sourced`` or ``as stated``."""
+        is_cited = _CITED.search(self.source)
+        if _ASSUMED.search(self.source):
+            return "partly assumed" if is_cited else "assumed"
+        return "sourced" if is_cited else "as stated"
 
 
 def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
@@ -83,12 +78,12 @@ def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
     if failed := review.stored.has_years and review.stored.failed:
         yield "Failed runs", f"{pluralise(failed, 'run')} failed; no number includes them."
     for name in review.designs:
-        suffix = f" ({name})" * (len(review.designs) > 1)
+        suffix = f" ({name})" if len(review.designs) > 1 else ""
         yield from (
             (label + suffix, text) for label, text in _list_provenance_caveats(review, name)
         )
     widest = max((design.spec for design in review.designs.values()), key=lambda d: len(d.sites))
-    subject = f"In “{review.subject}”: " * (len(review.designs) > 1)
+    subject = f"In “{review.subject}”: " if len(review.designs) > 1 else ""
     for number, (name, profile) in enumerate(review.profiles.items()):
         year, sites = (
             review.annual[review.subject, name],
@@ -98,14 +93,14 @@ def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
             sites += f" Their uncertainty puts the downtime of “{review.subject}” at {downtime}."
         statuses = [entry.status for entry in list_profile_entries(profile, review)]
         count = sum("assumed" in status for status in statuses)
-        assumed = f", with assumed values in {count} of {len(statuses)} entries" * bool(count)
+        assumed = f", with assumed values in {count} of {len(statuses)} entries" if count else ""
         yield "Failure rates", f"Profile {name}{assumed}. {sites}"
         # Under the first profile, the chart of causes has the share.
         if (cause := main_cause(year, profile)) and (number or cause.endswith("assumed.")):
             yield "Main cause", capitalise_first(subject + cause)
         if len(review.annual) == 1:
             notes = (
-                describe_method(year) * bool(year.fallback),
+                describe_method(year) if year.fallback else "",
                 describe_first_year(year),
                 describe_escalation(year),
             )
@@ -175,7 +170,7 @@ def main_cause(year: YearlyTotal, profile: ProfileSpec) -> str:
         return ""
     entry = max(entries, key=lambda entry: seconds[entry.name])
     share = format_percent(round(seconds[entry.name] / year.mean_of("down_s"), 2))
-    doubt = f" Its rate is {entry.status}." * ("assumed" in entry.status)
+    doubt = f" Its rate is {entry.status}." if "assumed" in entry.status else ""
     return f"{cause_label(entry.name)}, with {share} of the downtime.{doubt}"
 
 
@@ -225,7 +220,7 @@ def _describe_fault(fault: FaultSpec) -> str:
     ends = ", until an operator repairs it" if fault.repaired_by else lasts
     share = fault.options.share if fault.on == "sites" else None
     part = f", affecting {format_percent(share)} of its hosts" if share else ""
-    return f"{target} {effect} {rate}{', all at once' * fault.together}{part}{ends}"
+    return f"{target} {effect} {rate}{', all at once' if fault.together else ''}{part}{ends}"
 
 
 def _format_typical(distribution: Distribution) -> str:

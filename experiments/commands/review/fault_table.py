@@ -52,7 +52,7 @@ def build_fault_rows(review: Review, name: str, limit: int | None = None) -> Ite
     groups = sorted(groups, key=rank, reverse=True)[:limit]
     for group in sorted(groups, key=lambda group: -_sum_rates(group, rates)):
         row = build_row(group[0])
-        outage = row.downtime_cell + f" ({row.affected_users})" * bool(row.share_suffix)
+        outage = row.downtime_cell + (f" ({row.affected_users})" if row.share_suffix else "")
         yield [
             Cell(_describe_group(group, design)),
             Cell(_describe_rate(group, rates), "rate"),

@@ -88,7 +88,8 @@ def plan_page(
     words += [] if request.years is None else ["--years", str(request.years)]
     words += ["--seed", str(request.seed)]
     words += ["--horizon", request.horizon] if request.horizon != "1y" else []
-    words += ["--long-split-brain", request.long_split_brain] * (long_s != LONG_SPLIT_BRAIN_S)
+    if long_s != LONG_SPLIT_BRAIN_S:
+        words += ["--long-split-brain", request.long_split_brain]
     words += [word for setting in settings for word in ("--set", setting)]
     for path, (low, high) in ranges.items():
         words += ["--sensitivity", f"{path}={low},{high}"]

@@ -116,5 +116,5 @@ def _require_html(out: Path) -> None:
     from sengu.experiments.api.arguments import ArgumentError
 
     if (suffix := out.suffix.lower()) in _OTHER_FORMATS:
-        hint = ", and print it from a browser" * (suffix == ".pdf")
+        hint = ", and print it from a browser" if suffix == ".pdf" else ""
         raise ArgumentError("out", f"{out}: the review is a web page; use an .html file{hint}")

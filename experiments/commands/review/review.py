@@ -25,10 +25,7 @@ from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.verdict import DesignVerdict
 from sengu.experiments.simulation.trials.trial import TrialConfig
 from sengu.experiments.study.analysis.model_figures import ModelFigures
-from sengu.experiments.study.analysis.recommendation import (
-    Recommendation,
-    recommend,
-)
+from sengu.experiments.study.analysis.recommendation import Recommendation, recommend
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.claiming import claim_directory
 from sengu.experiments.study.worker_map import worker_map

@@ -88,7 +88,7 @@ def _judge_design(review: Review) -> Verdict:
             title = "No simulated fault of this profile causes downtime"
         elif not _list_single_points(design):
             has_many = year.mean_of("writes_lost") >= MANY_WRITES
-            lost = f" and {format_mean(year, 'writes_lost')} lost writes" * has_many
+            lost = f" and {format_mean(year, 'writes_lost')} lost writes" if has_many else ""
             title = title.replace(" a year", f"{lost} a year") + slo
     if hosts := _list_single_points(design):
         named = join_words(hosts) if len(hosts) <= MAX_NAMED else f"{len(hosts)} hosts"
@@ -123,7 +123,7 @@ def _list_single_points(design: DesignReview) -> list[str]:
 def _describe_fix(review: Review, fix: BestFix, *, with_figures: bool = True) -> str:
     effects = list_effects(fix.effect, review.plan.long_split_brain_s)
     figures = "; ".join(
-        f"{label} {old}\xa0→\xa0{new}{' (worse)' * is_worse}"
+        f"{label} {old}\xa0→\xa0{new}{' (worse)' if is_worse else ''}"
         for label, old, new, is_worse in effects
     )
     costs = "; ".join(list_costs(fix.remedy.change, fix.remedy.regressions[:1]))

@@ -8,7 +8,7 @@ from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.api.planning import StudyRequest
 from sengu.experiments.commands.review.assumptions import (
-    classify_source,
+    Assumption,
     list_profile_entries,
     main_cause,
 )
@@ -99,7 +99,7 @@ def test_durations_are_formatted_for_readers(seconds: float, clock: str, elapsed
 )
 def test_assumptions_are_marked(source: str, mark: str) -> None:
     """If this fails, an assumed rate looks like a measured one."""
-    assert classify_source(source) == mark
+    assert Assumption("a fault", "", source).status == mark
 
 
 @pytest.mark.parametrize("text", ["a.b", "a.b=1", "a.b=1,2,3", "=1,2", "a.b=,2"])
