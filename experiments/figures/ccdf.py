@@ -8,7 +8,6 @@ from types import MappingProxyType
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
-from numpy.typing import NDArray
 
 from sengu.experiments.figures.labels import (
     SECONDARY_TEXT,
@@ -32,6 +31,7 @@ from sengu.sim.clock import YEAR_S
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
+    from sengu.experiments.annual.harm import Floats
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.analysis.annual_figures import AnnualFigures
@@ -45,8 +45,6 @@ _LOG_FROM_RUNS = 500
 MARKED_PERCENTILES = ((0.5, "o", "median"), (0.95, "s", "p95"), (0.99, "^", "p99"))
 NINES = ((1e-3, "99.9 %"), (1e-4, "99.99 %"), (1e-5, "99.999 %"), (1e-6, "99.9999 %"))
 """The availability levels that are marked, as (unavailability, label)."""
-
-Floats = NDArray[np.float64]
 
 
 class DowntimeSample(NamedTuple):
@@ -165,7 +163,7 @@ def _draw_guides(ax: Axes, length_min: float, largest_n: int) -> None:
         share * length_min: text for share, text in NINES if left < share * length_min < right
     }
     decade_px = ax.bbox.width / np.log10(right / left) - 2 * space_px(ax)
-    suffix = " uptime" * bool(text_width_px("99.9999 % uptime", ax) < decade_px)
+    suffix = " uptime" if text_width_px("99.9999 % uptime", ax) < decade_px else ""
     step = ceil(text_width_px("99.9999 %", ax) / max(decade_px, 1))
     for minutes, text in [*levels.items()][::step]:
         ax.axvline(minutes, color=MUTED, linewidth=0.8, linestyle=":", zorder=1)

@@ -7,7 +7,6 @@ from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import numpy as np
-from numpy.typing import NDArray
 
 from sengu.experiments.figures.labels import (
     LINE_EMS,
@@ -34,7 +33,7 @@ if TYPE_CHECKING:
     import pandas as pd
     from matplotlib.axes import Axes
 
-Floats = NDArray[np.float64]
+    from sengu.experiments.annual.harm import Floats
 
 _NUMBERS: Final = {
     **{metric.word: metric.number for metric in HARM},

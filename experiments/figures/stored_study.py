@@ -155,14 +155,11 @@ class StoredStudy:
             raise NotDrawable(f"{self.directory}: no selected run finished")
         return sorted(finished, key=lambda summary: order.index(summary.design) if order else 0)
 
-    def require_single_profile(self) -> str:
-        """Return the selected or only profile; raise NotDrawable if there are several."""
+    def require_single_profile(self) -> None:
+        """Raise NotDrawable if there are several profiles, and none is selected."""
         names = list(dict.fromkeys(str(point["profile"]) for point in self.document["points"]))
-        if self.choice.profile is not None:
-            return self.choice.profile
-        if len(names) > 1:
+        if self.choice.profile is None and len(names) > 1:
             raise NotDrawable(f"the study has several profiles; choose {' or '.join(names)}")
-        return names[0]
 
 
 def describe_subject(document: Mapping[str, Any]) -> str:

@@ -8,16 +8,14 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.annual.harm import DOWN, LOST, SPLIT
 from sengu.experiments.results.tables import Tables
+from sengu.experiments.study.analysis.periods import PERIODS
 from sengu.experiments.study.analysis.sweep import parse_numeric_values, swept_values
-from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
     import pandas as pd
 
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.results.summary import Point
-
-MONTHS_A_YEAR = 12
 
 _DRAWN_COLUMNS = {"total_downtime_s": DOWN, "split_brain_s": SPLIT, "writes_lost": LOST}
 
@@ -33,7 +31,7 @@ def convert_tables(stored: Tables) -> Tables:
     tables = Tables(
         *(add_swept_columns(convert_to_numpy_types(table), designs) for table in stored)
     )
-    month = tables.incidents["start_s"] // (YEAR_S / MONTHS_A_YEAR) + 1
+    month = tables.incidents["start_s"] // PERIODS["month"] + 1
     incidents = tables.incidents.assign(month=month.astype("int64"))
     return tables._replace(
         runs=add_total_downtime(tables.runs), incidents=add_total_downtime(incidents)

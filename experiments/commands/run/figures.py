@@ -67,18 +67,15 @@ class FigureKind(NamedTuple):
 
 
 def draw_figure(
-    kind: str,
-    source: Path | str | StudyResult,
-    options: PlotOptions | None = None,
-    target: PlotTarget | None = None,
+    kind: str, source: Path | StudyResult, options: PlotOptions, target: PlotTarget
 ) -> Figure:
     """Draw a figure of a study.
 
     Args:
         kind: a key of `KINDS`.
         source: a complete study, or its directory.
-        options: the selection to draw; by default everything.
-        target: where to draw; by default a new slide.
+        options: the selection to draw.
+        target: where to draw.
 
     Raises:
         KeyError: for an unknown kind.
@@ -86,15 +83,14 @@ def draw_figure(
     """
     from sengu.experiments.figures.labels import relabel
 
-    options = options or PlotOptions()
     if kind == "nines" and (options.x_label or options.y_labels):
         raise NotDrawable("nines is a table, and has no axes to label")
     if options.note and kind != "curve":
         raise NotDrawable("only a curve takes a note")
-    study = StoredStudy(Path(source) if isinstance(source, str) else source, options)
+    study = StoredStudy(source, options)
     if kind in _OF_WHOLE_YEARS:
         study = study.whole_years()
-    ax = KINDS[kind].draw(study, target or PlotTarget())
+    ax = KINDS[kind].draw(study, target)
     panels = [ax, *find_added_panels(ax)]
     if len(options.y_labels) > len(panels):
         raise NotDrawable(f"more y labels than panels; this figure has {len(panels)}")
@@ -152,7 +148,7 @@ def _draw_ccdf(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.ccdf import collect_downtime, plot_exceedance
 
     downtime = collect_downtime(study.result.figures, study.finished_summaries)
-    subtitle = "years drawn from " * bool(study.result.figures.totals) + study.sample
+    subtitle = f"years drawn from {study.sample}" if study.result.figures.totals else study.sample
     return plot_exceedance(downtime, target.axes(), subtitle, target.is_resizable)
 
 

@@ -116,9 +116,6 @@ def _split_lines(text: str) -> list[str]:
     return re.findall(r"[^\n]*\n|[^\n]+", text)
 
 
-Edits = Iterator[Edit]
-
-
 def find_timeout_edits(deployment: Deployment, path: Sequence[str], value: str) -> list[Edit]:
     """Return the file edits that set the design's timeout at ``path`` to ``value``.
 
@@ -142,7 +139,7 @@ def find_timeout_edits(deployment: Deployment, path: Sequence[str], value: str) 
     ]
 
 
-def collect_edits(deployment: Deployment, values: Mapping[tuple[str, ...], str]) -> Edits:
+def collect_edits(deployment: Deployment, values: Mapping[tuple[str, ...], str]) -> Iterator[Edit]:
     """Yield the edits for several values; an option that is not in any file gets a manual edit."""
     for path, value in values.items():
         edits = find_timeout_edits(deployment, path, value)
