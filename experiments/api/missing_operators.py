@@ -19,9 +19,7 @@ def describe_missing_operators(study: Study, result: StudyResult) -> Iterator[st
     if not unattended or not result.has_years:
         return
     failovers = ["failovers_true", "failovers_false"]
-    runs = result.load_columns(
-        "runs", ("profile", "status", "good_s", "horizon_s", *failovers)
-    ).runs
+    runs = result.load_columns("runs", ("profile", "status", "good_s", "horizon_s", *failovers))
     for name in sorted(unattended):
         profile_runs = runs[(runs["profile"] == name) & (runs["status"] == "ok")]
         share = (

@@ -16,9 +16,8 @@ from sengu.experiments.results.checksums import COMPLETE, digest
 from sengu.experiments.results.estimates import uptime_numbers
 from sengu.experiments.results.metrics import DOWNTIME, LONG_SPLIT_BRAIN_S
 from sengu.experiments.results.parquet import count_rows, iter_batches, read_columns, read_tables
-from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.summary import summarise_stored
-from sengu.experiments.results.tables import Tables, table_from_rows
+from sengu.experiments.results.tables import Tables
 from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.rare_causes import account_for_rare_causes
 from sengu.experiments.study.spec_json import (
@@ -154,10 +153,9 @@ class StudyResult:
         """All tables, in memory."""
         return read_tables(self.directory)
 
-    def load_columns(self, name: str, columns: Sequence[str]) -> Tables:
-        """Load some columns of one table; the other tables are empty."""
-        empty = {other: table_from_rows(other, []) for other in TABLES}
-        return Tables(**{**empty, name: read_columns(self.directory, name, columns)})
+    def load_columns(self, name: str, columns: Sequence[str]) -> pd.DataFrame:
+        """Load some columns of one table."""
+        return read_columns(self.directory, name, columns)
 
     def summaries(self) -> list[DesignSummary]:
         """Return the summary of each point; see `read_summaries`."""

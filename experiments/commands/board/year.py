@@ -21,7 +21,7 @@ from sengu.experiments.results.formatting import (
 )
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.study.analysis.assumed_rates import (
-    TARGET_LABELS,
+    describe_targets,
     format_frequency,
     mtbf_path,
 )
@@ -102,11 +102,10 @@ def list_main_rates(
     for rank, cause in enumerate(sorted(harm_s, key=harm_s.__getitem__, reverse=True)):
         fault = profile.faults.get(cause)
         if fault and fault.every and (rank < _MAIN_RATES or mtbf_path(cause, fault) in changed):
-            targets = TARGET_LABELS[fault.on] if isinstance(fault.on, str) else ", ".join(fault.on)
             lasts = f", for {format_seconds(fault.lasts.mean_s)} on average" if fault.lasts else ""
             yield {
                 "cause": cause,
-                "meaning": f"{fault.summary}: {targets}{lasts}",
+                "meaning": f"{fault.summary}: {describe_targets(fault)}{lasts}",
                 "path": mtbf_path(cause, fault),
                 "values": {"": format_frequency(fault.every.mean_s)} | choices,
             }

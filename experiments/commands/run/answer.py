@@ -497,11 +497,7 @@ class Results(AnnualResults):
     def parts(self) -> Iterable[Table | str]:
         """Return the main metrics; `summary` has the rest."""
         stored, figures = self._stored, self._stored.figures
-        balances = (
-            read_balances(stored.directory, stored.whole_years.summaries)
-            if stored.has_years
-            else []
-        )
+        balances = read_balances(stored)
         return [
             *format_paragraph(
                 [*(verdict.text for verdict in self.slo_results), *self._site_losses]

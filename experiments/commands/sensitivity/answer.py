@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final, cast
 
 import numpy as np
 
+from sengu.experiments.annual.harm import Floats
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
 from sengu.experiments.api.arguments import (
@@ -32,7 +33,6 @@ from sengu.experiments.results.number_table import (
 )
 from sengu.experiments.study.analysis.global_sensitivity import (
     MIN_BLOCKS,
-    Floats,
     Method,
     NotInstalled,
     analyse,
@@ -40,7 +40,6 @@ from sengu.experiments.study.analysis.global_sensitivity import (
 )
 from sengu.experiments.study.analysis.one_at_a_time import (
     MEASURES,
-    annual_heading,
     build_tornado_points,
     effects,
     effects_to_frame,
@@ -156,8 +155,9 @@ def analyse_sensitivity(
     if stored.has_years:
         save_effects(indices.table, stored.directory, f"{method}.csv")
     excluded = f", {indices.left_out} excluded for failed runs" if indices.left_out else ""
+    unit = f",{measure.unit}" if measure.unit else ""
     title = (
-        f"{annual_heading(metric)}, by {method}: {indices.blocks} samples{excluded}; sampling"
+        f"{metric}{unit} a year, by {method}: {indices.blocks} samples{excluded}; sampling"
         f" noise is at most {100 * min(indices.noise_share, 1.0):.0f} % of the variance"
     )
     return Sensitivity(indices.table, build_indices_table(indices.table, title), results)
@@ -183,9 +183,7 @@ def _list_points(
 ) -> list[tuple[str, list[str]]]:
     """Return the name and the overrides of each point of the study."""
     if cube is None:
-        return [
-            (name, [setting] if setting else []) for name, setting in build_tornado_points(ranges)
-        ]
+        return build_tornado_points(ranges)
     return [
         (
             f"{method}-{number}",

@@ -144,14 +144,11 @@ class Sweep(Results):
     def _build_parts(self, *, complete: bool) -> Iterable[Table | str]:
         stored, summaries, points = self._stored, self._sweep.summaries, self._stored.points
         figures, runs = stored.figures, max(summary.runs + summary.failed for summary in summaries)
-        sample = "up to " * bool(figures.totals) + pluralise(runs, summaries[0].observation)
+        sample = ("up to " if figures.totals else "") + pluralise(runs, summaries[0].observation)
         title = f"{self.base} under {summaries[0].profile}, {sample} for each row"
         columns = choose_columns(self._sweep, self._metrics, complete=complete)
         yield render_levels(self._sweep, columns, title, complete=complete)
-        loads = stored.load_runs
-        balances = (
-            [] if loads is None else read_balances(loads.directory, loads.whole_years.summaries)
-        )
+        balances = read_balances(stored)
         ineffective = describe_ineffective(figures, summaries, self.paths, points) if points else []
         has_effect = len(ineffective) < len(self.paths)
         if has_effect and len(summaries) > 1:
@@ -185,7 +182,7 @@ class Sweep(Results):
         ``differences`` are the printed ones, from the point ``reference``.
         """
         years, sweep = self._stored.whole_years, self._sweep
-        points = to_json(add_sweep_metrics(years, years.summaries))
+        points = to_json(add_sweep_metrics(years.result, years.summaries))
         for point, estimated in zip(points, self._stored.figures.to_json(), strict=False):
             point["annual"] = estimated
         reference = sweep.find_reference(sweep.summaries)

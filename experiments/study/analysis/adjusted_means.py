@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, Final
 import numpy as np
 from numpy.typing import NDArray
 
+from sengu.experiments.annual.harm import Floats
 from sengu.experiments.results.metrics import ADJUSTED, Metric
 from sengu.experiments.results.parquet import iter_batches, read_columns, read_row_ranges
 from sengu.experiments.results.statistics.control_variates import adjusted
@@ -27,19 +28,15 @@ from sengu.experiments.results.statistics.differences import (
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.summary import DesignSummary, summarise_stored
-from sengu.experiments.study.analysis.paired_comparison import collect_means
+from sengu.experiments.study.analysis.paired_comparison import PAIRED_BY, collect_means
 from sengu.experiments.study.errors import StudyRefused
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
     import pandas as pd
 
-Floats = NDArray[np.float64]
-
 _ROUNDING: Final = 1e-12
 """Residuals below this share of the values are rounding errors."""
-
-_RUN_COLUMNS: Final = ("design", "profile", "replication", "status", "horizon_s")
 
 
 @dataclass(frozen=True)
@@ -84,7 +81,7 @@ def adjusted_means(directory: Path, metrics: Sequence[Metric] = ADJUSTED) -> lis
             f"{directory} has no control variates (there is no controls.parquet); run the "
             "study again"
         )
-    runs = read_columns(directory, "runs", [*_RUN_COLUMNS, *(metric.column for metric in metrics)])
+    runs = read_columns(directory, "runs", [*PAIRED_BY, *(metric.column for metric in metrics)])
     row_ranges = read_row_ranges(directory, "controls")
     summaries = summarise_stored(directory)
     means: list[AdjustedMean] = []

@@ -14,12 +14,12 @@ from sengu.experiments.results.summary import Point
 from sengu.experiments.results.wording import CAUSES
 from sengu.experiments.study.analysis.promise import (
     PERIODS_A_YEAR,
-    Answer,
     Broken,
     Promise,
     describe_planned,
     error_budget_s,
     format_exact_percent,
+    judge_slo,
 )
 
 
@@ -83,11 +83,11 @@ def estimate_slo(
     }
     planned = {source.cause: source.planned for source in drawn.model.sources if source.planned}
     missed, causes = shares[per], drawn.main_causes(error_budget_s(per, share), PERIODS_A_YEAR[per])
-    answer, to_count = _decide(missed, at_most), ""
+    answer, to_count = judge_slo(missed, at_most), ""
     if (unknown := year.rate_uncertainty(causes)) is not None:
         total = sum(causes.values())
         parts = {cause: missed.scaled(times / total) for cause, times in causes.items()}
-        if _decide(add_rate_uncertainty(missed, parts, unknown), at_most) != answer:
+        if judge_slo(add_rate_uncertainty(missed, parts, unknown), at_most) != answer:
             answer, to_count = "not sure yet", most_uncertain_cause(parts, unknown)
     months, years = (_count(shares[p], n * drawn.lives.years) for p, n in PERIODS_A_YEAR.items())
     return EstimatedSlo(
@@ -97,12 +97,6 @@ def estimate_slo(
         to_count=to_count,
         planned=describe_planned(planned),
     )
-
-
-def _decide(missed: Interval, at_most: float) -> Answer:
-    if (missed.high or 0.0) <= at_most:
-        return "yes"
-    return "no" if (missed.low or 0.0) > at_most else "not sure yet"
 
 
 def _count(missed: Interval, periods: int) -> Broken:

@@ -33,6 +33,11 @@ class Sites(NamedTuple):
     words: str
     profile: str
 
+    @property
+    def hint(self) -> str:
+        """A sentence that suggests the profile."""
+        return f"For {self.words}: --profile {self.profile}."
+
 
 KINDS: Final[Mapping[str, Sites]] = {
     "zones": Sites("zones of one cloud region", "evidence-2026"),
@@ -143,7 +148,7 @@ def describe_rates(
     if main_cause := next(
         filter(None, (_describe_main_cause(cause, name, profile) for cause in causes)), ""
     ):
-        yield f"Main cause{f' for {subject}' * bool(subject)}: {main_cause}"
+        yield f"Main cause{f' for {subject}' if subject else ''}: {main_cause}"
 
 
 def describe_study_rates(stored: StudyResult) -> list[str]:
@@ -197,23 +202,17 @@ def _describe_sites(guess: SiteKindGuess, name: str, profile: ProfileSpec) -> st
     rates = f"The failure rates are for {profile_kind.words} ({name})"
     design_kind = KINDS[guess.kind]
     if design_kind == profile_kind and (guess.is_stated or guess.kind != "zones"):
-        zones = KINDS["zones"]
-        zones_hint = f" For {zones.words}: --profile {zones.profile}." * guess.is_assumed
+        zones_hint = f" {KINDS['zones'].hint}" if guess.is_assumed else ""
         # The user may have named the profile, so the guess is not given as the reason.
         return f"{rates}; {guess.why}.{zones_hint}"
     if guess.is_stated:
         actual = f"Your sites are {design_kind.words}, because {guess.why}"
         return f"{rates}. {actual}: --profile {design_kind.profile}."
     if profile_kind == KINDS["zones"] and design_kind != profile_kind:
-        return (
-            f"{rates}, but {guess.why}. For {design_kind.words}: --profile {design_kind.profile}."
-        )
+        return f"{rates}, but {guess.why}. {design_kind.hint}"
     # A user who chose a non-cloud profile did so on purpose. Latency cannot distinguish server
     # rooms from zones, so mention the profile for rooms.
-    rooms = KINDS["rooms"]
-    return f"{rates}." + f" For {rooms.words}: --profile {rooms.profile}." * (
-        design_kind == profile_kind
-    )
+    return f"{rates}. {KINDS['rooms'].hint}" if design_kind == profile_kind else f"{rates}."
 
 
 def _describe_links(design: DesignSpec, profile: ProfileSpec) -> str:
@@ -245,7 +244,7 @@ def _describe_main_cause(cause: str, name: str, profile: ProfileSpec) -> str:
         return ""
     mean_s = fault.every.mean_s
     example = next((text for text, least_s in _EXAMPLE_MTBFS.items() if mean_s > least_s), "1h")
-    rate = f"MTBF {format_seconds(mean_s)} for {_describe_targets(fault)}"
+    rate = f"MTBF {format_seconds(mean_s)} for {describe_targets(fault)}"
     if not _is_shipped_rate(cause, name, profile):
         return f"{cause} ({rate})."
     return (
@@ -274,7 +273,8 @@ _EXAMPLE_MTBFS: Final = {"1y": 730 * _DAY_S, "30d": 60 * _DAY_S, "1d": 2 * _DAY_
 """Example MTBFs for the hint, each with the current MTBF above which it is suggested."""
 
 
-def _describe_targets(fault: FaultSpec) -> str:
+def describe_targets(fault: FaultSpec) -> str:
+    """Describe what a fault affects: ``each host``, or a list of names."""
     return TARGET_LABELS[fault.on] if isinstance(fault.on, str) else ", ".join(fault.on)
 
 

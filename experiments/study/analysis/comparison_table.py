@@ -33,7 +33,7 @@ from sengu.experiments.study.analysis.paired_comparison import (
 )
 from sengu.experiments.study.analysis.pareto import pareto_front
 from sengu.experiments.study.analysis.recommendation import HEADLINE, Recommendation
-from sengu.experiments.study.analysis.verdict import Verdict, find_inconclusive, verdicts
+from sengu.experiments.study.analysis.verdict import Verdict, verdicts
 from sengu.experiments.study.decision import Decision
 
 if TYPE_CHECKING:
@@ -53,10 +53,10 @@ def describe_gaps(rankings: Sequence[Ranking], profile: str) -> list[str]:
     """State the gaps in downtime, and where means are inconclusive, who is better in most years."""
     harms = [r for r in rankings if r.profile == profile and r.metric in HARM]
     gaps = [v for r in harms if r.metric == DOWNTIME for v in verdicts(r)[:_MAX_GAPS]]
-    undecided = [verdict for verdict in find_inconclusive(harms) if verdict.more.p_any_high is None]
+    undecided = [v for r in harms for v in verdicts(r) if not v.more.is_significantly_positive]
     return [
         *(f"{verdict.text()}." for verdict in gaps if verdict.more.is_significantly_positive),
-        *(f"{verdict.text()}." for verdict in undecided if not verdict.is_inconclusive),
+        *(f"{verdict.text()}." for verdict in undecided if verdict.apart.is_significant()),
         *filter(None, (verdict.upper_bound_text for verdict in gaps)),
     ]
 
@@ -152,8 +152,8 @@ def render_comparison(
         HEADLINE,
         _format_title(ranking),
         ["", *designs],
-        note="(!) Significantly above another design." * bool(worse),
-        mark=lambda summary, metric: " (!)" * ((summary.design, metric.word) in worse),
+        note="(!) Significantly above another design." if worse else "",
+        mark=lambda summary, metric: " (!)" if (summary.design, metric.word) in worse else "",
     )
 
 
@@ -177,21 +177,23 @@ def render_rankings(
         for ranking in compared
         if ranking.metric in HARM or any(row.value.estimate for row in ranking.standings)
     ]
-    has_years = bool(displayed[0].runs)
-    worse_in = f" Worse in: the share of {displayed[0].period}s in which the best did better."
+    headings, worse_in = ["a year", "more than the best"], ""
+    if displayed[0].runs:
+        headings.append("worse in")
+        worse_in = f" Worse in: the share of {displayed[0].period}s in which the best did better."
     table = number_table(
         _format_title(displayed[0]),
-        ("a year", "more than the best", *["worse in"] * has_years),
+        headings,
         "In brackets: 95 % CI. More than the best: the paired difference; (!) marks a\n"
-        f"significant one.{worse_in * has_years}\n"
+        f"significant one.{worse_in}\n"
         f"{ROUGH_NOTE}{_confidence_note(displayed)}{_pairing_note(displayed)}"
-        f"{_estimator_note(displayed)}{_rates_note(displayed)}{small_sample_note(summaries)}",
+        f"{_estimator_note(displayed)}{small_sample_note(summaries)}",
     )
     for ranking in displayed:
         table.add_row(strip_time_unit(ranking.metric.title), style="bold")
         number = choose_formatter(ranking.metric.number or ranking.metric.column)
         for standing in ranking.standings:
-            table.add_row(*_standing_cells(standing, number)[: 3 + has_years])
+            table.add_row(*_standing_cells(standing, number)[: 1 + len(headings)])
         if ranking.metric == SPLIT_BRAIN and summaries:
             table.add_row(summaries[0].label_of(SPLIT_BRAIN_RISK.number), style="bold")
             risks = {
@@ -209,23 +211,18 @@ def _standing_cells(standing: Standing, number: Formatter) -> tuple[str, str, st
     value = "none seen" if is_unseen else stacked_cell(standing.value, number)
     if standing.difference is None:
         return name, value, "", ""
-    difference = stacked_cell(standing.difference, number, " (!)" * standing.sure)
+    difference = stacked_cell(standing.difference, number, " (!)" if standing.sure else "")
     return name, value, difference, stacked_cell(standing.p_better, format_percent)
 
 
 def _confidence_note(displayed: Sequence[Ranking]) -> str:
     """Name the metric whose differences have a higher confidence level due to ``--decide``."""
     for ranking in displayed:
-        for standing in ranking.standings:
-            difference = standing.difference
-            if (
-                difference is not None
-                and difference.confidence != 0.95
-                and difference.p_any_high is None
-            ):
+        for verdict in verdicts(ranking):
+            if verdict.more.confidence != 0.95 and verdict.more.p_any_high is None:
                 return (
                     f"\nThe differences in {ranking.metric.name} have a "
-                    f"{100 * difference.confidence:g} % CI, as the sequential test requires."
+                    f"{100 * verdict.more.confidence:g} % CI, as the sequential test requires."
                 )
     return ""
 
@@ -253,17 +250,6 @@ def _estimator_note(displayed: Sequence[Ranking]) -> str:
     return f"\nEstimated from single incidents: {', '.join(names)}." if names else ""
 
 
-def _rates_note(displayed: Sequence[Ranking]) -> str:
-    """State that the intervals include the uncertainty of the rates, if they do."""
-    standings = (standing for ranking in displayed for standing in ranking.standings)
-    if not any(UNKNOWN_RATES in standing.value.method for standing in standings):
-        return ""
-    return (
-        "\nThe intervals of downtime, split brain and lost writes include the uncertainty of the\n"
-        "failure rates, which is the same for all designs."
-    )
-
-
 def describe_flips(rankings: Sequence[Ranking]) -> str:
     """Describe how the ranking changes with the profile; empty if it does not."""
     sentences = describe_ranking_changes(rankings)
@@ -276,20 +262,15 @@ def describe_flips(rankings: Sequence[Ranking]) -> str:
 
 def rankings_to_json(rankings: Sequence[Ranking], hosts: Mapping[str, int]) -> dict[str, object]:
     """Return the rankings and each profile's Pareto front as plain values."""
-    profiles = dict.fromkeys(ranking.profile for ranking in rankings)
-    best = {profile: pareto_front(rankings, profile, hosts) for profile in profiles}
-    return {"rankings": _rankings_as_dicts(rankings), "hosts": dict(hosts), "beaten_by_none": best}
-
-
-def _rankings_as_dicts(rankings: Sequence[Ranking]) -> list[dict[str, object]]:
-    """Return the rankings as plain values, ``downtime_s`` first because callers use positions."""
     profiles = [*dict.fromkeys(ranking.profile for ranking in rankings)]
+    best = {profile: pareto_front(rankings, profile, hosts) for profile in profiles}
 
     def position(ranking: Ranking) -> tuple[bool, int, bool]:
+        """Put ``downtime_s`` first, because callers use positions."""
         metric = ranking.metric
         return metric == DOWNTIME, profiles.index(ranking.profile), metric != CLASS_DOWN
 
-    return [
+    ranked = [
         {
             "profile": ranking.profile,
             "metric": ranking.metric.column,
@@ -304,3 +285,4 @@ def _rankings_as_dicts(rankings: Sequence[Ranking]) -> list[dict[str, object]]:
         }
         for ranking in sorted(rankings, key=position)
     ]
+    return {"rankings": ranked, "hosts": dict(hosts), "beaten_by_none": best}

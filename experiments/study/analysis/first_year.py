@@ -49,7 +49,7 @@ def describe_first_year(year: YearlyTotal) -> str:
 
 def describe_first_years(result: StudyResult) -> Iterator[str]:
     """Yield a sentence for each point whose first year differs materially and significantly."""
-    runs = result.load_columns("runs", _COLUMNS).runs
+    runs = result.load_columns("runs", _COLUMNS)
     runs = runs[runs["status"] != "failed"].dropna()
     has_profiles = runs["profile"].nunique() > 1
     for (design, profile), years in runs.groupby(["design", "profile"], sort=False):

@@ -17,15 +17,14 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Final, Literal
 
 import numpy as np
-from numpy.typing import NDArray
 
+from sengu.experiments.annual.harm import Floats
 from sengu.experiments.study.analysis.ranges import Range
 
 if TYPE_CHECKING:
     import pandas as pd
 
 
-Floats = NDArray[np.float64]
 Method = Literal["morris", "sobol"]
 
 LEVELS: Final = 4
@@ -64,7 +63,7 @@ class Indices:
 
 
 def sample(method: Method, ranges: Sequence[Range], blocks: int, seed: int) -> Floats:
-    """Return points in the unit cube, of shape (blocks * block_size, paths).
+    """Return points in the unit cube, block after block, of shape (n, paths).
 
     Raises NotInstalled if SALib is missing.
     """
@@ -79,11 +78,6 @@ def sample(method: Method, ranges: Sequence[Range], blocks: int, seed: int) -> F
 
         points = sobol.sample(problem, blocks, calc_second_order=False, seed=seed)
     return np.asarray(points, dtype=np.float64)
-
-
-def block_size(method: Method, paths: int) -> int:
-    """Return the number of points in a block."""
-    return paths + (1 if method == "morris" else 2)
 
 
 def analyse(
@@ -104,9 +98,9 @@ def analyse(
 
     Raises ValueError if fewer than `MIN_BLOCKS` blocks are complete, or all results are equal.
     """
-    size = block_size(method, len(ranges))
-    is_complete = np.isfinite(results).reshape(-1, size).all(axis=1)
-    is_used = np.repeat(is_complete, size)
+    block_size = len(ranges) + (1 if method == "morris" else 2)
+    is_complete = np.isfinite(results).reshape(-1, block_size).all(axis=1)
+    is_used = np.repeat(is_complete, block_size)
     blocks, dropped = int(is_complete.sum()), int((~is_complete).sum())
     if blocks < MIN_BLOCKS:
         raise ValueError(

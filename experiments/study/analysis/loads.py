@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
@@ -24,6 +23,7 @@ if TYPE_CHECKING:
 
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.plan import StudyPoint
+    from sengu.experiments.study.result import StudyResult
 
 _COLUMNS: Final = ("application", "backend", "share", "takeover_per_s", "overloaded_s")
 _WORLDS: Final = 8
@@ -59,8 +59,11 @@ class Balance:
     overload_minutes: Interval
 
 
-def read_balances(directory: Path, summaries: Sequence[DesignSummary]) -> list[Balance]:
-    """Return the load balance of each called application, reading one point at a time."""
+def read_balances(result: StudyResult) -> list[Balance]:
+    """Return the measured load balance of each called application, reading one point at a time."""
+    if (runs := result.load_runs) is None:
+        return []
+    directory, summaries = runs.directory, runs.whole_years.summaries
     row_ranges = read_row_ranges(directory, "loads")
     return [
         balance
@@ -142,9 +145,9 @@ def render_balances(balances: Sequence[Balance], points: Sequence[StudyPoint]) -
         for balance in (item for item in balances if item.application == application):
             design = designs.get((balance.design, balance.profile))
             capacity_per_s = design.applications[application].capacity if design else None
-            overload = balance.overload_minutes
+            overload, name = balance.overload_minutes, balance.design.replace(", ", "\n")
             table.add_row(
-                balance.design.replace(", ", "\n") + f"\n{balance.profile}" * several_profiles,
+                f"{name}\n{balance.profile}" if several_profiles else name,
                 _shares_cell(balance.shares),
                 _level_cell(balance.busiest_percent, " %"),
                 _takeover_cell(balance.takeover_per_s, capacity_per_s),

@@ -13,7 +13,6 @@ from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR, Metric
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
-    from sengu.experiments.results.statistics.interval import Interval
 
 Judgement = Literal["better", "worse", "small", "unknown"]
 """A difference that matters, in either direction; one too small to matter; one not significant."""
@@ -59,20 +58,16 @@ def is_material(metric: Metric, difference: float, level: float) -> bool:
     return _ANNUAL.get(metric, Margin(ANNUAL_SHARE, 0.0)).is_exceeded(difference, level)
 
 
-def judge_annual(metric: Metric, gain: Interval, level: float) -> Judgement:
-    """Judge the reduction of an annual figure, given the larger of its two means."""
+def judge_harm(harm: str, before: YearlyTotal, after: YearlyTotal) -> Judgement:
+    """Judge the reduction of one annual harm; any other time counts like downtime."""
+    metric = _find_metric(harm)
+    gain = after.reduction(harm, before).scaled(1 / metric.scale)
+    level = max(before.mean_of(harm), after.mean_of(harm)) / metric.scale
     if not gain.is_significant:
         return "unknown"
     if not is_material(metric, gain.estimate, level):
         return "small"
     return "better" if gain.estimate > 0 else "worse"
-
-
-def judge_harm(harm: str, before: YearlyTotal, after: YearlyTotal) -> Judgement:
-    """Call `judge_annual` for one harm of two estimates; any other time counts like downtime."""
-    metric = _find_metric(harm)
-    level = max(before.mean_of(harm), after.mean_of(harm)) / metric.scale
-    return judge_annual(metric, after.reduction(harm, before).scaled(1 / metric.scale), level)
 
 
 def may_gain(harm: str, before: YearlyTotal, after: YearlyTotal) -> bool:

@@ -104,7 +104,7 @@ class ModelFigures(AnnualFigures):
     def describe_years(self) -> Iterator[str]:
         has_profiles = len({profile for _, profile in self.totals}) > 1
         for (design, profile), year in self.totals.items():
-            name = design + f" under {profile}" * has_profiles
+            name = f"{design} under {profile}" if has_profiles else design
             if text := f"{describe_first_year(year)} {describe_escalation(year)}".strip():
                 yield f"{name}: {text[0].lower()}{text[1:]}" if len(self.totals) > 1 else text
 

@@ -71,6 +71,6 @@ def _describe_reason(path: str, summaries: Sequence[DesignSummary], point: Study
         for kind in ("true", "false", "missed")
     }
     if point.design.stores and not (seen["true"] or seen["false"]):
-        missed = ", although some were needed; `sengu check` may show why" * seen["missed"]
+        missed = ", although some were needed; `sengu check` may show why" if seen["missed"] else ""
         reasons.append(f"There was no failover{missed}.")
     return " ".join(reasons)

@@ -48,20 +48,10 @@ MEASURES: Final[dict[str, Metric]] = {
 """Metrics by command-line name."""
 
 
-def annual_heading(metric: str) -> str:
-    """Return a heading for a metric with its unit: ``downtime, min a year``."""
-    unit = MEASURES[metric].unit
-    return f"{metric}{f',{unit}' if unit else ''} a year"
-
-
-def build_tornado_points(ranges: Sequence[Range]) -> list[tuple[str, str | None]]:
-    """Return the name and override of each point; the baseline's override is None."""
-    ends = [
-        (f"{span.path}={value}", f"{span.path}={value}")
-        for span in ranges
-        for value in (span.low, span.high)
-    ]
-    return [(BASELINE, None), *ends]
+def build_tornado_points(ranges: Sequence[Range]) -> list[tuple[str, list[str]]]:
+    """Return the name and the overrides of each point; an end is named by its override."""
+    settings = (f"{span.path}={value}" for span in ranges for value in (span.low, span.high))
+    return [(BASELINE, []), *((setting, [setting]) for setting in settings)]
 
 
 class End(NamedTuple):

@@ -17,8 +17,8 @@ from types import MappingProxyType
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
-from numpy.typing import NDArray
 
+from sengu.experiments.annual.harm import Floats
 from sengu.experiments.results.metrics import CLASS_DOWN, COMPARED, DOWNTIME, Metric
 from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
 from sengu.experiments.results.statistics.differences import (
@@ -37,7 +37,8 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.analysis.annual_figures import AnnualFigures
 
-Floats = NDArray[np.float64]
+PAIRED_BY: Final = ("design", "profile", "replication", "status", "horizon_s")
+"""The columns of ``runs`` that pair the years of two points."""
 
 RANKED: Final = (*COMPARED, CLASS_DOWN)
 """The metrics of `rankings`. The last one appears only in JSON and data frames."""
@@ -213,11 +214,7 @@ def describe_ranking_changes(results: Sequence[Ranking]) -> list[str]:
         metric_rankings = [ranking for ranking in results if ranking.metric == metric]
         for first, second in combinations(metric_rankings, 2):
             best, others_best = first.standings[0].design, second.standings[0].design
-            if (
-                best != others_best
-                and _is_significantly_better(first, others_best)
-                and _is_significantly_better(second, best)
-            ):
+            if _best_beats(first, others_best) and _best_beats(second, best):
                 sentences.append(
                     f"{metric.title}: {best} under {first.profile}, "
                     f"{others_best} under {second.profile}"
@@ -225,6 +222,6 @@ def describe_ranking_changes(results: Sequence[Ranking]) -> list[str]:
     return sentences
 
 
-def _is_significantly_better(ranking: Ranking, worse: str) -> bool:
+def _best_beats(ranking: Ranking, worse: str) -> bool:
     """Return whether the best design of a ranking is significantly better than ``worse``."""
     return any(standing.design == worse and standing.sure for standing in ranking.standings)

@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Mapping, Sequence
-from typing import TypeVar
+from collections.abc import Mapping, Sequence
 
 from sengu.experiments.results.metrics import HARM
-from sengu.experiments.study.analysis.paired_comparison import (
-    Ranking,
-)
+from sengu.experiments.study.analysis.paired_comparison import Ranking
 
 
 def pareto_front(rankings: Sequence[Ranking], profile: str, hosts: Mapping[str, int]) -> list[str]:
@@ -23,14 +20,6 @@ def pareto_front(rankings: Sequence[Ranking], profile: str, hosts: Mapping[str, 
             for standing in ranking.standings:
                 losses.setdefault(standing.design, []).append(standing.value.estimate)
     points = {design: (*means, hosts[design]) for design, means in losses.items()}
-    return find_undominated(points)
-
-
-Name = TypeVar("Name", bound=Hashable)
-
-
-def find_undominated(points: Mapping[Name, Sequence[float]]) -> list[Name]:
-    """Return the names of the non-dominated points, in their original order."""
     return [
         name
         for name, point in points.items()

@@ -18,7 +18,8 @@ from sengu.sim.clock import YEAR_S
 if TYPE_CHECKING:
     import pandas as pd
 
-Floats = NDArray[np.float64]
+    from sengu.experiments.annual.harm import Floats
+    from sengu.experiments.results.summary import Point
 
 DAY_S: Final = 86_400.0
 
@@ -121,12 +122,12 @@ class BadPeriodCounts(NamedTuple):
 
 def count_bad_periods(
     periods: pd.DataFrame, column: str, more_than: float, period: str
-) -> Iterator[tuple[str, str, BadPeriodCounts]]:
-    """Yield design, profile and the counts of periods in which a column exceeds a limit."""
+) -> Iterator[tuple[Point, BadPeriodCounts]]:
+    """Yield each point with the counts of periods in which a column exceeds a limit."""
     for (design, profile), point_periods in periods.groupby(["design", "profile"], sort=False):
         is_bad = (point_periods[column] > more_than).astype("int64")
         counts = is_bad.groupby(point_periods["replication"], sort=False).sum().tolist()
-        yield str(design), str(profile), BadPeriodCounts(counts, int(point_periods[period].max()))
+        yield (str(design), str(profile)), BadPeriodCounts(counts, int(point_periods[period].max()))
 
 
 def exceedance_probabilities(
@@ -142,7 +143,7 @@ def exceedance_probabilities(
     import pandas as pd
 
     rows = []
-    for design, profile, bad in count_bad_periods(periods, column, more_than, period):
+    for (design, profile), bad in count_bad_periods(periods, column, more_than, period):
         share = share_of_periods(*bad, period=period)
         rows.append((design, profile, share.estimate, share.low, share.high, share.events, share.n))
     return pd.DataFrame(rows, columns=[*CHANCE_COLUMNS])

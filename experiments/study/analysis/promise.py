@@ -18,7 +18,7 @@ from __future__ import annotations
 
 import math
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
@@ -34,6 +34,7 @@ from sengu.experiments.results.statistics.unknown_rates import (
 from sengu.experiments.results.summary import DesignSummary, Point
 from sengu.experiments.results.wording import CAUSES
 from sengu.experiments.spec.phrases import capitalise_first, pluralise
+from sengu.experiments.study.analysis.paired_comparison import PAIRED_BY
 from sengu.experiments.study.analysis.periods import (
     HARMS,
     NOT_STORED,
@@ -64,11 +65,8 @@ PERIODS_A_YEAR: Final = {"month": 12, "year": 1}
 
 Answer = Literal["yes", "no", "not sure yet"]
 
-_NEEDED: Final = {
-    "runs": ("design", "profile", "replication", "status", "horizon_s"),
-    "incidents": ("design", "profile", "replication", "cause", "start_s", "end_s", *HARMS),
-}
-"""The columns that the analysis reads from each table."""
+_INCIDENT_COLUMNS: Final = ("design", "profile", "replication", "cause", "start_s", "end_s", *HARMS)
+"""The columns that the analysis reads from ``incidents``."""
 
 
 class Broken(NamedTuple):
@@ -248,15 +246,15 @@ def format_exact_percent(share: float) -> str:
 def _format_years(number: float) -> str:
     """Format a number of years, in months if it is below one."""
     size, unit = (number, "year") if number >= 1 else (max(1, round(12 * number)), "month")
-    return f"{short_number(size)} {unit}{'s' * (size >= 1.05)}"
+    return f"{short_number(size)} {unit}{'s' if size >= 1.05 else ''}"
 
 
 def check_slo(
     result: StudyResult, summaries: Sequence[DesignSummary], share: float, at_most: float, per: str
 ) -> list[Promise]:
     """Return the verdicts on an SLO for a finished study; see `evaluate_slo`."""
-    runs = result.load_columns("runs", _NEEDED["runs"]).runs
-    incidents = result.load_columns("incidents", _NEEDED["incidents"]).incidents
+    runs = result.load_columns("runs", PAIRED_BY)
+    incidents = result.load_columns("incidents", _INCIDENT_COLUMNS)
     points = study_from_document(result.document, result.directory).points
     profiles = {point.profile_name: point.profile for point in points}
     for name, profile in profiles.items():
@@ -292,19 +290,23 @@ def evaluate_slo(
 ) -> list[Promise]:
     """Return the verdict on an SLO for each design under each profile.
 
-    ``runs`` and ``incidents`` need the columns in `_NEEDED`. Raises ValueError if no successful run
-    lasts a period.
+    ``runs`` needs the columns `PAIRED_BY`, and ``incidents`` the `_INCIDENT_COLUMNS`. Raises
+    ValueError if no successful run lasts a period.
     """
     column = downtime_column(incidents)
     incidents = incidents.assign(unserved_s=incidents[column])
     periods = {period: split_by_period(runs, incidents, period) for period in PERIODS_A_YEAR}
     if periods[per].empty:
         raise ValueError(f"SLOs are checked per {per}, but every run is shorter than a {per}")
-    misses = {name: dict(_count_misses(table, name, share)) for name, table in periods.items()}
+    misses = {
+        name: dict(count_bad_periods(table, "unserved_s", error_budget_s(name, share), name))
+        for name, table in periods.items()
+    }
     too_long = periods[per]["unserved_s"] > error_budget_s(per, share)
     causes = _worst_causes(runs, incidents, periods[per][too_long], per)
-    too_few = {summary.point: summary.too_few for summary in summaries}
     unknown = {summary.point: summary.unknown for summary in summaries}
+    # The uncertainty of the rates also covers the causes that a small sample lacks.
+    too_few = {summary.point: summary.too_few for summary in summaries if summary.unknown is None}
     return [
         _apply_rate_uncertainty(
             Promise(
@@ -341,18 +343,10 @@ def _apply_rate_uncertainty(
         add_rate_uncertainty(share_of_periods(*bad, confidence), parts, unknown)
         for confidence in (0.95, VERDICT_CONFIDENCE)
     )
-    answer, needed = _decide(bad, verdict.at_most, verdict.per, is_known=True)
-    to_count = ""
-    if answer != "not sure yet" and (deciding.low or 0.0) <= verdict.at_most < (
-        deciding.high or 0.0
-    ):
-        answer, to_count = "not sure yet", most_uncertain_cause(parts, unknown)
-    return verdict.with_missed(verdict.missed.with_bounds(printed))._replace(
-        too_few="",
-        answer=answer,
-        years_needed=needed,
-        to_count=to_count,
-    )
+    if verdict.answer != "not sure yet" and judge_slo(deciding, verdict.at_most) == "not sure yet":
+        cause = most_uncertain_cause(parts, unknown)
+        verdict = verdict._replace(answer="not sure yet", to_count=cause)
+    return verdict.with_missed(verdict.missed.with_bounds(printed))
 
 
 def error_budget_s(period: str, share: float) -> float:
@@ -360,14 +354,11 @@ def error_budget_s(period: str, share: float) -> float:
     return (1 - share) * PERIODS[period]
 
 
-def _count_misses(
-    periods: pd.DataFrame, period: str, share: float
-) -> Iterator[tuple[Point, BadPeriodCounts]]:
-    """Yield each point's counts of the periods that miss the SLO."""
-    for design, profile, bad in count_bad_periods(
-        periods, "unserved_s", error_budget_s(period, share), period
-    ):
-        yield (design, profile), bad
+def judge_slo(missed: Interval, at_most: float) -> Answer:
+    """Return whether an estimated share of missed periods is within ``at_most``."""
+    if (missed.high or 0.0) <= at_most:
+        return "yes"
+    return "no" if (missed.low or 0.0) > at_most else "not sure yet"
 
 
 def _decide(
@@ -378,12 +369,11 @@ def _decide(
     ``is_known`` says whether the sample includes the rare causes. Without them the answer is never
     "yes", because one such fault might affect any number of months.
     """
-    interval = share_of_periods(*bad, VERDICT_CONFIDENCE)
-    assert interval.low is not None and interval.high is not None
-    if interval.low > at_most:
-        return "no", None
-    if interval.high <= at_most:
-        return ("yes" if is_known else "not sure yet"), None
+    answer = judge_slo(share_of_periods(*bad, VERDICT_CONFIDENCE), at_most)
+    if answer == "yes" and not is_known:
+        return "not sure yet", None
+    if answer != "not sure yet":
+        return answer, None
     runs = estimate_runs_needed(*bad, at_most, VERDICT_CONFIDENCE)
     if runs is None:
         return "not sure yet", None

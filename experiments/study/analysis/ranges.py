@@ -28,25 +28,16 @@ class Range:
     high: str
     kind: str
 
-    @property
-    def is_logarithmic(self) -> bool:
-        """Whether values are interpolated on a logarithmic scale."""
-        low, high = self._parsed_ends()
-        return low > 0 and high / low >= DECADE
-
     def value_at(self, share: float) -> str:
         """Return the value at ``share`` (0 to 1) of the way from low to high, as text."""
-        low, high = self._parsed_ends()
-        if self.is_logarithmic:
+        low, high = _parse_value(self.kind, self.low), _parse_value(self.kind, self.high)
+        if low > 0 and high / low >= DECADE:
             value = math.exp(math.log(low) + share * (math.log(high) - math.log(low)))
         else:
             value = low + share * (high - low)
         if self.kind == "time":
             return f"{round(value)}ns"
         return str(round(value)) if self.kind == "whole" else repr(value)
-
-    def _parsed_ends(self) -> tuple[float, float]:
-        return _parse_value(self.kind, self.low), _parse_value(self.kind, self.high)
 
 
 def range_of(variation: Variation) -> Range:

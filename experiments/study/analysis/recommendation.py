@@ -24,6 +24,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.results.formatting import format_percent, short_number
 from sengu.experiments.results.metrics import (
+    CLASS_DOWN,
     DOWNTIME,
     LONG_SPLIT_BRAIN_S,
     SPLIT_BRAIN,
@@ -50,6 +51,7 @@ MeanOf = Callable[[Metric, str], float]
 """``mean_of(metric, design)``: the design's yearly mean, in the unit of the metric."""
 
 _Pair = tuple[str, str]
+_Advantages = Mapping[_Pair, tuple[Metric, ...]]
 
 
 @dataclass(frozen=True)
@@ -78,13 +80,8 @@ class Recommendation:
         """Return the designs that dominate this one; only those rule it out."""
         if self.outcome == "too few years":
             return []
-        return [
-            other
-            for (other, loser), wins in self.decisive.items()
-            if loser == design
-            and wins
-            and not (self.decisive[design, other] or self.possible.get((design, other)))
-        ]
+        # In a study from an early version, ``--decide downtime`` was about `CLASS_DOWN`.
+        return _list_dominating(design, self.decisive, self.possible, (*HEADLINE, CLASS_DOWN))
 
     @property
     def text(self) -> str:
@@ -95,7 +92,7 @@ class Recommendation:
     def to_json(self) -> dict[str, object]:
         """Convert to JSON data, with metrics by command-line name, such as ``split-brain``."""
 
-        def pairs_to_json(pairs: Mapping[_Pair, tuple[Metric, ...]]) -> list[dict[str, object]]:
+        def pairs_to_json(pairs: _Advantages) -> list[dict[str, object]]:
             return [
                 {"design": design, "than": other, "in": [metric.word for metric in metrics]}
                 for (design, other), metrics in pairs.items()
@@ -111,6 +108,18 @@ class Recommendation:
             "possibly_better": pairs_to_json(self.possible),
             "undecided": [metric.word for metric in self.undecided],
         }
+
+
+def _list_dominating(
+    design: str, decisive: _Advantages, possible: _Advantages, counted: Sequence[Metric]
+) -> list[str]:
+    """Return the designs with a decisive advantage, against which this one has neither kind."""
+    return [
+        other
+        for (other, loser), wins in decisive.items()
+        if loser == design and {*wins} & {*counted}
+        if {*decisive[design, other], *possible.get((design, other), ())}.isdisjoint(counted)
+    ]
 
 
 def recommend(
@@ -143,15 +152,8 @@ def recommend(
         for design, other in permutations(designs, 2)
     }
     evidence = _Evidence(differences, metrics, mean_of, decided)
-    counted_metrics = [decided] if decided else metrics
-    contenders = [
-        design
-        for design in designs
-        if not any(
-            evidence.beats(other, design, counted_metrics) for other in designs if other != design
-        )
-    ] or [*designs]
-    outcome, reason = _choose_outcome(evidence, designs, contenders, decided)
+    contenders = [design for design in designs if not evidence.list_winners(design)] or designs
+    outcome, reason = _choose_outcome(evidence, designs, contenders)
     if outcome == "take" and decided:
         costs = [*evidence.describe_advantages(designs, contenders, metrics)]
         reason += f" But {'; '.join(costs)}." if costs else ""
@@ -170,34 +172,32 @@ def recommend(
 
 
 def _choose_outcome(
-    evidence: _Evidence, designs: Sequence[str], contenders: Sequence[str], decided: Metric | None
+    evidence: _Evidence, designs: Sequence[str], contenders: Sequence[str]
 ) -> tuple[str, str]:
     """Return the outcome and its reason; ``contenders`` are the designs that no other one beats."""
-    counted_metrics = [decided] if decided else evidence.metrics
-    conflicts = [*evidence.describe_advantages(contenders, contenders, counted_metrics)]
-    lead = "; ".join(evidence.describe_advantages(contenders, designs, counted_metrics))
-    if len(conflicts) < 2 and (shortfall := evidence.describe_shortfall(counted_metrics)):
+    decided, counted = evidence.decided, evidence.counted
+    conflicts = [*evidence.describe_advantages(contenders, contenders, counted)]
+    lead = "; ".join(evidence.describe_advantages(contenders, designs, counted))
+    if len(conflicts) < 2 and (shortfall := evidence.describe_shortfall()):
         so_far = f" So far, {lead}." if lead else ""
         return "too few years", f"{shortfall}.{so_far}"
     first, *tied = contenders
     others = (design for design in designs if design != first)
-    unbeaten = [design for design in others if not evidence.beats(first, design, counted_metrics)]
+    unbeaten = [design for design in others if first not in evidence.list_winners(design)]
     if not unbeaten:
         return "take", f"it{lead.removeprefix(first)}."
     if not tied:
         # Significance is not transitive: `first` may not beat a design that a third one beats.
-        return _choose_outcome(evidence, designs, [first, *unbeaten], decided)
+        return _choose_outcome(evidence, designs, [first, *unbeaten])
     beaten = [design for design in designs if design not in contenders]
-    defeats = "; ".join(evidence.describe_defeat(design, counted_metrics) for design in beaten)
+    defeats = "; ".join(map(evidence.describe_defeat, beaten))
     losers = f" Ruled out: {join_words(beaten)}, since {defeats}." if beaten else ""
     if conflicts:
-        conflicts += evidence.describe_advantages(
-            contenders, contenders, counted_metrics, possible=True
-        )
+        conflicts += evidence.describe_advantages(contenders, contenders, counted, possible=True)
         return "trade-off", f"{'; '.join(conflicts)}.{losers}"
     subject = f"{decided.name} does not differ" if decided else "no headline metric differs"
     has_minor = not decided and any(evidence.describe_minor_costs(contenders, contenders))
-    degree = "significantly" + " and by enough to matter" * has_minor
+    degree = "significantly and by enough to matter" if has_minor else "significantly"
     reason = f"{subject} {degree} between {join_words(contenders)}.{losers}"
     return "no significant difference", reason
 
@@ -213,7 +213,8 @@ class _Evidence:
         decided: Metric | None,
     ) -> None:
         self.differences, self.metrics = differences, metrics
-        self._mean_of, self._decided = mean_of, decided
+        self._mean_of, self.decided = mean_of, decided
+        self.counted = [decided] if decided else metrics
         self.better = {
             pair: tuple(metric for metric, gain in gains.items() if gain.is_significantly_positive)
             for pair, gains in differences.items()
@@ -269,11 +270,9 @@ class _Evidence:
             return f"more {metric.name}"
         return f"up to {describe_difference(metric, max(high or 0.0 for high in highs))}"
 
-    def beats(self, design: str, other: str, counted_metrics: Sequence[Metric]) -> bool:
-        """Return whether a design dominates another in the counted metrics."""
-        wins = self.decisive[design, other]
-        losses = self.decisive[other, design] + self.possible[other, design]
-        return bool({*wins} & {*counted_metrics}) and not {*losses} & {*counted_metrics}
+    def list_winners(self, design: str) -> list[str]:
+        """Return the designs that dominate this one in the counted metrics."""
+        return _list_dominating(design, self.decisive, self.possible, self.counted)
 
     def describe_advantages(
         self,
@@ -297,11 +296,9 @@ class _Evidence:
                 clauses = (f"{wins} than {join_words(names)}" for wins, names in beaten.items())
                 yield wording.format(design, ", and ".join(clauses))
 
-    def describe_defeat(self, design: str, counted_metrics: Sequence[Metric]) -> str:
+    def describe_defeat(self, design: str) -> str:
         """Describe the advantages of the first design that dominates this one."""
-        others = (other for other, loser in self.differences if loser == design)
-        winner = next(other for other in others if self.beats(other, design, counted_metrics))
-        return next(self.describe_advantages([winner], [design], counted_metrics))
+        return next(self.describe_advantages(self.list_winners(design), [design], self.counted))
 
     def undecided_metrics(self, designs: Sequence[str]) -> tuple[Metric, ...]:
         """Return the metrics whose differences are not significant, but may be large."""
@@ -320,13 +317,13 @@ class _Evidence:
             and not any(metric in self.better[pair] for pair in pairs)
         )
 
-    def describe_shortfall(self, counted_metrics: Sequence[Metric]) -> str:
+    def describe_shortfall(self) -> str:
         """Describe the metric that needs the most additional years; empty if none does."""
         needs = {
             (advantage.needed, metric.name, advantage.period)
             for by_metric in self.differences.values()
             for metric, advantage in by_metric.items()
-            if advantage.needed and metric in counted_metrics
+            if advantage.needed and metric in self.counted
         }
         if not needs:
             return ""
@@ -374,10 +371,7 @@ def _describe_lead(metric: Metric, low: float, high: float) -> str:
     return f"{format_percent(1 - low / high)} {metric.less}"
 
 
-def recommend_by_year(
-    years: Mapping[str, YearlyTotal],
-    long_split_brain_s: float = LONG_SPLIT_BRAIN_S,
-) -> Recommendation:
+def recommend_by_year(years: Mapping[str, YearlyTotal]) -> Recommendation:
     """Call `recommend` for annual estimates by name."""
     totals = {(name, ""): year for name, year in years.items()}
-    return recommend(ModelFigures(totals, long_split_brain_s), [*totals])
+    return recommend(ModelFigures(totals, LONG_SPLIT_BRAIN_S), [*totals])

@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.parquet import iter_batches
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.results.statistics.means import mean
-from sengu.experiments.results.summary import DesignSummary, Point
+from sengu.experiments.results.summary import Point
 from sengu.experiments.results.wording import STAGES
 from sengu.sim.clock import format_duration
 
@@ -33,9 +33,7 @@ def detection_times(directory: Path) -> dict[Point, Interval]:
     Detection time is the downtime in the stages ``detect`` and ``agree``: from the master's failure
     until the failover begins. If an incident has several failovers, its time is divided among them.
     """
-    spent_s = defaultdict[tuple[object, ...], float](float)
-    for point, incident, seconds in _stage_rows(directory, ("detect", "agree")):
-        spent_s[*point, *incident] += seconds
+    spent_s = sum_stages(directory, ("detect", "agree"), by=_INCIDENT)
     samples = defaultdict[Point, list[float]](list)
     for rows in iter_batches(directory, "incidents", (*_INCIDENT, "failovers_true")):
         for *key, failovers in zip(*rows.to_pydict().values(), strict=True):
@@ -44,34 +42,21 @@ def detection_times(directory: Path) -> dict[Point, Interval]:
     return {point: replace(mean(times), period="failover") for point, times in samples.items()}
 
 
-def _stage_rows(
-    directory: Path, stages: Sequence[str]
-) -> Iterator[tuple[Point, tuple[int, int], float]]:
-    """Yield ``(point, (replication, incident), seconds)`` for each row of the given stages."""
+def sum_stages(
+    directory: Path, stages: Sequence[str], *, by: Sequence[str]
+) -> dict[tuple[object, ...], float]:
+    """Return the seconds of downtime in some stages, grouped by the columns ``by``."""
     import pyarrow
     from pyarrow import compute
 
-    try:
-        for rows in iter_batches(directory, "stages", (*_INCIDENT, "stage", "downtime_s")):
+    totals_s = defaultdict[tuple[object, ...], float](float)
+    # Older studies have no stages table.
+    with suppress(ResultsError):
+        for rows in iter_batches(directory, "stages", (*by, "stage", "downtime_s")):
             chosen = rows.filter(compute.is_in(rows["stage"], pyarrow.array(stages)))
             for row in chosen.to_pylist():
-                incident = row["replication"], row["incident"]
-                yield (row["design"], row["profile"]), incident, row["downtime_s"]
-    except ResultsError:
-        # Older studies have no stages table.
-        return
-
-
-def measure_stuck_shares(directory: Path, summaries: Sequence[DesignSummary]) -> dict[Point, float]:
-    """Return the share of each point's downtime in which clients are stuck, in whole years."""
-    totals_s = defaultdict[Point, float](float)
-    for point, _, seconds in _stage_rows(directory, ("stuck",)):
-        totals_s[point] += seconds
-    return {
-        summary.point: stuck_s / 60.0 / summary.years / summary.numbers[DOWNTIME.number].estimate
-        for summary in summaries
-        if (stuck_s := totals_s.get(summary.point))
-    }
+                totals_s[tuple(row[column] for column in by)] += row["downtime_s"]
+    return totals_s
 
 
 def describe_stuck_clients(result: StudyResult) -> list[str]:

@@ -10,6 +10,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import product
+from math import prod
 from typing import Final
 
 from sengu.experiments.results.summary import DesignSummary
@@ -20,7 +21,7 @@ MAX_POINTS: Final = 1000
 
 # The maximum number of components in a spec path.
 _MAX_DEPTH: Final = 11
-_OPENING, _CLOSING = "{[(\"'", "}])\"'"
+_OPENING, _CLOSING = "{[(", "}])"
 
 
 @dataclass(frozen=True)
@@ -68,15 +69,13 @@ def combinations(variations: Sequence[Variation]) -> list[tuple[str, ...]]:
 
     Raises ValueError if there are more than :data:`MAX_POINTS`.
     """
-    count = 1
-    for variation in variations:
-        count *= len(variation.values)
+    count = prod(len(variation.values) for variation in variations)
     if count > MAX_POINTS:
         raise ValueError(f"{count:,} combinations; at most {MAX_POINTS:,} are run at once")
     settings = [
         [f"{variation.path}={value}" for value in variation.values] for variation in variations
     ]
-    return [tuple(chosen) for chosen in product(*settings)]
+    return [*product(*settings)]
 
 
 def label(settings: Sequence[str]) -> str:

@@ -106,7 +106,7 @@ class SweptPoints:
         gaps = subtract_paired(values[end.design], values[start.design])
         years = SignTestCounts(int((gaps < 0).sum()), int((gaps > 0).sum()), gaps.size)
         agrees = (years.more > years.less) == (after.estimate > before.estimate)
-        return change._replace(years=years) if agrees and years.is_significant(0.05) else change
+        return change._replace(years=years) if agrees and years.is_significant() else change
 
     def _subtract(self, metric: Metric, start: DesignSummary, end: DesignSummary) -> Interval:
         if metric == FAILOVER_OUTAGE and self.outages:

@@ -155,7 +155,7 @@ def _describe_change(sweep: SweptPoints, effect: Change) -> str:
     if not effect.has_reliable_means:
         return years
     before, after = (
-        "roughly " * value.is_rough
+        ("roughly " if value.is_rough else "")
         + sweep.fit_scale(metric).text(to_display(value, metric).estimate)
         if value.estimate
         else "none seen"

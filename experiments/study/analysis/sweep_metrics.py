@@ -26,7 +26,6 @@ if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.analysis.sweep_changes import SweptPoints
-    from sengu.experiments.study.analysis.whole_years import WholeYears
     from sengu.experiments.study.result import StudyResult
 
 FALSE_REMOVALS: Final = Metric(
@@ -65,17 +64,15 @@ SWEPT: Final = tuple(dict.fromkeys((*ESTIMATED, WORST_YEAR, *CONCLUSION_METRICS)
 """The metrics that ``--metric`` accepts by name."""
 
 
-def add_sweep_metrics(years: WholeYears, summaries: Sequence[DesignSummary]) -> list[DesignSummary]:
+def add_sweep_metrics(runs: StudyResult, summaries: Sequence[DesignSummary]) -> list[DesignSummary]:
     """Return the summaries with the detection time and load of some whole runs, if they lack them.
 
     If several applications are called by others, each load metric takes the highest value among
     them.
     """
-    directory = years.result.directory
-    added: dict[tuple[str, str], dict[str, Interval]] = {
-        point: {DETECTION_TIME.number: time} for point, time in detection_times(directory).items()
-    }
-    for balance in read_balances(directory, years.summaries):
+    times = detection_times(runs.directory)
+    added = {point: {DETECTION_TIME.number: time} for point, time in times.items()}
+    for balance in read_balances(runs):
         numbers = added.setdefault((balance.design, balance.profile), {})
         for metric, value in (
             (BUSIEST_SHARE, balance.busiest_percent),
@@ -120,7 +117,7 @@ def read_sweep_points(result: StudyResult) -> list[DesignSummary]:
     """Return the headline summaries with the load and the outage per failover, if measured."""
     summaries, runs = result.figures.summaries, result.load_runs
     if runs is not None:
-        summaries = add_sweep_metrics(runs.whole_years, summaries)
+        summaries = add_sweep_metrics(runs, summaries)
     if not (outages := result.outages):
         return summaries
     added = {name: {FAILOVER_OUTAGE.number: outages.median(name)} for name in outages.seconds}

@@ -7,7 +7,6 @@ show which design is better in a typical year. A verdict reports both.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.results.metrics import DOWNTIME, Metric
@@ -33,7 +32,7 @@ class SignTestCounts(NamedTuple):
     more: int
     years: int
 
-    def is_significant(self, level: float = SIGNIFICANCE_LEVEL) -> bool:
+    def is_significant(self) -> bool:
         """Apply the two-sided sign test to the years that differ.
 
         Returns False if neither design is better in most years: rare years then decide the mean.
@@ -42,7 +41,8 @@ class SignTestCounts(NamedTuple):
 
         if 2 * max(self.less, self.more) <= self.years:
             return False
-        return 2 * float(bdtr(min(self.less, self.more), self.less + self.more, 0.5)) < level
+        p_value = 2 * float(bdtr(min(self.less, self.more), self.less + self.more, 0.5))
+        return p_value < SIGNIFICANCE_LEVEL
 
 
 class Verdict(NamedTuple):
@@ -65,12 +65,6 @@ class Verdict(NamedTuple):
     period: str = "year"
     best_mean: float = 0.0
 
-    @property
-    def is_inconclusive(self) -> bool:
-        """Whether neither the mean nor the paired years show which design is better."""
-        is_decided = self.more.is_significantly_positive or self.apart.is_significant()
-        return self.more.p_any_high is None and not is_decided
-
     def text(self, under: str = "") -> str:
         """Return the verdict without a full stop. ``under`` optionally names the profile."""
         best, other, less = self.best, self.other, self.metric.less
@@ -83,7 +77,7 @@ class Verdict(NamedTuple):
             amount = self.more.text(self.metric.format, " a year")
             return f"{best} has {less} than {other}{under}, by {amount}"
         fewer, more, years = self.apart
-        if self.is_inconclusive:
+        if not self.apart.is_significant():
             return f"{self.undecided_text}{under}"
         if fewer > more:
             return (
@@ -113,15 +107,10 @@ class Verdict(NamedTuple):
         Only the downtime interval allows for causes that the sample barely contains. For other
         metrics, one rare outage can outweigh centuries of ordinary ones.
         """
-        if self.metric != DOWNTIME:
+        if self.metric != DOWNTIME or self.more.is_significantly_positive:
             return ""
         low, high = self.more.low, self.more.high
-        if (
-            self.more.is_significantly_positive
-            or low is None
-            or high is None
-            or self.more.needed is not None
-        ):
+        if low is None or high is None or self.more.needed is not None:
             return ""
         bound = max(-low, high)
         if not 0 < bound < _CLOSE * self.best_mean:
@@ -132,8 +121,8 @@ class Verdict(NamedTuple):
         )
 
 
-def verdicts(ranking: Ranking, name: str = "{}") -> list[Verdict]:
-    """Compare the best design with each other one; ``name`` formats a design's name."""
+def verdicts(ranking: Ranking) -> list[Verdict]:
+    """Compare the best design with each other one."""
     best, *others = ranking.standings
     results = []
     for standing in others:
@@ -144,8 +133,8 @@ def verdicts(ranking: Ranking, name: str = "{}") -> list[Verdict]:
         results.append(
             Verdict(
                 ranking.metric,
-                name.format(best.design),
-                name.format(standing.design),
+                best.design,
+                standing.design,
                 standing.difference,
                 SignTestCounts(less, more, ranking.runs),
                 ranking.period,
@@ -153,13 +142,3 @@ def verdicts(ranking: Ranking, name: str = "{}") -> list[Verdict]:
             )
         )
     return results
-
-
-def find_inconclusive(rankings: Iterable[Ranking], name: str = "{}") -> list[Verdict]:
-    """Return the verdicts whose difference in means is not significant."""
-    return [
-        verdict
-        for ranking in rankings
-        for verdict in verdicts(ranking, name)
-        if not verdict.more.is_significantly_positive
-    ]

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from functools import cached_property
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 import numpy as np
 
+from sengu.experiments.annual.harm import Floats
 from sengu.experiments.results.downtime_breakdown import downtime_by_cause, downtime_by_stage
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.metrics import DOWNTIME, ESTIMATED, SPLIT_BRAIN_RISK, Metric
@@ -17,23 +18,20 @@ from sengu.experiments.results.summary import DesignSummary, Point
 from sengu.experiments.study.analysis.annual_figures import AnnualFigures
 from sengu.experiments.study.analysis.first_year import describe_first_years
 from sengu.experiments.study.analysis.paired_comparison import (
+    PAIRED_BY,
     RANKED,
-    Floats,
     Ranking,
     paired_years,
     rank_years,
     subtract_years,
 )
 from sengu.experiments.study.analysis.promise import Promise, check_slo
-from sengu.experiments.study.analysis.stages import measure_stuck_shares
+from sengu.experiments.study.analysis.stages import sum_stages
 
 if TYPE_CHECKING:
     import pandas as pd
 
     from sengu.experiments.study.result import StudyResult
-
-PAIRED_BY: Final = ("design", "profile", "replication", "status", "horizon_s")
-"""The columns of ``runs`` that pair the years of two points."""
 
 
 class WholeYears(AnnualFigures):
@@ -50,7 +48,7 @@ class WholeYears(AnnualFigures):
     def runs(self) -> pd.DataFrame:
         """The columns of ``runs`` that comparisons need."""
         columns = dict.fromkeys(metric.column for metric in (*RANKED, *ESTIMATED))
-        return self.result.load_columns("runs", [*PAIRED_BY, *columns, "false_removals"]).runs
+        return self.result.load_columns("runs", [*PAIRED_BY, *columns, "false_removals"])
 
     @cached_property
     def _by_point(self) -> dict[Point, DesignSummary]:
@@ -114,7 +112,12 @@ class WholeYears(AnnualFigures):
         return measure(self.result.directory, self.summaries)
 
     def measure_stuck_shares(self) -> dict[Point, float]:
-        return measure_stuck_shares(self.result.directory, self.summaries)
+        stuck_s = sum_stages(self.result.directory, ["stuck"], by=("design", "profile"))
+        return {
+            s.point: seconds / 60.0 / s.years / s.numbers[DOWNTIME.number].estimate
+            for s in self.summaries
+            if (seconds := stuck_s.get(s.point))
+        }
 
     def describe_years(self) -> Iterable[str]:
         return describe_first_years(self.result)

@@ -206,7 +206,7 @@ def estimate_excess(year: YearlyTotal, other: YearlyTotal, metric: Metric) -> In
 def summarise_whole_years(config: IncidentConfig, result: StudyResult) -> IncidentStudy:
     """Return the same figures from a study of one design, to which the model does not apply."""
     (summary,), metric = result.summaries(), config.metric
-    runs = result.load_columns("runs", [metric.column, "kernel_events"]).runs
+    runs = result.load_columns("runs", [metric.column, "kernel_events"])
     values = runs[metric.column].to_numpy(np.float64)
     variance = values.var(ddof=1) * design_effect(values, config.life_years) / values.size
     mean = summary.numbers[metric.number].scaled(metric.scale)

@@ -14,7 +14,6 @@ from sengu.experiments.study.analysis.global_sensitivity import (
     Method,
     NotInstalled,
     analyse,
-    block_size,
     sample,
 )
 from sengu.experiments.study.analysis.ranges import Range, range_of
@@ -27,26 +26,23 @@ FLAPS = "profile.faults.vpn-flap.every.mean"
 
 
 @pytest.mark.parametrize(
-    ("text", "kind", "logarithmic", "middle"),
+    ("text", "kind", "middle"),
     [
-        ("a.b=1,5", "whole", False, "3"),
-        ("a.b=1,100", "whole", True, "10"),
-        ("a.b=0.0,0.5", "number", False, "0.25"),
-        ("a.b=2s,4s", "time", False, "3000000000ns"),
-        ("a.b=1s,100s", "time", True, "10000000000ns"),
-        ("a.b=yes,no", "", False, ""),
+        ("a.b=1,5", "whole", "3"),
+        ("a.b=1,100", "whole", "10"),
+        ("a.b=0.0,0.5", "number", "0.25"),
+        ("a.b=2s,4s", "time", "3000000000ns"),
+        ("a.b=1s,100s", "time", "10000000000ns"),
+        ("a.b=yes,no", "", ""),
     ],
 )
-def test_a_range_interpolates_its_values(
-    text: str, kind: str, logarithmic: bool, middle: str
-) -> None:
+def test_a_range_interpolates_its_values(text: str, kind: str, middle: str) -> None:
     """If this fails, durations would be treated as text, or wide ranges would be stepped
     linearly.
     """
     span = range_of(read_variation(text))
     assert span.kind == kind
     if kind:
-        assert span.is_logarithmic == logarithmic
         assert span.value_at(0.5) == middle
         assert span.value_at(0.0) != span.value_at(1.0)
 
@@ -78,7 +74,7 @@ RANGES = [Range(name, "0.0", "1.0", "number") for name in ("x1", "x2", "x3")]
 def test_sobol_finds_the_known_indices() -> None:
     """If this fails, results would be matched with the wrong points."""
     points = sample("sobol", RANGES, 2048, 1)
-    assert len(points) == 2048 * block_size("sobol", 3)
+    assert len(points) == 2048 * (3 + 2)
     indices = analyse("sobol", RANGES, points, ishigami(points), np.zeros(len(points)), 1)
     first, total = indices.table["S1"].to_numpy(), indices.table["ST"].to_numpy()
     assert first == pytest.approx([0.3139, 0.4424, 0.0], abs=0.03)

@@ -16,12 +16,12 @@ from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.study.analysis.paired_comparison import PAIRED_BY
 from sengu.experiments.study.analysis.sweep_changes import SweptPoints
 from sengu.experiments.study.analysis.sweep_conclusion import (
     conclude,
     format_conclusion_title,
 )
-from sengu.experiments.study.analysis.whole_years import PAIRED_BY
 from sengu.sim.clock import YEAR_S
 from tests.support.given_years import given_years
 
