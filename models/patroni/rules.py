@@ -111,10 +111,11 @@ def session_too_short_for_consul(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "notice",
-    "When Patroni dies, its primary keeps accepting writes",
-    happens="Nothing stops a PostgreSQL whose Patroni has crashed or hangs. When the lease "
-    "expires, another host is promoted. Two primaries then accept writes, and the writes to the "
-    "old primary are lost.",
+    "Without an active watchdog, a primary keeps accepting writes when Patroni dies",
+    happens="Only a watchdog stops a PostgreSQL whose Patroni has crashed or hangs. Without one, "
+    "another host is promoted when the lease expires. Two primaries then accept writes, and the "
+    "writes to the old primary are lost. In mode automatic, the watchdog protects only the hosts "
+    "on which Patroni can open the device.",
     source="https://github.com/patroni/patroni/blob/master/docs/watchdog.rst",
 )
 def no_watchdog(deployment: Deployment) -> Iterator[Breach]:
@@ -134,13 +135,21 @@ def no_watchdog(deployment: Deployment) -> Iterator[Breach]:
             # The watchdog is a local setting, so `patronictl show-config` never shows it.
             server = config.root.at("postgresql")
             if server and (config.root.at("scope") or config.root.at("name")):
-                yield Breach(server.mark, "no watchdog, synchronous_mode off", instead)
+                values = _describe_watchdog(config, "automatic (default)")
+                yield Breach(server.mark, values, instead)
             continue
         mode = watchdog.last("mode")
         word = mode.value if mode else "automatic (default)"
         if word != "required" and is_filled_in(mode):
-            values = f"watchdog mode {word}, synchronous_mode off"
-            yield Breach((mode or watchdog).mark, values, instead)
+            yield Breach((mode or watchdog).mark, _describe_watchdog(config, word), instead)
+
+
+def _describe_watchdog(config: Config, mode: str) -> str:
+    """Return the settings. In mode automatic, Patroni uses the device if it is accessible."""
+    if config.pod_set is not None:
+        return "no watchdog, synchronous_mode off"
+    gap = ": a host that cannot open the device still leads" if mode.startswith("automatic") else ""
+    return f"watchdog mode {mode}, synchronous_mode off{gap}"
 
 
 _OR_WATCHDOG: Final = (

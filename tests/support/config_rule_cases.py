@@ -268,7 +268,8 @@ CASES = {
     ),
     "no-watchdog": Case(
         files(patroni=patroni("watchdog: {mode: automatic}")),
-        "watchdog mode automatic, synchronous_mode off",
+        "watchdog mode automatic, synchronous_mode off: a host that cannot open the device "
+        "still leads",
         files(patroni=patroni("watchdog: {mode: required}")),
     ),
     "crashed-primary-keeps-role": Case(

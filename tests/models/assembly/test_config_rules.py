@@ -13,6 +13,7 @@ from sengu.models.assembly.configs.rules.registry import RULES
 from tests.support.config_rule_cases import (
     CASES,
     SITES,
+    patroni,
 )
 
 
@@ -39,6 +40,23 @@ def test_the_pool_may_set_the_driver_timeouts(options: str) -> None:
         {"application": f"#{url}\n{url}\n{options}\n"}
     )
     assert "no-socket-timeout" in find_violations({"application": f"{url}\n#{options}\n"})
+
+
+@pytest.mark.parametrize(
+    ("section", "mode", "depends_on_device"),
+    [
+        ("postgresql: {listen: '0.0.0.0:5432'}", "automatic (default)", True),
+        ("watchdog: {device: /dev/watchdog}", "automatic (default)", True),
+        ("watchdog: {mode: 'off'}", "off", False),
+    ],
+)
+def test_the_watchdog_notice_is_true_of_each_mode(
+    section: str, mode: str, depends_on_device: bool
+) -> None:
+    """If this fails, users whose Patroni opens a watchdog device would read that they have none."""
+    values = find_violations({"patroni.yml": patroni(section)})["no-watchdog"]
+    assert values.startswith(f"watchdog mode {mode},")
+    assert ("cannot open the device" in values) == depends_on_device
 
 
 @pytest.mark.parametrize("name", CASES)
