@@ -259,12 +259,6 @@ class FaultSource:
         for lifecycle in self._lifecycles:
             lifecycle.begin(self._on_recovered)
 
-    def disable_random_arrivals(self) -> None:
-        """Stop drawing uptimes. A fault in progress runs to its end."""
-        if not self.is_active:
-            self._next_fault.clear()
-        self.driven = True
-
     def _schedule_next(self, life_ns: Callable[[Stream], int]) -> None:
         if self._arrivals is not None:
             self._arrivals.start_exposure(self.kernel.now)

@@ -16,7 +16,7 @@ from functools import partial
 from typing import NamedTuple
 
 from sengu.sim.engine import Kernel
-from sengu.sim.faults import Effect, Fault, FaultBoard
+from sengu.sim.faults import Effect, FaultBoard
 from sengu.sim.repair import Crew
 
 
@@ -103,10 +103,8 @@ class RecordedSource:
         if record.end_ns == record.start_ns:
             self.board.end(fault)
         else:
-            self.kernel.call_at(record.end_ns, self._end_rank(record), partial(self._end, fault))
-
-    def _end(self, fault: Fault) -> None:
-        self.board.end(fault)
+            end = partial(self.board.end, fault)
+            self.kernel.call_at(record.end_ns, self._end_rank(record), end)
 
     def _end_rank(self, record: RecordedFault) -> int:
         if self._crew is None:

@@ -33,7 +33,7 @@ class Crew(Entity):
     ``fix_of`` overrides ``fix`` for a kind of job (see `job_kind`). Draws are keyed by crew and job
     name, so they do not depend on the queue. A job whose cause has disappeared is dropped at once.
 
-    ``busy`` is the number of operators at work, and ``waiting`` the number of queued jobs.
+    ``busy`` is the number of operators at work, and ``queue`` has the jobs that wait.
     ``pages`` counts the calls, and ``fixes`` the completed jobs. The trace events are ``page``,
     ``acknowledged``, and then ``fixed`` or, if the cause has disappeared, ``found-well``.
     """
@@ -44,7 +44,6 @@ class Crew(Entity):
     fix_of: Final[Mapping[str, Distribution]]
     trace: Final[Trace]
     busy: int = hidden(0)
-    waiting: int = hidden(0)
     pages: int = hidden(0)
     fixes: int = hidden(0)
     queue: tuple[_Job, ...] = hidden(())
@@ -96,7 +95,6 @@ class Crew(Entity):
             self._assign(job)
         else:
             self.queue = (*self.queue, job)
-            self.waiting += 1
 
     def _assign(self, job: _Job) -> None:
         """Assign a job to an idle operator."""
@@ -143,7 +141,6 @@ class Crew(Entity):
         if self.queue:
             next_job, *rest = self.queue
             self.queue = tuple(rest)
-            self.waiting -= 1
             # This operator is already working, so there is no response time.
             self._call_after(
                 Fixed(0.0), "acknowledge", next_job, lambda: self._on_acknowledged(next_job)

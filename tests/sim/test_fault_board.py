@@ -126,13 +126,6 @@ def test_a_recorded_boot_fault_occurs_only_with_its_boot(bench: Bench) -> None:
     assert bench.log == [("begin", 10), ("end", 12)]
 
 
-def test_a_driven_source_draws_no_further_faults(bench: Bench) -> None:
-    """If this fails, the annual model would see random faults in addition to the weighted ones."""
-    bench.random_source(Exponential(100.0)).disable_random_arrivals()
-    bench.kernel.run_until(2000 * NS_PER_S)
-    assert bench.log == []
-
-
 @pytest.mark.parametrize(
     ("p_trigger", "lasts", "error"), [(1.5, Fixed(1.0), "between 0 and 1"), (0.5, None, "either")]
 )

@@ -132,12 +132,12 @@ def test_a_crew_handles_jobs_in_order() -> None:
     done = []
     for name in ("b", "a", "c"):
         crew.call(name, lambda name=name: done.append((to_seconds(kernel.now), name)))  # type: ignore[misc]
-    assert (crew.busy, crew.waiting, crew.pages) == (1, 2, 3)
+    assert (crew.busy, len(crew.queue), crew.pages) == (1, 2, 3)
     kernel.run_until(100 * NS_PER_S)
-    assert (crew.busy, crew.waiting) == (1, 1)
+    assert (crew.busy, len(crew.queue)) == (1, 1)
     kernel.run_until(1000 * NS_PER_S)
     assert done == [(70.0, "b"), (130.0, "a"), (190.0, "c")]
-    assert (crew.busy, crew.waiting) == (0, 0)
+    assert (crew.busy, len(crew.queue)) == (0, 0)
     first = [record.event for record in trace.records if ("job", "b") in record.fields]
     assert first == ["page", "acknowledged", "fixed"]
 
