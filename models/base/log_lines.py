@@ -61,7 +61,6 @@ class LogLine(NamedTuple):
         at: the prefix of the trace record that produces this line; empty if it is not simulated.
         suffix, level: the rest of the line and its log level, for simulated logs.
         repeats: whether the program repeats it every ten seconds.
-        optional: whether it appears only in some versions or at some log levels.
     """
 
     event: str
@@ -73,7 +72,6 @@ class LogLine(NamedTuple):
     suffix: str = ""
     level: str = ""
     repeats: bool = False
-    optional: bool = False
 
     @property
     def literal(self) -> str:

@@ -81,12 +81,12 @@ GALERA_LOG: Final = ProgramLog(
         ),
         _wsrep_line(
             "peer-refuses", "Failed to establish connection: Connection refused", "cut off",
-            at="peer-refuses", optional=True,
+            at="peer-refuses",
         ),
         _wsrep_line(
             "suspects", "{self...} suspecting node: {member}", "agreed",
             shared_id="suspects {member}",
-            at="suspecting", optional=True,  # not every node logs it
+            at="suspecting",  # not every node logs it
         ),
         _wsrep_line(
             "view",

@@ -59,7 +59,7 @@ GROUP_LOG: Final = ProgramLog(
         # With log_error_verbosity 3: the peer's host is up, and has closed the connection.
         _plugin_line(
             "closed", "[GCS] Failure reading from fd={socket} n=0 from {member}", "cut off",
-            at="closed", level="Note", optional=True,
+            at="closed", level="Note",
         ),
         _plugin_line(
             "unreachable", "Member with address {member} has become unreachable.", "noticed",

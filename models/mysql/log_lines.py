@@ -102,12 +102,12 @@ MYSQL_LOG: Final = ProgramLog(
         ),
         LogLine(
             "master-unreachable", "{attempt...}: Can't connect to MySQL server on '{source}' (11",
-            "cut off", at="connects found=silent", level="ERROR", suffix="0)", optional=True,
+            "cut off", at="connects found=silent", level="ERROR", suffix="0)",
         ),
         LogLine(
             "master-hangs",
             "{attempt...}: Lost connection to MySQL server at 'waiting for initial communication",
-            "cut off", at="connects found=hung", level="ERROR", suffix=" packet'", optional=True,
+            "cut off", at="connects found=hung", level="ERROR", suffix=" packet'",
         ),
         LogLine("lost-master", "{error...}connecting to source '{source}'"),
         LogLine("lost-master", "{error...}connecting to master '{source}'"),

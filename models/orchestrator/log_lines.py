@@ -30,9 +30,7 @@ def _analysis_line(analysis: str, means: Meaning) -> LogLine:
     pattern = f"executeCheckAndRecoverFunction: proceeding with {analysis} detection on {{source}}"
     is_actionable = str(means == "agreed").lower()
     suffix = f"; isActionable?: {is_actionable}; skipProcesses: false"
-    return LogLine(
-        analysis, pattern, means, at=analysis, suffix=suffix, optional=means == "noticed"
-    )
+    return LogLine(analysis, pattern, means, at=analysis, suffix=suffix)
 
 
 def _audit_line(event: str, pattern: str, means: Meaning) -> LogLine:
@@ -55,7 +53,7 @@ ORCHESTRATOR_LOG: Final = ProgramLog(
         LogLine(
             "refused",
             "DiscoverInstance({source}) instance is nil in {took...}: connection refused",
-            "cut off", at="refused", level="WARNING", optional=True,
+            "cut off", at="refused", level="WARNING",
         ),
         LogLine(
             "no-answer", "DiscoverInstance({source}) instance is nil in ", "cut off",
