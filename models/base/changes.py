@@ -152,6 +152,12 @@ def is_voter(system: System) -> bool:
     return propose_voter_move in system.changes
 
 
+def _find_busy_hosts(design: DesignSpec) -> set[str]:
+    """Return the hosts that run more than voters and the agents of every host."""
+    programs = (program for program in design.programs() if program.text)
+    return {program.host for program in programs if not is_voter(program.system)}
+
+
 def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose moving a voter to another site, if the loss of one site would break the quorum.
 
@@ -160,11 +166,7 @@ def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedC
     groups: dict[tuple[str | int, ...], list[PlacedProgram]] = {}
     for program in programs_of(design, system):
         groups.setdefault(program.place[:-1], []).append(program)
-    busy_hosts = {
-        program.host
-        for program in design.programs()
-        if program.text and not is_voter(program.system)
-    }
+    busy_hosts = _find_busy_hosts(design)
     for place, group in groups.items():
         count_by_site = Counter(design.hosts[program.host].site for program in group)
         site, site_count = count_by_site.most_common(1)[0]
@@ -388,11 +390,7 @@ def _choose_replica_host(design: DesignSpec, site: str) -> tuple[str, str, tuple
 
     Returns the host's name, a description of its location, and the settings that add the host.
     """
-    busy_hosts = {
-        program.host
-        for program in design.programs()
-        if program.text and not is_voter(program.system)
-    }
+    busy_hosts = _find_busy_hosts(design)
     for host, spec in design.hosts.items():
         if spec.site == site and host not in busy_hosts:
             return host, f"on {host}", ()
@@ -414,7 +412,8 @@ def propose_supervisor(design: DesignSpec, system: System) -> Iterator[ProposedC
         if (delay is None or is_slow) and name not in managed_stores:
             programs = (program for program in programs_of(design, system) if program.group == name)
             targets = tuple(f"{program.process}@{program.host}" for program in programs)
-            text = f"Let a supervisor restart {system.plural} {'at once ' * is_slow}after a crash"
+            when = "at once after a crash" if is_slow else "after a crash"
+            text = f"Let a supervisor restart {system.plural} {when}"
             yield ProposedChange(text, (f"{path}.restart=100ms",), "down_s", targets)
 
 

@@ -59,7 +59,7 @@ class Step(NamedTuple):
     @property
     def comment(self) -> str:
         """The text as it is printed above the lines, without the comment sign."""
-        return self.text + ":" * bool(self.lines)
+        return f"{self.text}:" if self.lines else self.text
 
     def to_json(self) -> dict[str, object]:
         """Convert to JSON data."""
@@ -121,6 +121,7 @@ class Renderer:
 
     Attributes:
         file: the usual name of its configuration file.
+        section: the part of that file to which its options belong.
         flags: the options that have no value: their presence turns them on.
         line: the format of a line in that file.
         separator: the separator between the words of a name.
@@ -140,6 +141,7 @@ class Renderer:
     """
 
     file: ClassVar[str] = ""
+    section: ClassVar[str] = ""
     flags: ClassVar[tuple[str, ...]] = ()
     line: ClassVar[str] = "{name} {value}"
     separator: ClassVar[str] = "-"
@@ -241,7 +243,7 @@ class Renderer:
 
     def write(self, change: BlockChange) -> Iterator[Step]:
         """Yield the lines that the program's file must contain."""
-        yield self.edit(change, self.format_lines(change))
+        yield self.edit(change, self.format_lines(change), self.section)
 
     def edit(self, change: BlockChange, lines: tuple[str, ...], section: str = "") -> Step:
         """Return some lines below their place: the user's files, or else the usual one."""
@@ -252,9 +254,10 @@ class Renderer:
             where, names = f"{self.file}, which {where} generates,", set()
         if not names or len(names) < len(change.hosts):
             where += f" {change.where}"
-        text = f"in {section}{' of ' * bool(section)}{where}, in place of any other value"
+        if section:
+            where = f"{section} of {where}"
         file = PurePath(min(names)).name if names else self.file
-        return Step(f"{text}; {self.activation}", lines, file)
+        return Step(f"in {where}, in place of any other value; {self.activation}", lines, file)
 
     def locate(self, change: BlockChange, path: Path) -> Iterable[Place]:
         """Return the places in the user's files that decide an option; none without files."""
@@ -342,7 +345,7 @@ def load_renderer(package: str) -> Renderer:
 
 def require(state: str, procedure: str = "") -> Step:
     """Return what must be true after a structural change, with the link to its procedure."""
-    return Step(AFTERWARDS + state + f". See {procedure}" * bool(procedure))
+    return Step(f"{AFTERWARDS}{state}. See {procedure}" if procedure else AFTERWARDS + state)
 
 
 def warn(text: str) -> Step:
@@ -369,7 +372,7 @@ def format_steps(steps: Iterable[Step], columns: int = 0) -> list[str]:
     """Format steps as lines below their comments, which are wrapped if ``columns`` is given."""
     lines = []
     for step in steps:
-        wrapped = [step.comment] * bool(step.text)
+        wrapped = [step.comment] if step.text else []
         if columns and step.text:
             wrapped = textwrap.wrap(
                 step.comment, columns - 2, break_long_words=False, break_on_hyphens=False

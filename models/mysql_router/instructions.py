@@ -2,26 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from typing import Final
 
-from sengu.models.base.instructions import (
-    BlockChange,
-    Renderer,
-    Step,
-)
+from sengu.models.base.instructions import Renderer
 
 
 class _RouterRenderer(Renderer):
     file = "mysqlrouter.conf"
+    section = "[metadata_cache:...]"
     line = "{name} = {value}"
     separator = "_"
     switch = ("0", "1")
     has_fractions = True
     joining = "MySQL Router runs on {hosts}, and each application uses its local one"
-
-    def write(self, change: BlockChange) -> Iterator[Step]:
-        yield self.edit(change, self.format_lines(change), "[metadata_cache:...]")
 
 
 RENDERER: Final = _RouterRenderer()

@@ -41,7 +41,6 @@ _HEALTHY_MASTER: Final = (
 class _OrchestratorRenderer(Renderer):
     file = "orchestrator.conf.json"
     joining = "Orchestrator runs on {hosts}, with the same configuration and its own backend"
-    leaving = "it no longer runs on {hosts}"
     procedure = f"{_MANUAL}/deployment-raft.md"
     advice: ClassVar = {
         "promotion-rules": "the server is not in PromotionIgnoreHostnameFilters, and "

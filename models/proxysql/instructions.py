@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from typing import ClassVar, Final
 
 from sengu.models.base.instructions import (
@@ -16,6 +16,7 @@ class _ProxySqlRenderer(Renderer):
     separator = "_"
     unit = "ms"
     file = "proxysql.cnf"
+    section = "mysql_variables"
     line = "{name}={value}"
     # Source: FAQ.md.
     activation = (
@@ -38,9 +39,6 @@ class _ProxySqlRenderer(Renderer):
             for name, value in self.spell(change).items()
         )
         return [Step("on each ProxySQL, which reads its file only at the first start", lines)]
-
-    def write(self, change: BlockChange) -> Iterator[Step]:
-        yield self.edit(change, self.format_lines(change), "mysql_variables")
 
 
 RENDERER: Final = _ProxySqlRenderer()
