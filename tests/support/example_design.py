@@ -14,7 +14,6 @@ from sengu.models.base.spec.base import (
     PerSecond,
     PositiveDuration,
     Probability,
-    Rate,
     StrictModel,
     YesNo,
 )
@@ -58,7 +57,7 @@ class Tcp(StrictModel):
 
 class Load(StrictModel):
     writes: PerSecond = 1.0
-    faults: Rate = 0.0
+    faults: PerSecond = 0.0
     p_lost: Probability = 0.0
 
 

@@ -1,8 +1,8 @@
 """The strict base class of all specs, and field types with units.
 
-The types parse the notation of design files (`30s`, `12/y`, `50%`) and reject ambiguous values,
+The types parse the notation of design files (`30s`, `100/s`, `50%`) and reject ambiguous values,
 such as a number without a unit. Python code passes the parsed values instead: nanoseconds, events
-per year or a `Distribution`.
+per second or a `Distribution`.
 """
 
 from __future__ import annotations
@@ -26,14 +26,14 @@ from sengu.models.base.spec.quantities import (
     check_bounded,
     check_positive,
     file_key,
-    make_rate_parser,
     read_distribution,
     read_duration,
     read_name,
     read_probability,
+    read_rate,
     read_yes_no,
 )
-from sengu.sim.clock import NS_PER_S, YEAR_NS, format_duration
+from sengu.sim.clock import format_duration
 from sengu.sim.distributions import Distribution
 
 _RATE_PATTERN: Final = r"^\s*[0-9.]+([eE][-+]?[0-9]+)?\s*/\s*[0-9.]*\s*(y|w|d|h|min|s|ms|us|ns)\s*$"
@@ -119,17 +119,9 @@ Duration = Annotated[
 PositiveDuration = Annotated[Duration, AfterValidator(check_positive)]
 """A positive duration in nanoseconds, written with a unit in files."""
 
-Rate = Annotated[
-    float,
-    BeforeValidator(make_rate_parser(YEAR_NS, "12/y", ("y", "d"))),
-    PlainSerializer(lambda rate: f"{rate!r}/y", return_type=str, when_used="json"),
-    _text_schema("rate", _RATE_PATTERN, "12/y", "0.56/y", "1/30d"),
-]
-"""A non-negative rate in events per year (8766 h), written as `12/y` or `1/30d` in files."""
-
 PerSecond = Annotated[
     float,
-    BeforeValidator(make_rate_parser(NS_PER_S, "100/s", ("s", "min"))),
+    BeforeValidator(read_rate),
     PlainSerializer(lambda rate: f"{rate!r}/s", return_type=str, when_used="json"),
     _text_schema("rate", _RATE_PATTERN, "100/s", "3/min"),
 ]

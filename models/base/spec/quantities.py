@@ -10,12 +10,12 @@ from __future__ import annotations
 import difflib
 import math
 import re
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, TypeGuard, cast
 
 from sengu.models.base.overwrite_guard import protect_input
-from sengu.sim.clock import parse_duration
+from sengu.sim.clock import NS_PER_S, parse_duration
 
 if TYPE_CHECKING:
     from pydantic import ValidationInfo
@@ -101,30 +101,20 @@ def check_positive(value_ns: int) -> int:
     return value_ns
 
 
-def make_rate_parser(
-    per_ns: int, example: str, units: tuple[str, str]
-) -> Callable[[object, ValidationInfo], float]:
-    """Return a parser of rates in events per `per_ns` nanoseconds; its errors suggest `units`."""
-
-    def read(value: object, info: ValidationInfo) -> float:
-        number = float(value) if _is_number(value) else None
-        if number is not None and info.mode == "python":
-            return _validate_rate(number, value)
-        match = _RATE.fullmatch(value.strip()) if isinstance(value, str) else None
-        if match is None or len(match.group()) > 60:
-            hint = (
-                f"; add a unit: {value}/{units[0]} or {value}/{units[1]}"
-                if number is not None
-                else ""
-            )
-            raise ValueError(f"expected a rate such as {example}, got {format_value(value)}{hint}")
-        every_ns = parse_duration((match["number"] or "1") + match["unit"])
-        if every_ns == 0:
-            raise ValueError(f"{format_value(value)}: the time after / must be longer than 0")
-        # Divide first: the quotient is exactly 1 for the rate's own unit, so 0.56/y stays 0.56.
-        return _validate_rate(float(match["count"]) * (per_ns / every_ns), value)
-
-    return read
+def read_rate(value: object, info: ValidationInfo) -> float:
+    """Parse a rate such as `100/s` or `1/30d` into events per second."""
+    number = float(value) if _is_number(value) else None
+    if number is not None and info.mode == "python":
+        return _validate_rate(number, value)
+    match = _RATE.fullmatch(value.strip()) if isinstance(value, str) else None
+    if match is None or len(match.group()) > 60:
+        hint = f"; add a unit: {value}/s or {value}/min" if number is not None else ""
+        raise ValueError(f"expected a rate such as 100/s, got {format_value(value)}{hint}")
+    every_ns = parse_duration((match["number"] or "1") + match["unit"])
+    if every_ns == 0:
+        raise ValueError(f"{format_value(value)}: the time after / must be longer than 0")
+    # Divide first: the quotient is exactly 1 for seconds, so 0.56/s stays 0.56.
+    return _validate_rate(float(match["count"]) * (NS_PER_S / every_ns), value)
 
 
 def _validate_rate(rate: float, value: object) -> float:

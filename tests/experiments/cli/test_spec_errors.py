@@ -75,7 +75,7 @@ def test_valid_document_is_read() -> None:
     sentinel = design.sentinels["foo"]
     assert sentinel.down_after_milliseconds == 5 * NS_PER_S
     assert sentinel.appendonly is True
-    assert design.load.faults == pytest.approx(365.25 / 30)
+    assert design.load.faults == pytest.approx(1 / (30 * 86_400))
     assert design.load.p_lost == 0.5
     assert design.hosts[0].disk is not None
     assert design.hosts[0].disk.failures is not None

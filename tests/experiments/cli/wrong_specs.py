@@ -209,8 +209,8 @@ WRONG_SPECS = [
     (
         "bare number for a rate",
         HEAD + "load: {faults: 12}\n",
-        "4:16: 'load.faults' in design 'two': expected a rate such as 12/y, got 12; add "
-        "a unit: 12/y or 12/d",
+        "4:16: 'load.faults' in design 'two': expected a rate such as 100/s, got 12; add "
+        "a unit: 12/s or 12/min",
     ),
     (
         "negative rate",

@@ -17,7 +17,6 @@ from sengu.models.base.spec.base import (
     PerSecond,
     PositiveDuration,
     Probability,
-    Rate,
     StrictModel,
     YesNo,
 )
@@ -30,7 +29,6 @@ from sengu.sim.distributions import Exponential, Fixed
 class Values(StrictModel):
     duration: Duration = 0
     positive_duration: PositiveDuration = 1
-    rate: Rate = 0.0
     per_second: PerSecond = 0.0
     probability: Probability = 0.0
     law: DistributionField = Fixed(0.0)
@@ -48,12 +46,11 @@ ACCEPTED = [
     ("duration", "0s", 0),
     ("duration", "1h30min", 5400 * NS_PER_S),
     ("positive-duration", "1ns", 1),
-    ("rate", "12/y", 12.0),
-    ("rate", "0.56/y", 0.56),
-    ("rate", "3/d", 3 * 365.25),
-    ("rate", "1/30d", 365.25 / 30),
-    ("rate", " 1e-3 / y ", 0.001),
-    ("rate", "0/y", 0.0),
+    ("per-second", "0.56/s", 0.56),
+    ("per-second", "3/d", 1 / 28_800),
+    ("per-second", "1/30d", 1 / 2_592_000),
+    ("per-second", " 1e-3 / s ", 0.001),
+    ("per-second", "0/y", 0.0),
     ("per-second", "100/s", 100.0),
     ("per-second", "3/min", 0.05),
     ("per-second", "1/500ms", 2.0),
@@ -94,15 +91,14 @@ REFUSED = [
     ("duration", True, "got true"),
     ("duration", None, "got nothing"),
     ("positive-duration", "0s", "longer than 0s"),
-    ("rate", 3, "add a unit: 3/y or 3/d"),
-    ("rate", "3", "expected a rate such as 12/y, got '3'"),
-    ("rate", "3/", "expected a rate"),
-    ("rate", "3/0d", "must be longer than 0"),
-    ("rate", "-3/y", "must not be negative"),
-    ("rate", "3/m", "ambiguous"),
-    ("rate", "3/fortnight", "unknown unit"),
-    ("rate", "1e308/ns", "too large"),
-    ("rate", False, "got false"),
+    ("per-second", "3", "expected a rate such as 100/s, got '3'"),
+    ("per-second", "3/", "expected a rate"),
+    ("per-second", "3/0d", "must be longer than 0"),
+    ("per-second", "-3/y", "must not be negative"),
+    ("per-second", "3/m", "ambiguous"),
+    ("per-second", "3/fortnight", "unknown unit"),
+    ("per-second", "1e308/ns", "too large"),
+    ("per-second", False, "got false"),
     ("per-second", 100, "add a unit: 100/s or 100/min"),
     ("probability", 1.01, "between 0 and 1"),
     ("probability", -0.1, "between 0 and 1"),
@@ -135,12 +131,16 @@ def test_refused_text(key: str, written: object, message: str) -> None:
 
 def test_python_code_passes_parsed_values() -> None:
     """If this fails, tests and notebooks could not build a spec without writing text."""
-    values = Values(duration=5 * NS_PER_S, rate=12.0, law=Exponential(60.0))
-    assert (values.duration, values.rate, values.law) == (5 * NS_PER_S, 12.0, Exponential(60.0))
+    values = Values(duration=5 * NS_PER_S, per_second=12.0, law=Exponential(60.0))
+    assert (values.duration, values.per_second, values.law) == (
+        5 * NS_PER_S,
+        12.0,
+        Exponential(60.0),
+    )
     with pytest.raises(ValidationError, match="must not be negative"):
         Values(duration=-1)
     with pytest.raises(ValidationError, match="must not be negative"):
-        Values(rate=-1.0)
+        Values(per_second=-1.0)
     with pytest.raises(ValidationError, match="between 0 and 1"):
         Values(probability=float("nan"))
 
@@ -148,7 +148,7 @@ def test_python_code_passes_parsed_values() -> None:
 @given(st.integers(0, 2**63 - 1), st.floats(0, 1e30), st.floats(0, 1))
 def test_values_round_trip(duration_ns: int, rate: float, p: float) -> None:
     """If this fails, a study's resolved spec would not reproduce the study."""
-    values = Values(duration=duration_ns, rate=rate, per_second=rate, probability=p)
+    values = Values(duration=duration_ns, per_second=rate, probability=p)
     written = values.model_dump_json(by_alias=True, exclude={"law"})
     assert Values.model_validate_json(written) == values
 
@@ -157,7 +157,7 @@ def test_specs_are_frozen_and_closed() -> None:
     """If this fails, a run could change the design that its results are filed under."""
     values = Values()
     with pytest.raises(ValidationError, match="frozen"):
-        values.rate = 1.0  # type: ignore[misc]
+        values.per_second = 1.0  # type: ignore[misc]
     with pytest.raises(ValidationError, match="Extra inputs"):
         Values.model_validate({"rat": 1.0})
 
