@@ -13,7 +13,6 @@ is not noticed.
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from functools import partial
 from typing import Final, Literal, NamedTuple
 
@@ -89,15 +88,9 @@ class Connections:
     """The network operations of mysqlfailover, as generators that run on its thread."""
 
     def __init__(
-        self,
-        kernel: Kernel,
-        network: Network,
-        host: str,
-        spec: MysqlFailoverSpec,
-        resolves: Callable[[MySqlServer], object],
+        self, kernel: Kernel, network: Network, host: str, spec: MysqlFailoverSpec
     ) -> None:
         self.kernel = kernel
-        self.resolves = resolves
         self.network = network
         self.host = host
         self.spec = spec
@@ -113,9 +106,7 @@ class Connections:
         return host.running and self.network.route(self.host, host.name).open
 
     def connect_outcome(self, server: MySqlServer) -> ConnectOutcome:
-        """Return the outcome of a connection attempt now. An unknown name counts as a refusal."""
-        if not self.resolves(server):
-            return "refused"
+        """Return the outcome of a connection attempt now."""
         arrives, listening = self.is_reachable(server), server.listening
         outcome = call_outcome(
             self.network, self.host, server.process, arrives=arrives, listening=listening
@@ -228,7 +219,7 @@ class Connections:
         """
         host = server.process.host
         for _ in range(sent, ECHOES):
-            if self.network.refuses(self.host, host.name) or not self.resolves(server):
+            if self.network.refuses(self.host, host.name):
                 return replied
             replied = replied or (self.spec.ping_answered and self.is_reachable(server))
             yield Wait(self.kernel.now + NS_PER_S)

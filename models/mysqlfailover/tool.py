@@ -7,7 +7,7 @@ until a healthy cycle begins again. Model card: ``docs/models/mysqlfailover.md``
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Mapping
+from collections.abc import Generator, Mapping
 from typing import Final, Literal, NamedTuple
 
 from sengu.models.base.hosts.process import Process
@@ -90,13 +90,7 @@ class MysqlFailover(Entity):
         spec: MysqlFailoverSpec,
         servers: Mapping[str, MySqlServer],
         hooks: Hooks | None = None,
-        resolves: Callable[[MySqlServer], object] = lambda server: True,
     ) -> None:
-        """Create the tool.
-
-        ``resolves(server)`` returns whether the server's name resolves. It must read only
-        observable state.
-        """
         kernel = process.kernel
         super().__init__(kernel, f"{process.path}/tool")
         self.process = process
@@ -108,7 +102,7 @@ class MysqlFailover(Entity):
         # exec_fail.
         ignores_check = spec.version == "1.5.3"
         self.hooks = configured._replace(exec_fail_check=None) if ignores_check else configured
-        self.connections = Connections(kernel, network, process.host.name, spec, resolves)
+        self.connections = Connections(kernel, network, process.host.name, spec)
         self.links = {
             server.address: Link(kernel, f"{self.path}/link/{server.address}", server)
             for server in self.servers.values()

@@ -26,13 +26,11 @@ class FakeServer(Entity):
     Attributes:
         sources: the source UUIDs of the server's transactions.
         fetch_s: the time needed to fetch and apply missing transactions.
-        is_resolvable: whether the server's name resolves.
         relay_s: the lag of the SQL thread, or None if the thread is stopped.
     """
 
     process: Final[Process]
     recovering: bool = state(False)
-    is_resolvable: bool = state(True)
     refuses_logins: bool = state(False)
     is_eligible: bool = state(True)
     master: FakeServer | None = state(None)
@@ -183,7 +181,6 @@ class FailoverWorld:
                 spec,
                 self.servers,
                 scripts,
-                resolves=lambda server: isinstance(server, FakeServer) and server.is_resolvable,
             )
         for tool in self.tools.values():
             tool.process.start()

@@ -210,20 +210,6 @@ def test_a_master_without_a_free_connection_is_failed_over() -> None:
     assert world.servers["db01"].process.running
 
 
-@pytest.mark.parametrize("candidates", [(), ("db03",)])
-def test_a_name_that_is_not_found_fails_over_from_a_healthy_master(
-    candidates: tuple[str, ...],
-) -> None:
-    """If this fails, a getaddrinfo error would not count as a failed connect."""
-    world = FailoverWorld(settled=SLEEP, candidates=candidates)
-    world.servers["db01"].is_resolvable = False
-    world.servers["db03"].is_resolvable = False
-    world.run(60)
-    # ping fails at once. The replicas' connections stay open, but a candidate is looked up again.
-    assert world.time_of(FAILED_OVER) == pytest.approx(8.046 + 21, abs=0.01)
-    assert world.reason() == ("candidate-unreachable" if candidates else "")
-
-
 @pytest.mark.parametrize(("recovers_s", "fails_over"), [(20.0, False), (40.0, True)])
 def test_crash_recovery_races_with_failure_detection(recovers_s: float, fails_over: bool) -> None:
     """If this fails, a mysqld that recovers in time would be replaced, or a slow one would not."""
