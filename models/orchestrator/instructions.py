@@ -55,7 +55,9 @@ class _OrchestratorRenderer(Renderer):
         return name.replace("Sql", "SQL").replace("Mysql", "MySQL")
 
     def value(self, path: Path, value: object) -> str:
-        return json.dumps(["*"] * bool(value)) if path == _FILTERS else super().value(path, value)
+        if path == _FILTERS:
+            return json.dumps(["*"] if value else [])
+        return super().value(path, value)
 
     def steps(self, change: BlockChange) -> Iterator[Step]:
         if change.is_new:  # The filters are empty by default, and nothing fails over.

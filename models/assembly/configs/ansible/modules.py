@@ -120,7 +120,7 @@ def _find_matching_lines(pattern: str, lines: list[Span]) -> list[int]:
     return [index for index, line in enumerate(lines) if pattern and re.search(pattern, line.text)]
 
 
-def _is_package_file(call: ModuleCall, lines: list[Span]) -> bool:
+def _is_package_file(lines: list[Span]) -> bool:
     """Return whether a task edits a file from a package, whose content is unknown."""
     return lines[0].text in ("", "[mysqld]") and lines[0].mark.source.endswith((".yml", ".yaml"))
 
@@ -139,7 +139,7 @@ def _apply_lineinfile(call: ModuleCall, lines: list[Span]) -> None:
         lines[matching[-1] : matching[-1] + 1] = lines_at(
             match.expand(new) if match else new, call.mark
         )
-    elif not is_true(call.text("backrefs")) or (_is_package_file(call, lines) and "\\" not in new):
+    elif not is_true(call.text("backrefs")) or (_is_package_file(lines) and "\\" not in new):
         after = [index + 1 for index in _find_matching_lines(call.text("insertafter"), lines)]
         before = _find_matching_lines(call.text("insertbefore"), lines)
         index = (before or after or [len(lines)])[-1]
@@ -151,7 +151,7 @@ def _replace(call: ModuleCall, lines: list[Span]) -> None:
     texts = pattern.sub(new, join_lines(tuple(lines))).split("\n")
     if len(texts) != len(lines):
         lines[:] = [Span(text, lines[0].mark) for text in texts]
-    elif _is_package_file(call, lines) and not _find_matching_lines(pattern.pattern, lines):
+    elif _is_package_file(lines) and not _find_matching_lines(pattern.pattern, lines):
         lines += lines_at(re.sub("^", new, ""), call.mark)
     else:
         lines[:] = [Span(text, line.mark) for text, line in zip(texts, lines, strict=True)]
