@@ -258,8 +258,6 @@ class ConsulChecker(PollingChecker):
 class PatroniChecker(PollingChecker):
     """A checker that polls an endpoint of the local Patroni's REST API."""
 
-    uses_backoff = False
-
     def __init__(self, spec: VipManagerSpec, api: RestApi) -> None:
         self.spec = spec
         self.api = api
