@@ -126,7 +126,8 @@ def print_reports(reports: Sequence[Report], console: Console) -> None:
     """Print all reports, a summary, and the failures."""
     for report in reports:
         console.print(report.render(), soft_wrap=True, highlight=False)
-    console.print(_format_summary(reports), soft_wrap=True, highlight=False)
+    if summary := _format_summary(reports):
+        console.print(f"{summary}.", soft_wrap=True, highlight=False)
     for report in reports:
         for text in report.missed:
             console.print(
@@ -135,7 +136,7 @@ def print_reports(reports: Sequence[Report], console: Console) -> None:
 
 
 def _format_summary(reports: Sequence[Report]) -> str:
-    """Return the number of verdicts of each kind, and the tolerance applied."""
+    """Return the number of verdicts of each kind, and the tolerance; empty without verdicts."""
     parts = []
     rows = [
         comparison.verdict
@@ -157,7 +158,7 @@ def _format_summary(reports: Sequence[Report]) -> str:
         known = verdicts.count("known")
         note = f", {pluralise(known, 'known difference')}" if known else ""
         parts.append(f"{verdicts.count('ok')} of {len(facts)} checks pass{note}")
-    return "; ".join(parts) + "."
+    return "; ".join(parts)
 
 
 def _describe_tolerance(reports: Sequence[Report]) -> str:

@@ -65,7 +65,7 @@ RUNS = {
     "shrink": (f"shrink study {INCIDENT}", r"down \w for "),
     "adjust": ("adjust study", "downtime"),
     "schema": ("schema design", '"properties"'),
-    "validate": ("validate source-rules", r"\d+ functions compared"),
+    "validate": ("validate source-rules", r"\d+ functions compared.* \d+ left out$"),
 }
 """Each command's arguments, and a pattern in its output. `board` has a test of its own."""
 
